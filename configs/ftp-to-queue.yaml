@@ -180,6 +180,8 @@ receive_locations:
     #   failed_to: errors
     # With an adapter that listens, such as http, answer each request with a port's response:
     #   reply_from: pricing
+    # Let go of an item once its port's response is stored, instead of at the end of its chain:
+    #   settle_after: call
 
 send_ports:
   erp:

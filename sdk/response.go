@@ -31,6 +31,9 @@ type Response struct {
 	// Lost, if not empty, is the reason why there is no response although the message has arrived.
 	// Only ContentType and Summary may then be set.
 	Lost string
+	// ReadOnly means that the send has changed nothing at the destination. If [Message.IsLookup] is
+	// true, the runtime then repeats the send when necessary, instead of storing the response.
+	ReadOnly bool
 }
 
 // SpooledBody is the body of a response in the node's spool.
@@ -144,7 +147,7 @@ func (m *Message) wireResponse() *adapterpb.Response {
 func (r *Response) wire() *adapterpb.Response {
 	wire := &adapterpb.Response{
 		ContentType: escapeInvalid(r.ContentType), Body: r.Body, Context: wireContext(r.Context),
-		Summary: wireContext(r.Summary), Lost: escapeInvalid(r.Lost),
+		Summary: wireContext(r.Summary), Lost: escapeInvalid(r.Lost), ReadOnly: r.ReadOnly,
 	}
 	if r.Spooled != nil {
 		wire.Body = nil

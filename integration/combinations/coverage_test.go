@@ -55,6 +55,9 @@ var excluded = map[string][]string{
 	"it runs at most once a minute, and its moves are those that scenarios already request": {
 		`hosts\.\*\.drill(\..*)?`,
 	},
+	"scenarios get both of its values, as the defaults of their sources": {
+		`receive_locations\.\*\.settle_after`,
+	},
 	"response steps load files like the other steps, whose files scenarios use": {
 		`send_ports\.\*\.response_steps\.files`,
 	},

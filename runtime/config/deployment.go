@@ -96,6 +96,7 @@ type ReceiveLocation struct {
 	OnBadPart   string         `json:"on_bad_part,omitempty" jsonschema:"enum=fail_item,enum=fail_part" jsonschema_description:"What happens when a step fails on one part of an item that was split. With fail_item, no part is sent. With fail_part, the other parts are delivered. Default: fail_item."`
 	FailedTo    string         `json:"failed_to,omitempty" jsonschema_description:"Send port that gets a message, with the error as properties, when a step or routing fails on it. Default: the message is suspended."`
 	ReplyFrom   string         `json:"reply_from,omitempty" jsonschema_description:"Send port whose response goes back to the sender of each request. Only for adapters that listen, such as http."`
+	SettleAfter string         `json:"settle_after,omitempty" jsonschema:"enum=chain,enum=call" defaults:"0.6=chain" jsonschema_description:"When an item whose port responds leaves its source, or its sender is answered. With chain, that is once all results are delivered. With call, it is once the first response is stored; the response then continues by itself. Default: call for waiting senders and for rows that can change, and otherwise chain."`
 
 	defaultInFlight bool // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
 }

@@ -74,6 +74,8 @@ var keyVersions = []keyVersion{
 	{8, "receive_locations.*", "record_order"},
 	{8, "receive_locations.*.record_order", "keep ignore"},
 	{8, "receive_locations.*.keep", "none"},
+	{8, "receive_locations.*", "settle_after"},
+	{8, "receive_locations.*.settle_after", "chain call"},
 	{8, "send_ports.*", "implicit_overwrite"},
 	{8, "send_ports.*.implicit_overwrite", "warn refuse"},
 	{8, "send_ports.*.batch", "own_format"}, // never stored

@@ -37,12 +37,15 @@ func drainSoon(t *testing.T, e *Exchange) {
 }
 
 func TestDrainAnswersTheSenderOfAChain(t *testing.T) {
-	race.Synctest(t, func(t *testing.T) {
-		w := newWorld(t)
-		w.useCalls("erp")
-		e, s := w.owner(w.slowChain(PortPolicy{}))
-		go drainSoon(t, e)
-		wantLastAnswer(t, "during the drain", s.request("a"), "re a&re a!")
+	forEachSettling(t, func(t *testing.T, after string) {
+		race.Synctest(t, func(t *testing.T) {
+			w := newWorld(t)
+			w.useCalls("erp")
+			w.settleAfter(after)
+			e, s := w.owner(w.slowChain(PortPolicy{}))
+			go drainSoon(t, e)
+			wantLastAnswer(t, "during the drain", s.request("a"), "re a&re a!")
+		})
 	})
 }
 
@@ -64,6 +67,7 @@ func TestDrainDeliversStoredResponsesInOrder(t *testing.T) {
 		w := newWorld(t)
 		w.items = map[string]string{"1": "a", "2": "b"}
 		w.useCalls("")
+		w.settleAfter("call")
 		e, s := w.owner(w.slowChain(PortPolicy{}))
 		s.list()
 		drainSoon(t, e)

@@ -126,6 +126,8 @@ type Location struct {
 	FailedTo string `json:",omitempty"`
 	// ReplyFrom is the port whose response goes to the sender of a request.
 	ReplyFrom string `json:",omitempty"`
+	// SettleAfter is "chain", "call" or empty, like the setting settle_after.
+	SettleAfter string `json:",omitempty"`
 	// MaxInFlight is the maximum number of concurrent deliveries.
 	MaxInFlight int
 	// PollItems and PollBytes limit how much is picked up per listing. Zero means no limit.
@@ -153,6 +155,9 @@ type Location struct {
 	KeepShared bool
 	// SharedStore is the store for KeepShared. Default: Config.KeptShared.
 	SharedStore ContentStore
+	// OpenResponseStore, if not nil, is called when a response needs a store, until it returns one. That
+	// store must include the content of Config.Kept.
+	OpenResponseStore func() ContentStore `json:"-"`
 	// Claims names the location that holds claim content. If it is empty, claims are delivered
 	// unchanged. HoldsClaims means that this location holds claim content.
 	Claims      string

@@ -9,6 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 )
 
@@ -19,6 +20,7 @@ const storeCheckInterval = 250 * time.Millisecond
 type keptItems struct {
 	ctx        context.Context // the tenure's lifetime: removing a location must not interrupt the store
 	store      items.Store
+	responses  *responseStore
 	node       string
 	hasReplies bool
 	intake     *guardedIntake
@@ -67,7 +69,11 @@ func (c *keptItems) release(key string) bool {
 // check removes stored content that is no longer needed, resumes items that were suspended only
 // because their content was unavailable, and queues the rest.
 func (c *keptItems) check(ctx context.Context) {
+	c.checkResponses(ctx)
 	for _, stored := range c.store.Items() {
+		if responsekey.Is(stored.Item.GetKey()) {
+			continue
+		}
 		unneeded, resumable := c.intake.lock().Store.CheckStored(stored)
 		c.intake.unlock()
 		if key := stored.Item.GetKey(); unneeded {

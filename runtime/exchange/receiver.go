@@ -133,8 +133,10 @@ func (r *receiver) perform(effect intake.Effect) {
 		r.scheduler.nudge()
 	case intake.Drain:
 		for _, d := range r.running {
-			if !e.ExceptResponses || !d.isResponse {
+			if !e.ExceptResponses {
 				d.Drain()
+			} else if !d.isResponse {
+				d.DrainExceptResults()
 			}
 		}
 	case intake.Drained:

@@ -63,6 +63,7 @@ func (e *Exchange) Resend(ctx context.Context, m Resend) error {
 	maps.Copy(properties, m.Original.GetContext())
 	properties[ResendOfProperty] = m.Original.GetId()
 	delete(properties, apitypes.ReplacesProperty)
+	delete(properties, itemcontext.ItemID)
 	if m.Port != "" {
 		properties[items.ResendToProperty] = m.Port
 	} else if properties[itemcontext.ResponseOf] == "" || properties[itemcontext.ResponseCall] != "" { // a plain response has no routes

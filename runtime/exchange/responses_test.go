@@ -30,6 +30,7 @@ func TestResponseIsAPossibleDuplicateOnlyIfItMayHaveBeenSent(t *testing.T) {
 				w.location = func(l *Location) {
 					l.Ports, l.AtLeastOnce, l.CompleteLedger = []string{"out"}, c.atLeastOnce, !c.recovered
 				}
+				w.settleAfter("call")
 				ports := map[string]PortPolicy{"out": {ResponseTo: []string{"next"}}, "next": {}}
 				stored, intended := false, false
 				cut = w.term(cutAt, ports)
@@ -60,6 +61,7 @@ func TestResponseThatCannotFitIsReportedAsLost(t *testing.T) {
 			return &adapterpb.Response{Spooled: &adapterpb.Part{Size: 4 << 20, Content: &adapterpb.Part_Spooled{Spooled: "unread"}}}
 		}
 		w.location = func(l *Location) { l.Ports = []string{"out"} }
+		w.settleAfter("call")
 		e, s := w.owner(map[string]PortPolicy{"out": {ResponseTo: []string{"next"}}, "next": {}})
 		defer e.Close()
 		defer s.end()

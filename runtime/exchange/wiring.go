@@ -38,6 +38,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		r.idle.addHistory = cfg.Tell
 	}
 	r.kept = &keptItems{ctx: e.ctx, store: store, node: cfg.Node, hasReplies: l.ReplyFrom != "", intake: in, idle: r.idle, log: log}
+	r.kept.responses = &responseStore{store: store, open: l.OpenResponseStore}
 	r.recaller = &recaller{location: l.Name, record: record, suspended: cfg.Suspended, intake: in, handler: r.handler}
 	r.releaser = &releaser{record: record, newID: cfg.NewID, intake: in, handler: r.handler, idle: r.idle, log: log}
 	r.checkpoint = &checkpointStore{
@@ -88,7 +89,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 	others := &e.receivers
 	return &delivery.Config{
 		Settings: delivery.Settings{
-			Steps: l.Steps, StepsID: l.StepsID, SkipBadParts: l.SkipBadParts, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom,
+			Steps: l.Steps, StepsID: l.StepsID, SkipBadParts: l.SkipBadParts, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom, SettleAfter: l.SettleAfter,
 			Ordered: l.Ordered, Hold: l.Hold, ArchiveAll: l.Keep, ArchiveSuspended: l.KeepSuspended, StoresFirst: l.storesFirst(),
 			Shared: l.Shared, AtLeastOnce: l.AtLeastOnce && !l.Shared, // other nodes need the fates
 		},
@@ -98,7 +99,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 			Replica: cfg.Fate, Version: cfg.LedgerVersion, Table: in, All: cfg.AllFates, Suspended: cfg.Suspended, CheckDraw: cfg.CheckDraw,
 		},
 		Ports:  delivery.Ports{Set: e.sendPorts, Caller: cfg.BatchCaller, Tenure: cfg.Tenure, Leftovers: e.leftovers, IgnoresDeliveryID: cfg.IgnoresDeliveryID},
-		Store:  delivery.Store{Store: kept.store, Node: cfg.Node, Replicated: l.KeepShared, Add: kept.add, Drop: kept.drop},
+		Store:  delivery.Store{Store: kept.store, Node: cfg.Node, Replicated: l.KeepShared, Add: kept.add, Drop: kept.drop, Responses: kept.responses.get},
 		Claims: delivery.Claims{Location: l.Claims, Files: func() *sources.ClaimFiles { return others.claimFiles(l.Claims) }},
 		Observers: delivery.Observers{
 			Location: l.Name, Record: l.record(), Quiet: l.Quiet, Log: log, Status: in, Traffic: cfg.Traffic, Tracer: cfg.Tracer,

@@ -30,6 +30,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
+	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -356,7 +357,11 @@ func (s *Store) Sweep(minAge time.Duration, known func(record, key string) bool)
 	s.mu.Unlock()
 	var errs []error
 	for _, i := range old {
-		if !known(i.Record, strings.TrimPrefix(i.Key, ReplyKeyPrefix)) && !known(i.Record, i.Key) {
+		owner, isResponse := responsekey.Item(i.Key)
+		if !isResponse {
+			owner = strings.TrimPrefix(i.Key, ReplyKeyPrefix)
+		}
+		if !known(i.Record, owner) && !known(i.Record, i.Key) {
 			errs = append(errs, s.Remove(context.Background(), i.Record, i.Key))
 		}
 	}

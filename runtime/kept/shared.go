@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -42,7 +43,9 @@ type SharedConfig struct {
 	// Owns reports whether this node still owns the records.
 	Owns    func() bool
 	Records []string
-	Log     *slog.Logger
+	// OnlyResponses leaves everything on Disk there, except for the responses of ports.
+	OnlyResponses bool
+	Log           *slog.Logger
 }
 
 // OpenShared returns a store that becomes ready once the queue servers have responded. The
@@ -194,7 +197,7 @@ func (r *record) uploadLocal(ctx context.Context) {
 	disk := r.cfg.Disk
 	for _, item := range disk.Items(r.name) {
 		key := item.Item.GetKey()
-		if r.find(key) != nil {
+		if r.find(key) != nil || r.cfg.OnlyResponses && !responsekey.Is(key) {
 			continue
 		}
 		message, content, err := disk.Find(ctx, r.name, key)

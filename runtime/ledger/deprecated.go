@@ -1,6 +1,10 @@
 package ledger
 
-import "time"
+import (
+	"time"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
 
 // Remains is the former name of [OfflineState].
 //
@@ -26,3 +30,16 @@ var ErrGivenUp = ErrClusterReplaced
 //
 // Deprecated: Use [ExpiryWait].
 func CertainlyOver(lease time.Duration) time.Duration { return ExpiryWait(lease) }
+
+// CopyNumbers returns an owner's fate of an item with the numbers that draws have stored in the replica's
+// fate. It also returns those numbers, by Draw.Part.
+//
+// Deprecated: Use [Drawn] and [WithDrawn].
+func CopyNumbers(own, replica *pb.Fate, draws []*pb.Draw) (*pb.Fate, map[uint32][]*pb.Number) {
+	drawn := Drawn(replica, draws)
+	byPart := map[uint32][]*pb.Number{}
+	for _, d := range draws {
+		byPart[d.Part] = drawn[d.MessageId]
+	}
+	return WithDrawn(own, drawn), byPart
+}

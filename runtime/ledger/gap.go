@@ -34,8 +34,12 @@ func (m *Machine) doubtUnfinished() {
 // doubtSends resets the progress at each port to NONE, which means that it may have the message.
 func doubtSends(d *pb.FateDetails) {
 	for _, p := range d.GetProgress() {
-		if p.State != pb.Progress_STAGED { // a receipt can be published only once
+		// A receipt can be published only once, and an answered call is not repeated.
+		if p.State != pb.Progress_STAGED && p.State != pb.Progress_ANSWERED {
 			p.State = pb.Progress_NONE
+		}
+		if result := p.GetResult().GetFate(); result != nil {
+			changeDetails(result, doubtSends)
 		}
 	}
 	for _, part := range d.GetParts().GetOpen() {

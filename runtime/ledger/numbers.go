@@ -51,7 +51,7 @@ func (m *Machine) applyDraws(changes []*pb.FateChange) {
 			continue
 		}
 		if fate := m.s.Locations[c.GetLocation()].GetFates()[c.GetKey()]; fate != nil {
-			m.setFate(c.GetLocation(), c.GetKey(), withDraws(fate, draws, m.draw))
+			m.setFate(c.GetLocation(), c.GetKey(), WithDrawn(fate, numbersOf(fate, draws, m.draw)))
 		}
 		draws = nil
 	}
@@ -79,46 +79,55 @@ func (m *Machine) draw(fate *pb.Fate, d *pb.Draw) (drawn []*pb.Number) {
 	return drawn
 }
 
-// CopyNumbers returns an owner's fate of an item with the numbers that draws have stored in the replica's
-// fate. It also returns those numbers, by Draw.Part.
-func CopyNumbers(own, replica *pb.Fate, draws []*pb.Draw) (*pb.Fate, map[uint32][]*pb.Number) {
-	stored := fatesByPart(replica, replica.GetParts())
-	drawn := map[uint32][]*pb.Number{}
-	next := withDraws(own, draws, func(_ *pb.Fate, d *pb.Draw) (found []*pb.Number) {
+// Drawn returns the numbers that draws have stored in an item's fate, by message ID.
+func Drawn(item *pb.Fate, draws []*pb.Draw) map[string][]*pb.Number {
+	return numbersOf(item, draws, func(f *pb.Fate, d *pb.Draw) (found []*pb.Number) {
 		for _, wanted := range d.Numbers {
-			if n := FindNumber(stored[d.Part], wanted); n != nil && stored[d.Part].MessageId == d.MessageId {
+			if n := FindNumber(f, wanted); n != nil {
 				found = append(found, n)
 			}
 		}
-		drawn[d.Part] = found
 		return found
 	})
-	return next, drawn
 }
 
-// withDraws returns a copy of an item's fate in which the message of each draw has further numbers.
-func withDraws(item *pb.Fate, draws []*pb.Draw, numbers func(*pb.Fate, *pb.Draw) []*pb.Number) *pb.Fate {
-	next := clone(item)
-	parts := next.GetParts()
-	fates := fatesByPart(next, parts)
+// numbersOf calls numbers, in order, for each draw whose message is the item or one of its parts or
+// results. It returns the results by message ID.
+func numbersOf(item *pb.Fate, draws []*pb.Draw, numbers func(*pb.Fate, *pb.Draw) []*pb.Number) map[string][]*pb.Number {
+	fates := map[string]*pb.Fate{}
+	for f := range item.Tree() {
+		fates[f.MessageId] = f
+	}
+	all := map[string][]*pb.Number{}
 	for _, d := range draws {
-		if fate := fates[d.Part]; fate != nil {
-			addNumbers(fate, numbers(fate, d))
+		if f := fates[d.MessageId]; f != nil {
+			more := numbers(f, d)
+			all[d.MessageId] = append(all[d.MessageId], more...)
+			fates[d.MessageId] = WithNumbers(f, more) // a repeated draw must find them
 		}
 	}
-	if parts != nil {
-		changeDetails(next, func(d *pb.FateDetails) { d.Parts = parts })
-	}
-	return next
+	return all
 }
 
-// fatesByPart indexes the fates of an item and its open parts by Draw.Part.
-func fatesByPart(item *pb.Fate, parts *pb.Parts) map[uint32]*pb.Fate {
-	fates := map[uint32]*pb.Fate{0: item}
-	for _, p := range parts.GetOpen() {
-		fates[p.GetIndex()+1] = p.GetFate()
+// WithDrawn returns a copy of a fate in which the message, its parts and its results have the further
+// numbers that drawn has for their IDs. f may be nil.
+func WithDrawn(f *pb.Fate, drawn map[string][]*pb.Number) *pb.Fate {
+	if f == nil {
+		return nil
 	}
-	return fates
+	next := clone(f)
+	changeDetails(next, func(d *pb.FateDetails) {
+		d.Numbers = append(d.Numbers, drawn[f.MessageId]...)
+		for _, p := range d.GetParts().GetOpen() {
+			p.Fate = WithDrawn(p.Fate, drawn)
+		}
+		for _, p := range d.Progress {
+			if p.Result != nil {
+				p.Result.Fate = WithDrawn(p.Result.Fate, drawn)
+			}
+		}
+	})
+	return next
 }
 
 // FindNumber returns a message's number with the wanted port, counter and key, or nil. A message that

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -53,13 +54,19 @@ func permitResend(next, suspended *pb.Fate) {
 		if was == nil && !wasTarget {
 			state = pb.Progress_UNSENT // the operator has named another port
 		}
-		setProgress(next, &pb.Progress{Port: port, State: state, Serial: was.GetSerial() + 1, Output: was.GetOutput()})
+		setProgress(next, &pb.Progress{Port: port, State: state, Serial: was.GetSerial() + 1, Output: was.GetOutput(), Result: was.GetResult()})
 	}
+	changeResults(next, func(p *pb.Progress) {
+		if was := suspended.ProgressAt(p.Port).GetResult().GetFate(); was != nil {
+			permitResend(p.Result.Fate, was)
+		}
+	})
 }
 
 func setProgress(f *pb.Fate, p *pb.Progress) {
 	changeDetails(f, func(d *pb.FateDetails) {
 		d.Progress = append(slices.DeleteFunc(d.Progress, func(other *pb.Progress) bool { return other.Port == p.GetPort() }), p)
+		d.ResponseOn = cmp.Or(p.GetResult().GetKeptOn(), p.GetResult().GetFate().GetResponseOn(), d.ResponseOn)
 	})
 }
 

@@ -49,7 +49,7 @@ func withoutRedirect(was *pb.Fate) *pb.Fate {
 		return was
 	}
 	mayHaveMessage := func(port string) bool {
-		return was.FailureAt(port) != nil && was.ProgressAt(port).GetState() != pb.Progress_UNSENT
+		return was.FailureAt(port) != nil && !was.ProgressAt(port).IsUnsent()
 	}
 	if slices.ContainsFunc(was.Pending, mayHaveMessage) {
 		return was

@@ -96,6 +96,9 @@ func partsChanged(now *pb.Fate, c *pb.PartsChange, epoch uint64) (*pb.Fate, erro
 	if TracksParts(now) {
 		addPartDeliveries(details, c)
 	}
+	for _, p := range to.GetOpen() {
+		details.ResponseOn = cmp.Or(p.GetFate().GetResponseOn(), details.ResponseOn)
+	}
 	details.Parts = parts
 	details.Steps = c.GetSteps()
 	next := clone(now)

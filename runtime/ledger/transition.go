@@ -20,7 +20,8 @@ import (
 //
 // Adopt moves an unknown or INTENDED item to DISCARDED. Progress, Notice and Acknowledged do not
 // change the state. An item that is split becomes DELIVERED with the Parts change that finishes its
-// last part; each open part has a fate of its own, with the same transitions.
+// last part; each open part has a fate of its own, with the same transitions. So has the result of a
+// port that responds, in that port's progress.
 //
 // Changes are idempotent, so they can be retried after an indeterminate result. A nil fate is an
 // unknown item. NextFate never modifies now. epoch and atMs come from the command that carries
@@ -267,7 +268,10 @@ func unsuspend(next *pb.Fate, state pb.Fate_State) *pb.Fate {
 func resumed(now *pb.Fate, port string) *pb.Fate {
 	next := clone(now)
 	resumeParts(next, port)
-	if port != "" {
+	remaining := resumeResults(next, port)
+	onlyResults := len(remaining) > 0 && len(remaining) == len(next.Pending)
+	if port != "" && !onlyResults {
+		next.Pending = without(next.Pending, remaining...)
 		if len(next.Pending)+len(next.Delivered) == 0 { // a message's only port uses the message ID
 			changeSeeds(next, func(s *pb.DeliverySeeds) { s.Set(port, "") })
 		}
@@ -277,7 +281,7 @@ func resumed(now *pb.Fate, port string) *pb.Fate {
 		}
 		// The other ports are waived: the item may leave its source although they never get it.
 		changeDetails(next, func(d *pb.FateDetails) { d.Waived = append(d.Waived, without(next.Pending, port)...) })
-		next.Pending = without([]string{port}, next.Delivered...)
+		next.Pending = append(without([]string{port}, next.Delivered...), remaining...)
 	}
 	return completeDelivery(unsuspend(next, pb.Fate_INTENDED)) // the last port may have acknowledged late
 }

@@ -87,13 +87,13 @@ func (u Undecided) change(record, key string, was, is *pb.Fate) {
 	of := unique.Make(record)
 	if isUndecided(was) {
 		u.byAge.remove(indexEntry{of, key, was})
-		if was.GetKeptOn() != "" {
+		if was.OnlyOn() != "" {
 			u.kept.remove(indexEntry{of, key, was})
 		}
 	}
 	if isUndecided(is) {
 		u.byAge.add(indexEntry{of, key, is})
-		if is.GetKeptOn() != "" {
+		if is.OnlyOn() != "" {
 			u.kept.add(indexEntry{of, key, is})
 		}
 	}

@@ -152,7 +152,7 @@ func keptWarnings(undecided ledger.Undecided) (warnings []string) {
 	counts := map[string]int{}
 	for item := range undecided.Kept() {
 		if item.Fate.GetState() != pb.Fate_DISCARDED {
-			counts[item.Fate.GetKeptOn()]++
+			counts[item.Fate.OnlyOn()]++
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(counts)) {

@@ -20,6 +20,7 @@ func exchangeLocation(name string, l config.ReceiveLocation, routes *route.Table
 		KeepSuspended: l.Keep == config.KeepSuspended, KeepShared: l.Keep == config.KeepCluster,
 		PollItems: l.Schedule.MaxItems, PollBytes: l.Schedule.MaxBytes,
 		Timetable: timetable(l.Schedule), SkipBadParts: l.OnBadPart == config.FailPart, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom,
+		SettleAfter: l.SettleAfter,
 	}
 	if len(l.To) == 0 {
 		out.Route = func(properties map[string]string) ([]string, error) {

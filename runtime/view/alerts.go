@@ -55,7 +55,7 @@ func (x *items) portsInDoubt(u ledger.Undecided) map[string][]string {
 		if !interrupted && !i.Fate.GetRecall() {
 			continue
 		}
-		for _, port := range i.Fate.GetPending() {
+		for _, port := range i.Fate.AwaitedPorts() {
 			if !slices.Contains(ports[r.name], port) {
 				ports[r.name] = append(ports[r.name], port)
 			}

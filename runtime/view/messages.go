@@ -309,9 +309,15 @@ func (v *View) Selected(ctx context.Context, o api.MessageCommand) (chosen []api
 		byID[id] = api.Message{}
 	}
 	var split []string
+	chainOf := map[string]string{}
 	for i := range x.all() {
 		if state := i.Fate.GetState(); (state == pb.Fate_INTENDED || state == pb.Fate_SUSPENDED) && i.Fate.GetParts().IsSplit() {
 			split = append(split, i.Fate.GetMessageId())
+		}
+		for id := range openResults(i.Fate) {
+			if _, named := byID[id]; named {
+				chainOf[id] = i.Fate.GetMessageId()
+			}
 		}
 		if _, named := byID[i.Fate.GetMessageId()]; named && !x.skips(&api.MessageFilter{State: api.MessageDelivered}, i) {
 			byID[i.Fate.GetMessageId()] = x.message(i)
@@ -319,6 +325,8 @@ func (v *View) Selected(ctx context.Context, o api.MessageCommand) (chosen []api
 	}
 	for _, id := range o.IDs {
 		switch m := byID[id]; {
+		case chainOf[id] != "":
+			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: "it is a result of message " + chainOf[id] + "; use that ID, which applies to its whole chain"})
 		case m.ID == "":
 			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: explainUnknown(id, split)})
 		case m.State != api.MessageSuspended && m.State != api.MessageInFlight && m.State != api.MessageInDoubt && !m.Former:

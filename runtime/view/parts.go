@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
@@ -22,21 +23,17 @@ func isOpenPart(m *api.Message) bool { return strings.HasPrefix(m.Where, inItem)
 
 // itemKey returns the key of a message's item. A part's key has the part's number appended.
 func itemKey(m *api.Message) string {
+	if key, ok := chainKey(m.Key, m.ID, m.Context); ok {
+		return key
+	}
 	if i := strings.LastIndex(m.Key, "#"); i >= 0 && isOpenPart(m) {
 		return m.Key[:i]
 	}
 	return m.Key
 }
 
-// addParts adds the ports and the progress of an unfinished item's parts to its message.
+// addParts adds the progress of an unfinished item's parts to its message.
 func addParts(m *api.Message, parts *pb.Parts) {
-	for _, p := range parts.GetOpen() {
-		for _, port := range p.GetFate().GetPending() {
-			if !slices.Contains(m.Pending, port) {
-				m.Pending = append(m.Pending, port)
-			}
-		}
-	}
 	if m.Reason == "" && parts.GetCount() > 0 {
 		m.Reason = fmt.Sprintf("%d of %d parts are finished", parts.Finished(), parts.GetCount())
 	}
@@ -50,6 +47,7 @@ type splitItem struct {
 
 // describeParts corrects the messages that were built from the histories of unfinished parts.
 func (x *items) describeParts(messages []api.Message, records []tracking.Record) {
+	x.describeResults(messages, records)
 	var parents []tracking.Record
 	for i := range records {
 		r := &records[i]
@@ -65,7 +63,7 @@ func (x *items) describeParts(messages []api.Message, records []tracking.Record)
 		items[id] = splitItem{x.message(i), i.Fate.GetParts()}
 	}
 	for i := range records {
-		if r := &records[i]; r.State != tracking.StateSettled {
+		if r := &records[i]; r.State != tracking.StateSettled && !responsekey.Is(r.Key) {
 			if parent, index := pipeline.ParentOf(r.Message, r.Context); parent != "" {
 				items[parent].describePart(&messages[i], index, r.State)
 			}

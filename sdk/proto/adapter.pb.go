@@ -3762,7 +3762,10 @@ type Response struct {
 	Spooled *Part `protobuf:"bytes,5,opt,name=spooled,proto3" json:"spooled,omitempty"`
 	// The properties that tell the outcome, such as a status code: at most 256 bytes, and without
 	// content or secrets, because the ledger stores them. They can come with lost.
-	Summary       map[string]string `protobuf:"bytes,6,rep,name=summary,proto3" json:"summary,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Summary map[string]string `protobuf:"bytes,6,rep,name=summary,proto3" json:"summary,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The send has changed nothing at the destination, so the runtime may repeat it instead of storing
+	// the response.
+	ReadOnly      bool `protobuf:"varint,7,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3837,6 +3840,13 @@ func (x *Response) GetSummary() map[string]string {
 		return x.Summary
 	}
 	return nil
+}
+
+func (x *Response) GetReadOnly() bool {
+	if x != nil {
+		return x.ReadOnly
+	}
+	return false
 }
 
 // Listing reports the current items of a polled source. A long listing is split into
@@ -7276,14 +7286,15 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"SenderLeft\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
-	"\x06serial\x18\x03 \x01(\x04R\x06serial\"\x8e\x03\n" +
+	"\x06serial\x18\x03 \x01(\x04R\x06serial\"\xab\x03\n" +
 	"\bResponse\x12!\n" +
 	"\fcontent_type\x18\x01 \x01(\tR\vcontentType\x12\x12\n" +
 	"\x04body\x18\x02 \x01(\fR\x04body\x12D\n" +
 	"\acontext\x18\x03 \x03(\v2*.fairlead.adapter.v1.Response.ContextEntryR\acontext\x12\x12\n" +
 	"\x04lost\x18\x04 \x01(\tR\x04lost\x123\n" +
 	"\aspooled\x18\x05 \x01(\v2\x19.fairlead.adapter.v1.PartR\aspooled\x12D\n" +
-	"\asummary\x18\x06 \x03(\v2*.fairlead.adapter.v1.Response.SummaryEntryR\asummary\x1a:\n" +
+	"\asummary\x18\x06 \x03(\v2*.fairlead.adapter.v1.Response.SummaryEntryR\asummary\x12\x1b\n" +
+	"\tread_only\x18\a \x01(\bR\breadOnly\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a:\n" +

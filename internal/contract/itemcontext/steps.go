@@ -35,6 +35,8 @@ const (
 	// ResponseCall numbers the calls of a chain, from 1. A response that has it is stored together with
 	// its request, and takes the port's current response steps and routes.
 	ResponseCall = "fairlead.response_call"
+	// ItemID is the ID of the message with which the chain began, and which stays at its source until it ends.
+	ItemID = "fairlead.item_id"
 )
 
 // OfResponse returns the properties that a port's response gets from its message. Those of adapters
@@ -62,7 +64,7 @@ func NextCall(message map[string]string) string {
 }
 
 // StepProperties lists the properties above.
-var StepProperties = []string{Filename, ParentID, Part, Parts, Position, ErrorReason, ErrorStep, ErrorPosition, ErrorPort, ResponseOf, ResponsePort, ResponseCall}
+var StepProperties = []string{Filename, ParentID, Part, Parts, Position, ErrorReason, ErrorStep, ErrorPosition, ErrorPort, ResponseOf, ResponsePort, ResponseCall, ItemID}
 
 // FileName returns a message's file name. It returns bodyName if no property has one.
 func FileName(context map[string]string, bodyName string) string {

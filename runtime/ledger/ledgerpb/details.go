@@ -320,20 +320,20 @@ func (x *Fate) GetDeliveries() (all []*Delivery) {
 // HasUnconfirmedSend reports whether a port may have the message, or one of its parts, without the
 // ledger having its confirmation. After a gap, the open parts are not the only candidates.
 func (x *Fate) HasUnconfirmedSend() bool {
-	if parts := x.GetParts(); parts.IsSplit() && x.GetGap() == FateDetails_NONE {
-		return slices.ContainsFunc(parts.GetOpen(), func(p *OpenPart) bool { return !p.GetFate().IsUnsent() })
+	if x.GetGap() == FateDetails_NONE {
+		return len(x.UnconfirmedPorts()) > 0
 	}
 	return !x.IsUnsent()
 }
 
 // IsUnsent reports whether the ledger rules out that a pending port has the message, or that any
-// port has a part of it.
+// port has a part or a result of it.
 func (x *Fate) IsUnsent() bool {
 	if parts := x.GetParts(); parts.IsSplit() {
 		return parts.isUnsent()
 	}
 	for _, port := range x.GetPending() {
-		if x.ProgressAt(port).GetState() != Progress_UNSENT {
+		if !x.ProgressAt(port).IsUnsent() {
 			return false
 		}
 	}

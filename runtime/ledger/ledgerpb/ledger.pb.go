@@ -143,6 +143,9 @@ const (
 	Progress_STAGED Progress_State = 2
 	// An operator has resumed the message: it is sent once, even if the port may have it.
 	Progress_RESUMED Progress_State = 3
+	// Since version 8: the port has the message, and stays pending until its result is delivered.
+	// A lookup has no effect, so it becomes UNSENT instead.
+	Progress_ANSWERED Progress_State = 4
 )
 
 // Enum value maps for Progress_State.
@@ -152,12 +155,14 @@ var (
 		1: "UNSENT",
 		2: "STAGED",
 		3: "RESUMED",
+		4: "ANSWERED",
 	}
 	Progress_State_value = map[string]int32{
-		"NONE":    0,
-		"UNSENT":  1,
-		"STAGED":  2,
-		"RESUMED": 3,
+		"NONE":     0,
+		"UNSENT":   1,
+		"STAGED":   2,
+		"RESUMED":  3,
+		"ANSWERED": 4,
 	}
 )
 
@@ -234,7 +239,7 @@ func (x OrderItems_Order) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OrderItems_Order.Descriptor instead.
 func (OrderItems_Order) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61, 0}
 }
 
 type Fate_State int32
@@ -292,7 +297,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{108, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{109, 0}
 }
 
 type FateDetails_Gap int32
@@ -343,7 +348,7 @@ func (x FateDetails_Gap) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FateDetails_Gap.Descriptor instead.
 func (FateDetails_Gap) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{109, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110, 0}
 }
 
 type EditCounter_Action int32
@@ -392,7 +397,7 @@ func (x EditCounter_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EditCounter_Action.Descriptor instead.
 func (EditCounter_Action) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{121, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{122, 0}
 }
 
 type Command struct {
@@ -4868,7 +4873,9 @@ type Progress struct {
 	// The marker of the message's batch, which may exist at the destination. It is evidence only with STAGED.
 	Marker string `protobuf:"bytes,7,opt,name=marker,proto3" json:"marker,omitempty"`
 	// With UNSENT or STAGED: the message was prepared before its turn in an ordered flow. With STAGED, it may have been published since.
-	Early         bool `protobuf:"varint,8,opt,name=early,proto3" json:"early,omitempty"`
+	Early bool `protobuf:"varint,8,opt,name=early,proto3" json:"early,omitempty"`
+	// Since version 8: set once the port has responded.
+	Result        *Result `protobuf:"bytes,9,opt,name=result,proto3" json:"result,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4959,6 +4966,86 @@ func (x *Progress) GetEarly() bool {
 	return false
 }
 
+func (x *Progress) GetResult() *Result {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+// Result is the message that a port's response has become. Its fate is inside that of the message
+// that was sent, so an item is delivered only when its whole chain is.
+type Result struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	MessageId string                 `protobuf:"bytes,1,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
+	// Unset until the result's intent is committed.
+	Fate *Fate `protobuf:"bytes,2,opt,name=fate,proto3" json:"fate,omitempty"`
+	// The node that has the only copy of the response, if any.
+	KeptOn string `protobuf:"bytes,3,opt,name=kept_on,json=keptOn,proto3" json:"kept_on,omitempty"`
+	// The item was suspended because its owner could not find the response.
+	Missing       bool `protobuf:"varint,4,opt,name=missing,proto3" json:"missing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Result) Reset() {
+	*x = Result{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Result) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Result) ProtoMessage() {}
+
+func (x *Result) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Result.ProtoReflect.Descriptor instead.
+func (*Result) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *Result) GetMessageId() string {
+	if x != nil {
+		return x.MessageId
+	}
+	return ""
+}
+
+func (x *Result) GetFate() *Fate {
+	if x != nil {
+		return x.Fate
+	}
+	return nil
+}
+
+func (x *Result) GetKeptOn() string {
+	if x != nil {
+		return x.KeptOn
+	}
+	return ""
+}
+
+func (x *Result) GetMissing() bool {
+	if x != nil {
+		return x.Missing
+	}
+	return false
+}
+
 // TakeOver moves an item's fate after a deployment has moved the item to another location.
 type TakeOver struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4972,7 +5059,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4984,7 +5071,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4997,7 +5084,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TakeOver) GetFrom() string {
@@ -5036,7 +5123,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5048,7 +5135,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5061,7 +5148,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Notice) GetKind() string {
@@ -5115,7 +5202,7 @@ type Redirect struct {
 
 func (x *Redirect) Reset() {
 	*x = Redirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5127,7 +5214,7 @@ func (x *Redirect) String() string {
 func (*Redirect) ProtoMessage() {}
 
 func (x *Redirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5140,7 +5227,7 @@ func (x *Redirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redirect.ProtoReflect.Descriptor instead.
 func (*Redirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Redirect) GetFrom() string {
@@ -5191,7 +5278,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5203,7 +5290,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5216,7 +5303,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Delivered) GetPorts() []string {
@@ -5251,7 +5338,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5263,7 +5350,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5276,7 +5363,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Delivery) GetPort() string {
@@ -5317,7 +5404,7 @@ type Suspend struct {
 
 func (x *Suspend) Reset() {
 	*x = Suspend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5329,7 +5416,7 @@ func (x *Suspend) String() string {
 func (*Suspend) ProtoMessage() {}
 
 func (x *Suspend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5342,7 +5429,7 @@ func (x *Suspend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspend.ProtoReflect.Descriptor instead.
 func (*Suspend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Suspend) GetReason() string {
@@ -5410,7 +5497,7 @@ type Acknowledged struct {
 
 func (x *Acknowledged) Reset() {
 	*x = Acknowledged{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5422,7 +5509,7 @@ func (x *Acknowledged) String() string {
 func (*Acknowledged) ProtoMessage() {}
 
 func (x *Acknowledged) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5435,7 +5522,7 @@ func (x *Acknowledged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acknowledged.ProtoReflect.Descriptor instead.
 func (*Acknowledged) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
 }
 
 // Attempt is one failed send attempt.
@@ -5450,7 +5537,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5462,7 +5549,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5475,7 +5562,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Attempt) GetAtMs() int64 {
@@ -5511,7 +5598,7 @@ type Adopt struct {
 
 func (x *Adopt) Reset() {
 	*x = Adopt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5523,7 +5610,7 @@ func (x *Adopt) String() string {
 func (*Adopt) ProtoMessage() {}
 
 func (x *Adopt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5536,7 +5623,7 @@ func (x *Adopt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adopt.ProtoReflect.Descriptor instead.
 func (*Adopt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Adopt) GetMessageId() string {
@@ -5568,7 +5655,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5580,7 +5667,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5593,7 +5680,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 type Forget struct {
@@ -5604,7 +5691,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5616,7 +5703,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5629,7 +5716,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 // OrderItems is an operator's decision about suspended items. Each item is handled independently:
@@ -5648,7 +5735,7 @@ type OrderItems struct {
 
 func (x *OrderItems) Reset() {
 	*x = OrderItems{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5660,7 +5747,7 @@ func (x *OrderItems) String() string {
 func (*OrderItems) ProtoMessage() {}
 
 func (x *OrderItems) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5673,7 +5760,7 @@ func (x *OrderItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderItems.ProtoReflect.Descriptor instead.
 func (*OrderItems) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *OrderItems) GetOrder() OrderItems_Order {
@@ -5715,7 +5802,7 @@ type ItemRef struct {
 
 func (x *ItemRef) Reset() {
 	*x = ItemRef{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5727,7 +5814,7 @@ func (x *ItemRef) String() string {
 func (*ItemRef) ProtoMessage() {}
 
 func (x *ItemRef) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5740,7 +5827,7 @@ func (x *ItemRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemRef.ProtoReflect.Descriptor instead.
 func (*ItemRef) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ItemRef) GetLocation() string {
@@ -5776,7 +5863,7 @@ type SetEndpoint struct {
 
 func (x *SetEndpoint) Reset() {
 	*x = SetEndpoint{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5788,7 +5875,7 @@ func (x *SetEndpoint) String() string {
 func (*SetEndpoint) ProtoMessage() {}
 
 func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5801,7 +5888,7 @@ func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEndpoint.ProtoReflect.Descriptor instead.
 func (*SetEndpoint) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SetEndpoint) GetName() string {
@@ -5841,7 +5928,7 @@ type ReleaseLocation struct {
 
 func (x *ReleaseLocation) Reset() {
 	*x = ReleaseLocation{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5853,7 +5940,7 @@ func (x *ReleaseLocation) String() string {
 func (*ReleaseLocation) ProtoMessage() {}
 
 func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5866,7 +5953,7 @@ func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLocation.ProtoReflect.Descriptor instead.
 func (*ReleaseLocation) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ReleaseLocation) GetLocation() string {
@@ -5915,7 +6002,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5927,7 +6014,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5940,7 +6027,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Hold) GetBackupMs() int64 {
@@ -5997,7 +6084,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6009,7 +6096,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6022,7 +6109,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Backup) GetAtMs() int64 {
@@ -6092,7 +6179,7 @@ type PauseFates struct {
 
 func (x *PauseFates) Reset() {
 	*x = PauseFates{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6104,7 +6191,7 @@ func (x *PauseFates) String() string {
 func (*PauseFates) ProtoMessage() {}
 
 func (x *PauseFates) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6117,7 +6204,7 @@ func (x *PauseFates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseFates.ProtoReflect.Descriptor instead.
 func (*PauseFates) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PauseFates) GetResume() bool {
@@ -6150,7 +6237,7 @@ type QueueImport struct {
 
 func (x *QueueImport) Reset() {
 	*x = QueueImport{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6162,7 +6249,7 @@ func (x *QueueImport) String() string {
 func (*QueueImport) ProtoMessage() {}
 
 func (x *QueueImport) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6175,7 +6262,7 @@ func (x *QueueImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueImport.ProtoReflect.Descriptor instead.
 func (*QueueImport) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *QueueImport) GetGeneration() string {
@@ -6238,7 +6325,7 @@ type DecideQueueImport struct {
 
 func (x *DecideQueueImport) Reset() {
 	*x = DecideQueueImport{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6250,7 +6337,7 @@ func (x *DecideQueueImport) String() string {
 func (*DecideQueueImport) ProtoMessage() {}
 
 func (x *DecideQueueImport) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6263,7 +6350,7 @@ func (x *DecideQueueImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideQueueImport.ProtoReflect.Descriptor instead.
 func (*DecideQueueImport) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *DecideQueueImport) GetGeneration() string {
@@ -6283,7 +6370,7 @@ type FinishQueueImport struct {
 
 func (x *FinishQueueImport) Reset() {
 	*x = FinishQueueImport{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6295,7 +6382,7 @@ func (x *FinishQueueImport) String() string {
 func (*FinishQueueImport) ProtoMessage() {}
 
 func (x *FinishQueueImport) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6308,7 +6395,7 @@ func (x *FinishQueueImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishQueueImport.ProtoReflect.Descriptor instead.
 func (*FinishQueueImport) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *FinishQueueImport) GetLost() []string {
@@ -6331,7 +6418,7 @@ type BackupSource struct {
 
 func (x *BackupSource) Reset() {
 	*x = BackupSource{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6343,7 +6430,7 @@ func (x *BackupSource) String() string {
 func (*BackupSource) ProtoMessage() {}
 
 func (x *BackupSource) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6356,7 +6443,7 @@ func (x *BackupSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupSource.ProtoReflect.Descriptor instead.
 func (*BackupSource) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *BackupSource) GetTls() bool {
@@ -6396,7 +6483,7 @@ type SetSecret struct {
 
 func (x *SetSecret) Reset() {
 	*x = SetSecret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6408,7 +6495,7 @@ func (x *SetSecret) String() string {
 func (*SetSecret) ProtoMessage() {}
 
 func (x *SetSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6421,7 +6508,7 @@ func (x *SetSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSecret.ProtoReflect.Descriptor instead.
 func (*SetSecret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SetSecret) GetName() string {
@@ -6467,7 +6554,7 @@ type SetKey struct {
 
 func (x *SetKey) Reset() {
 	*x = SetKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6479,7 +6566,7 @@ func (x *SetKey) String() string {
 func (*SetKey) ProtoMessage() {}
 
 func (x *SetKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6492,7 +6579,7 @@ func (x *SetKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetKey.ProtoReflect.Descriptor instead.
 func (*SetKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SetKey) GetRecipient() string {
@@ -6534,7 +6621,7 @@ type ShareKey struct {
 
 func (x *ShareKey) Reset() {
 	*x = ShareKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6546,7 +6633,7 @@ func (x *ShareKey) String() string {
 func (*ShareKey) ProtoMessage() {}
 
 func (x *ShareKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6559,7 +6646,7 @@ func (x *ShareKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareKey.ProtoReflect.Descriptor instead.
 func (*ShareKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ShareKey) GetRecipient() string {
@@ -6587,7 +6674,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6599,7 +6686,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6612,7 +6699,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Note) GetKind() string {
@@ -6643,7 +6730,7 @@ type SetToken struct {
 
 func (x *SetToken) Reset() {
 	*x = SetToken{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6655,7 +6742,7 @@ func (x *SetToken) String() string {
 func (*SetToken) ProtoMessage() {}
 
 func (x *SetToken) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6668,7 +6755,7 @@ func (x *SetToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetToken.ProtoReflect.Descriptor instead.
 func (*SetToken) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SetToken) GetName() string {
@@ -6711,7 +6798,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6723,7 +6810,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6736,7 +6823,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Token) GetRole() string {
@@ -6821,7 +6908,7 @@ type EditGrants struct {
 
 func (x *EditGrants) Reset() {
 	*x = EditGrants{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6833,7 +6920,7 @@ func (x *EditGrants) String() string {
 func (*EditGrants) ProtoMessage() {}
 
 func (x *EditGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6846,7 +6933,7 @@ func (x *EditGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditGrants.ProtoReflect.Descriptor instead.
 func (*EditGrants) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *EditGrants) GetApplication() string {
@@ -6880,7 +6967,7 @@ type ApplicationGrants struct {
 
 func (x *ApplicationGrants) Reset() {
 	*x = ApplicationGrants{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6892,7 +6979,7 @@ func (x *ApplicationGrants) String() string {
 func (*ApplicationGrants) ProtoMessage() {}
 
 func (x *ApplicationGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6905,7 +6992,7 @@ func (x *ApplicationGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplicationGrants.ProtoReflect.Descriptor instead.
 func (*ApplicationGrants) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ApplicationGrants) GetEntries() []string {
@@ -6928,7 +7015,7 @@ type Vault struct {
 
 func (x *Vault) Reset() {
 	*x = Vault{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6940,7 +7027,7 @@ func (x *Vault) String() string {
 func (*Vault) ProtoMessage() {}
 
 func (x *Vault) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6953,7 +7040,7 @@ func (x *Vault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vault.ProtoReflect.Descriptor instead.
 func (*Vault) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Vault) GetRecipient() string {
@@ -6995,7 +7082,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7007,7 +7094,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7020,7 +7107,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Share) GetRecipient() string {
@@ -7048,7 +7135,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7060,7 +7147,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7073,7 +7160,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -7149,7 +7236,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7161,7 +7248,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7174,7 +7261,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *State) GetSessions() map[string]*Session {
@@ -7425,7 +7512,7 @@ type ItemLocks struct {
 
 func (x *ItemLocks) Reset() {
 	*x = ItemLocks{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7437,7 +7524,7 @@ func (x *ItemLocks) String() string {
 func (*ItemLocks) ProtoMessage() {}
 
 func (x *ItemLocks) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7450,7 +7537,7 @@ func (x *ItemLocks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemLocks.ProtoReflect.Descriptor instead.
 func (*ItemLocks) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ItemLocks) GetByKey() map[string]*ItemLock {
@@ -7472,7 +7559,7 @@ type ItemLock struct {
 
 func (x *ItemLock) Reset() {
 	*x = ItemLock{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7484,7 +7571,7 @@ func (x *ItemLock) String() string {
 func (*ItemLock) ProtoMessage() {}
 
 func (x *ItemLock) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7497,7 +7584,7 @@ func (x *ItemLock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemLock.ProtoReflect.Descriptor instead.
 func (*ItemLock) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ItemLock) GetIncarnation() string {
@@ -7525,7 +7612,7 @@ type Notices struct {
 
 func (x *Notices) Reset() {
 	*x = Notices{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7537,7 +7624,7 @@ func (x *Notices) String() string {
 func (*Notices) ProtoMessage() {}
 
 func (x *Notices) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7550,7 +7637,7 @@ func (x *Notices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notices.ProtoReflect.Descriptor instead.
 func (*Notices) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Notices) GetRecorded() []*RecordedNotice {
@@ -7573,7 +7660,7 @@ type RecordedNotice struct {
 
 func (x *RecordedNotice) Reset() {
 	*x = RecordedNotice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7585,7 +7672,7 @@ func (x *RecordedNotice) String() string {
 func (*RecordedNotice) ProtoMessage() {}
 
 func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7598,7 +7685,7 @@ func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedNotice.ProtoReflect.Descriptor instead.
 func (*RecordedNotice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *RecordedNotice) GetAtMs() int64 {
@@ -7645,7 +7732,7 @@ type Expecting struct {
 
 func (x *Expecting) Reset() {
 	*x = Expecting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7657,7 +7744,7 @@ func (x *Expecting) String() string {
 func (*Expecting) ProtoMessage() {}
 
 func (x *Expecting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7670,7 +7757,7 @@ func (x *Expecting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expecting.ProtoReflect.Descriptor instead.
 func (*Expecting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Expecting) GetByText() map[string]*Expected {
@@ -7695,7 +7782,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7707,7 +7794,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7720,7 +7807,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Expected) GetSinceMs() int64 {
@@ -7768,7 +7855,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7780,7 +7867,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7793,7 +7880,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Draft) GetCommand() string {
@@ -7849,7 +7936,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7861,7 +7948,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7874,7 +7961,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Record) GetLocation() string {
@@ -8008,7 +8095,7 @@ type NameSpan struct {
 
 func (x *NameSpan) Reset() {
 	*x = NameSpan{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8020,7 +8107,7 @@ func (x *NameSpan) String() string {
 func (*NameSpan) ProtoMessage() {}
 
 func (x *NameSpan) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8033,7 +8120,7 @@ func (x *NameSpan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameSpan.ProtoReflect.Descriptor instead.
 func (*NameSpan) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *NameSpan) GetName() string {
@@ -8092,7 +8179,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8104,7 +8191,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8117,7 +8204,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Node) GetOrder() SetNode_Order {
@@ -8158,7 +8245,7 @@ type Host struct {
 
 func (x *Host) Reset() {
 	*x = Host{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8170,7 +8257,7 @@ func (x *Host) String() string {
 func (*Host) ProtoMessage() {}
 
 func (x *Host) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8183,7 +8270,7 @@ func (x *Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host.ProtoReflect.Descriptor instead.
 func (*Host) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Host) GetStopped() bool {
@@ -8213,7 +8300,7 @@ type RecordDrill struct {
 
 func (x *RecordDrill) Reset() {
 	*x = RecordDrill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8225,7 +8312,7 @@ func (x *RecordDrill) String() string {
 func (*RecordDrill) ProtoMessage() {}
 
 func (x *RecordDrill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8238,7 +8325,7 @@ func (x *RecordDrill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDrill.ProtoReflect.Descriptor instead.
 func (*RecordDrill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *RecordDrill) GetHost() string {
@@ -8281,7 +8368,7 @@ type Drill struct {
 
 func (x *Drill) Reset() {
 	*x = Drill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8293,7 +8380,7 @@ func (x *Drill) String() string {
 func (*Drill) ProtoMessage() {}
 
 func (x *Drill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8306,7 +8393,7 @@ func (x *Drill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drill.ProtoReflect.Descriptor instead.
 func (*Drill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Drill) GetAtMs() int64 {
@@ -8368,7 +8455,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8380,7 +8467,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8393,7 +8480,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{96}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -8555,7 +8642,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8567,7 +8654,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8580,7 +8667,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -8786,7 +8873,7 @@ type AdapterStore struct {
 
 func (x *AdapterStore) Reset() {
 	*x = AdapterStore{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8798,7 +8885,7 @@ func (x *AdapterStore) String() string {
 func (*AdapterStore) ProtoMessage() {}
 
 func (x *AdapterStore) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8811,7 +8898,7 @@ func (x *AdapterStore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterStore.ProtoReflect.Descriptor instead.
 func (*AdapterStore) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{98}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *AdapterStore) GetPlatform() string {
@@ -8857,7 +8944,7 @@ type PushedAdapter struct {
 
 func (x *PushedAdapter) Reset() {
 	*x = PushedAdapter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8869,7 +8956,7 @@ func (x *PushedAdapter) String() string {
 func (*PushedAdapter) ProtoMessage() {}
 
 func (x *PushedAdapter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8882,7 +8969,7 @@ func (x *PushedAdapter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushedAdapter.ProtoReflect.Descriptor instead.
 func (*PushedAdapter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{99}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *PushedAdapter) GetName() string {
@@ -8940,7 +9027,7 @@ type PushAdapter struct {
 
 func (x *PushAdapter) Reset() {
 	*x = PushAdapter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8952,7 +9039,7 @@ func (x *PushAdapter) String() string {
 func (*PushAdapter) ProtoMessage() {}
 
 func (x *PushAdapter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8965,7 +9052,7 @@ func (x *PushAdapter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAdapter.ProtoReflect.Descriptor instead.
 func (*PushAdapter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *PushAdapter) GetAdapter() *PushedAdapter {
@@ -9007,7 +9094,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9019,7 +9106,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9032,7 +9119,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -9109,7 +9196,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9121,7 +9208,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9134,7 +9221,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Group) GetName() string {
@@ -9271,7 +9358,7 @@ type SetAddresses struct {
 
 func (x *SetAddresses) Reset() {
 	*x = SetAddresses{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9283,7 +9370,7 @@ func (x *SetAddresses) String() string {
 func (*SetAddresses) ProtoMessage() {}
 
 func (x *SetAddresses) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9296,7 +9383,7 @@ func (x *SetAddresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddresses.ProtoReflect.Descriptor instead.
 func (*SetAddresses) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *SetAddresses) GetIncarnation() string {
@@ -9332,7 +9419,7 @@ type AddressClaim struct {
 
 func (x *AddressClaim) Reset() {
 	*x = AddressClaim{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9344,7 +9431,7 @@ func (x *AddressClaim) String() string {
 func (*AddressClaim) ProtoMessage() {}
 
 func (x *AddressClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9357,7 +9444,7 @@ func (x *AddressClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddressClaim.ProtoReflect.Descriptor instead.
 func (*AddressClaim) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *AddressClaim) GetIncarnation() string {
@@ -9393,7 +9480,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9405,7 +9492,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9418,7 +9505,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -9472,7 +9559,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9484,7 +9571,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9497,7 +9584,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{106}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -9614,7 +9701,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9626,7 +9713,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9639,7 +9726,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{107}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -9679,7 +9766,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9691,7 +9778,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9704,7 +9791,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{108}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -9833,14 +9920,16 @@ type FateDetails struct {
 	// Since version 7. They are dropped once every port has the message.
 	Numbers []*Number `protobuf:"bytes,35,rep,name=numbers,proto3" json:"numbers,omitempty"`
 	// Since version 7.
-	Correction    *Correction `protobuf:"bytes,36,opt,name=correction,proto3" json:"correction,omitempty"`
+	Correction *Correction `protobuf:"bytes,36,opt,name=correction,proto3" json:"correction,omitempty"`
+	// Since version 8: the latest Result.kept_on of any result inside this fate.
+	ResponseOn    string `protobuf:"bytes,40,opt,name=response_on,json=responseOn,proto3" json:"response_on,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9852,7 +9941,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9865,7 +9954,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{109}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -10008,6 +10097,13 @@ func (x *FateDetails) GetCorrection() *Correction {
 	return nil
 }
 
+func (x *FateDetails) GetResponseOn() string {
+	if x != nil {
+		return x.ResponseOn
+	}
+	return ""
+}
+
 // Correction links a message that an operator has replaced with its replacement.
 type Correction struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -10021,7 +10117,7 @@ type Correction struct {
 
 func (x *Correction) Reset() {
 	*x = Correction{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10033,7 +10129,7 @@ func (x *Correction) String() string {
 func (*Correction) ProtoMessage() {}
 
 func (x *Correction) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10046,7 +10142,7 @@ func (x *Correction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Correction.ProtoReflect.Descriptor instead.
 func (*Correction) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Correction) GetReplaces() string {
@@ -10091,7 +10187,7 @@ type ReplaceItem struct {
 
 func (x *ReplaceItem) Reset() {
 	*x = ReplaceItem{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10103,7 +10199,7 @@ func (x *ReplaceItem) String() string {
 func (*ReplaceItem) ProtoMessage() {}
 
 func (x *ReplaceItem) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10116,7 +10212,7 @@ func (x *ReplaceItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceItem.ProtoReflect.Descriptor instead.
 func (*ReplaceItem) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ReplaceItem) GetIncarnation() string {
@@ -10185,7 +10281,7 @@ type DeliverySeeds struct {
 
 func (x *DeliverySeeds) Reset() {
 	*x = DeliverySeeds{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10197,7 +10293,7 @@ func (x *DeliverySeeds) String() string {
 func (*DeliverySeeds) ProtoMessage() {}
 
 func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10210,7 +10306,7 @@ func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *DeliverySeeds) GetOverrides() []*DeliverySeeds_Override {
@@ -10235,7 +10331,7 @@ type BeforeRedirect struct {
 
 func (x *BeforeRedirect) Reset() {
 	*x = BeforeRedirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10247,7 +10343,7 @@ func (x *BeforeRedirect) String() string {
 func (*BeforeRedirect) ProtoMessage() {}
 
 func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10260,7 +10356,7 @@ func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeforeRedirect.ProtoReflect.Descriptor instead.
 func (*BeforeRedirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *BeforeRedirect) GetPending() []string {
@@ -10302,7 +10398,7 @@ type SetDependencies struct {
 
 func (x *SetDependencies) Reset() {
 	*x = SetDependencies{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10314,7 +10410,7 @@ func (x *SetDependencies) String() string {
 func (*SetDependencies) ProtoMessage() {}
 
 func (x *SetDependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10327,7 +10423,7 @@ func (x *SetDependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDependencies.ProtoReflect.Descriptor instead.
 func (*SetDependencies) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *SetDependencies) GetIncarnation() string {
@@ -10357,7 +10453,7 @@ type DependencyState struct {
 
 func (x *DependencyState) Reset() {
 	*x = DependencyState{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10369,7 +10465,7 @@ func (x *DependencyState) String() string {
 func (*DependencyState) ProtoMessage() {}
 
 func (x *DependencyState) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10382,7 +10478,7 @@ func (x *DependencyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DependencyState.ProtoReflect.Descriptor instead.
 func (*DependencyState) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *DependencyState) GetHost() string {
@@ -10427,7 +10523,7 @@ type Counter struct {
 
 func (x *Counter) Reset() {
 	*x = Counter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10439,7 +10535,7 @@ func (x *Counter) String() string {
 func (*Counter) ProtoMessage() {}
 
 func (x *Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10452,7 +10548,7 @@ func (x *Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counter.ProtoReflect.Descriptor instead.
 func (*Counter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{116}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Counter) GetSettings() *CounterSettings {
@@ -10495,7 +10591,7 @@ type CounterSettings struct {
 
 func (x *CounterSettings) Reset() {
 	*x = CounterSettings{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10507,7 +10603,7 @@ func (x *CounterSettings) String() string {
 func (*CounterSettings) ProtoMessage() {}
 
 func (x *CounterSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10520,7 +10616,7 @@ func (x *CounterSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterSettings.ProtoReflect.Descriptor instead.
 func (*CounterSettings) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *CounterSettings) GetPer() string {
@@ -10564,7 +10660,7 @@ type Number struct {
 
 func (x *Number) Reset() {
 	*x = Number{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10576,7 +10672,7 @@ func (x *Number) String() string {
 func (*Number) ProtoMessage() {}
 
 func (x *Number) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10589,7 +10685,7 @@ func (x *Number) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Number.ProtoReflect.Descriptor instead.
 func (*Number) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Number) GetPort() string {
@@ -10633,7 +10729,7 @@ type Draw struct {
 
 func (x *Draw) Reset() {
 	*x = Draw{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10645,7 +10741,7 @@ func (x *Draw) String() string {
 func (*Draw) ProtoMessage() {}
 
 func (x *Draw) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10658,7 +10754,7 @@ func (x *Draw) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draw.ProtoReflect.Descriptor instead.
 func (*Draw) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{119}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Draw) GetMessageId() string {
@@ -10699,7 +10795,7 @@ type Mute struct {
 
 func (x *Mute) Reset() {
 	*x = Mute{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10711,7 +10807,7 @@ func (x *Mute) String() string {
 func (*Mute) ProtoMessage() {}
 
 func (x *Mute) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10724,7 +10820,7 @@ func (x *Mute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mute.ProtoReflect.Descriptor instead.
 func (*Mute) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{120}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Mute) GetKind() string {
@@ -10791,7 +10887,7 @@ type EditCounter struct {
 
 func (x *EditCounter) Reset() {
 	*x = EditCounter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10803,7 +10899,7 @@ func (x *EditCounter) String() string {
 func (*EditCounter) ProtoMessage() {}
 
 func (x *EditCounter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10816,7 +10912,7 @@ func (x *EditCounter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditCounter.ProtoReflect.Descriptor instead.
 func (*EditCounter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{121}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *EditCounter) GetAction() EditCounter_Action {
@@ -10865,7 +10961,7 @@ type DeliverySeeds_Override struct {
 
 func (x *DeliverySeeds_Override) Reset() {
 	*x = DeliverySeeds_Override{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[177]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10877,7 +10973,7 @@ func (x *DeliverySeeds_Override) String() string {
 func (*DeliverySeeds_Override) ProtoMessage() {}
 
 func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[177]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10890,7 +10986,7 @@ func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds_Override.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds_Override) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113, 0}
 }
 
 func (x *DeliverySeeds_Override) GetPort() string {
@@ -11312,7 +11408,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\vPartsChange\x12/\n" +
 	"\x05parts\x18\x01 \x01(\v2\x19.fairlead.ledger.v1.PartsR\x05parts\x12\x1a\n" +
 	"\bfinished\x18\x02 \x03(\rR\bfinished\x12\x14\n" +
-	"\x05steps\x18\x03 \x01(\x06R\x05steps\"\xc6\x02\n" +
+	"\x05steps\x18\x03 \x01(\x06R\x05steps\"\x88\x03\n" +
 	"\bProgress\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x128\n" +
 	"\x05state\x18\x02 \x01(\x0e2\".fairlead.ledger.v1.Progress.StateR\x05state\x12\x18\n" +
@@ -11321,14 +11417,22 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\vdestination\x18\x05 \x01(\x06R\vdestination\x122\n" +
 	"\x06output\x18\x06 \x01(\v2\x1a.fairlead.ledger.v1.OutputR\x06output\x12\x16\n" +
 	"\x06marker\x18\a \x01(\tR\x06marker\x12\x14\n" +
-	"\x05early\x18\b \x01(\bR\x05early\"6\n" +
+	"\x05early\x18\b \x01(\bR\x05early\x122\n" +
+	"\x06result\x18\t \x01(\v2\x1a.fairlead.ledger.v1.ResultR\x06result\"D\n" +
 	"\x05State\x12\b\n" +
 	"\x04NONE\x10\x00\x12\n" +
 	"\n" +
 	"\x06UNSENT\x10\x01\x12\n" +
 	"\n" +
 	"\x06STAGED\x10\x02\x12\v\n" +
-	"\aRESUMED\x10\x03\"d\n" +
+	"\aRESUMED\x10\x03\x12\f\n" +
+	"\bANSWERED\x10\x04\"\x88\x01\n" +
+	"\x06Result\x12\x1d\n" +
+	"\n" +
+	"message_id\x18\x01 \x01(\tR\tmessageId\x12,\n" +
+	"\x04fate\x18\x02 \x01(\v2\x18.fairlead.ledger.v1.FateR\x04fate\x12\x17\n" +
+	"\akept_on\x18\x03 \x01(\tR\x06keptOn\x12\x18\n" +
+	"\amissing\x18\x04 \x01(\bR\amissing\"d\n" +
 	"\bTakeOver\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12,\n" +
 	"\x04fate\x18\x02 \x01(\v2\x18.fairlead.ledger.v1.FateR\x04fate\x12\x16\n" +
@@ -11869,7 +11973,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tDELIVERED\x10\x02\x12\r\n" +
 	"\tSUSPENDED\x10\x03\x12\v\n" +
 	"\aSETTLED\x10\x04\x12\r\n" +
-	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xb7\b\n" +
+	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xd8\b\n" +
 	"\vFateDetails\x12\x1b\n" +
 	"\torder_key\x18\b \x01(\tR\borderKey\x12\x12\n" +
 	"\x04name\x18\v \x01(\tR\x04name\x12F\n" +
@@ -11894,7 +11998,9 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\anumbers\x18# \x03(\v2\x1a.fairlead.ledger.v1.NumberR\anumbers\x12>\n" +
 	"\n" +
 	"correction\x18$ \x01(\v2\x1e.fairlead.ledger.v1.CorrectionR\n" +
-	"correction\x1a:\n" +
+	"correction\x12\x1f\n" +
+	"\vresponse_on\x18( \x01(\tR\n" +
+	"responseOn\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"*\n" +
@@ -12003,7 +12109,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 180)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 181)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
@@ -12061,137 +12167,138 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*OpenPart)(nil),               // 53: fairlead.ledger.v1.OpenPart
 	(*PartsChange)(nil),            // 54: fairlead.ledger.v1.PartsChange
 	(*Progress)(nil),               // 55: fairlead.ledger.v1.Progress
-	(*TakeOver)(nil),               // 56: fairlead.ledger.v1.TakeOver
-	(*Notice)(nil),                 // 57: fairlead.ledger.v1.Notice
-	(*Redirect)(nil),               // 58: fairlead.ledger.v1.Redirect
-	(*Delivered)(nil),              // 59: fairlead.ledger.v1.Delivered
-	(*Delivery)(nil),               // 60: fairlead.ledger.v1.Delivery
-	(*Suspend)(nil),                // 61: fairlead.ledger.v1.Suspend
-	(*Acknowledged)(nil),           // 62: fairlead.ledger.v1.Acknowledged
-	(*Attempt)(nil),                // 63: fairlead.ledger.v1.Attempt
-	(*Adopt)(nil),                  // 64: fairlead.ledger.v1.Adopt
-	(*Settled)(nil),                // 65: fairlead.ledger.v1.Settled
-	(*Forget)(nil),                 // 66: fairlead.ledger.v1.Forget
-	(*OrderItems)(nil),             // 67: fairlead.ledger.v1.OrderItems
-	(*ItemRef)(nil),                // 68: fairlead.ledger.v1.ItemRef
-	(*SetEndpoint)(nil),            // 69: fairlead.ledger.v1.SetEndpoint
-	(*ReleaseLocation)(nil),        // 70: fairlead.ledger.v1.ReleaseLocation
-	(*Hold)(nil),                   // 71: fairlead.ledger.v1.Hold
-	(*Backup)(nil),                 // 72: fairlead.ledger.v1.Backup
-	(*PauseFates)(nil),             // 73: fairlead.ledger.v1.PauseFates
-	(*QueueImport)(nil),            // 74: fairlead.ledger.v1.QueueImport
-	(*DecideQueueImport)(nil),      // 75: fairlead.ledger.v1.DecideQueueImport
-	(*FinishQueueImport)(nil),      // 76: fairlead.ledger.v1.FinishQueueImport
-	(*BackupSource)(nil),           // 77: fairlead.ledger.v1.BackupSource
-	(*SetSecret)(nil),              // 78: fairlead.ledger.v1.SetSecret
-	(*SetKey)(nil),                 // 79: fairlead.ledger.v1.SetKey
-	(*ShareKey)(nil),               // 80: fairlead.ledger.v1.ShareKey
-	(*Note)(nil),                   // 81: fairlead.ledger.v1.Note
-	(*SetToken)(nil),               // 82: fairlead.ledger.v1.SetToken
-	(*Token)(nil),                  // 83: fairlead.ledger.v1.Token
-	(*EditGrants)(nil),             // 84: fairlead.ledger.v1.EditGrants
-	(*ApplicationGrants)(nil),      // 85: fairlead.ledger.v1.ApplicationGrants
-	(*Vault)(nil),                  // 86: fairlead.ledger.v1.Vault
-	(*Share)(nil),                  // 87: fairlead.ledger.v1.Share
-	(*Secret)(nil),                 // 88: fairlead.ledger.v1.Secret
-	(*State)(nil),                  // 89: fairlead.ledger.v1.State
-	(*ItemLocks)(nil),              // 90: fairlead.ledger.v1.ItemLocks
-	(*ItemLock)(nil),               // 91: fairlead.ledger.v1.ItemLock
-	(*Notices)(nil),                // 92: fairlead.ledger.v1.Notices
-	(*RecordedNotice)(nil),         // 93: fairlead.ledger.v1.RecordedNotice
-	(*Expecting)(nil),              // 94: fairlead.ledger.v1.Expecting
-	(*Expected)(nil),               // 95: fairlead.ledger.v1.Expected
-	(*Draft)(nil),                  // 96: fairlead.ledger.v1.Draft
-	(*Record)(nil),                 // 97: fairlead.ledger.v1.Record
-	(*NameSpan)(nil),               // 98: fairlead.ledger.v1.NameSpan
-	(*Node)(nil),                   // 99: fairlead.ledger.v1.Node
-	(*Host)(nil),                   // 100: fairlead.ledger.v1.Host
-	(*RecordDrill)(nil),            // 101: fairlead.ledger.v1.RecordDrill
-	(*Drill)(nil),                  // 102: fairlead.ledger.v1.Drill
-	(*Event)(nil),                  // 103: fairlead.ledger.v1.Event
-	(*Session)(nil),                // 104: fairlead.ledger.v1.Session
-	(*AdapterStore)(nil),           // 105: fairlead.ledger.v1.AdapterStore
-	(*PushedAdapter)(nil),          // 106: fairlead.ledger.v1.PushedAdapter
-	(*PushAdapter)(nil),            // 107: fairlead.ledger.v1.PushAdapter
-	(*AdapterInfo)(nil),            // 108: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),                  // 109: fairlead.ledger.v1.Group
-	(*SetAddresses)(nil),           // 110: fairlead.ledger.v1.SetAddresses
-	(*AddressClaim)(nil),           // 111: fairlead.ledger.v1.AddressClaim
-	(*Failure)(nil),                // 112: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),             // 113: fairlead.ledger.v1.Deployment
-	(*Location)(nil),               // 114: fairlead.ledger.v1.Location
-	(*Fate)(nil),                   // 115: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),            // 116: fairlead.ledger.v1.FateDetails
-	(*Correction)(nil),             // 117: fairlead.ledger.v1.Correction
-	(*ReplaceItem)(nil),            // 118: fairlead.ledger.v1.ReplaceItem
-	(*DeliverySeeds)(nil),          // 119: fairlead.ledger.v1.DeliverySeeds
-	(*BeforeRedirect)(nil),         // 120: fairlead.ledger.v1.BeforeRedirect
-	(*SetDependencies)(nil),        // 121: fairlead.ledger.v1.SetDependencies
-	(*DependencyState)(nil),        // 122: fairlead.ledger.v1.DependencyState
-	(*Counter)(nil),                // 123: fairlead.ledger.v1.Counter
-	(*CounterSettings)(nil),        // 124: fairlead.ledger.v1.CounterSettings
-	(*Number)(nil),                 // 125: fairlead.ledger.v1.Number
-	(*Draw)(nil),                   // 126: fairlead.ledger.v1.Draw
-	(*Mute)(nil),                   // 127: fairlead.ledger.v1.Mute
-	(*EditCounter)(nil),            // 128: fairlead.ledger.v1.EditCounter
-	nil,                            // 129: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                            // 130: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                            // 131: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                            // 132: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                            // 133: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                            // 134: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                            // 135: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                            // 136: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                            // 137: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                            // 138: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                            // 139: fairlead.ledger.v1.Deploy.CountersEntry
-	nil,                            // 140: fairlead.ledger.v1.Layout.LocationHostsEntry
-	nil,                            // 141: fairlead.ledger.v1.Layout.PortHostsEntry
-	nil,                            // 142: fairlead.ledger.v1.Layout.HostGroupsEntry
-	nil,                            // 143: fairlead.ledger.v1.Telling.RevisionsEntry
-	nil,                            // 144: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                            // 145: fairlead.ledger.v1.Reply.SummaryEntry
-	nil,                            // 146: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                            // 147: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                            // 148: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                            // 149: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                            // 150: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                            // 151: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                            // 152: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                            // 153: fairlead.ledger.v1.State.SessionsEntry
-	nil,                            // 154: fairlead.ledger.v1.State.GroupsEntry
-	nil,                            // 155: fairlead.ledger.v1.State.LocationsEntry
-	nil,                            // 156: fairlead.ledger.v1.State.NodesEntry
-	nil,                            // 157: fairlead.ledger.v1.State.HostsEntry
-	nil,                            // 158: fairlead.ledger.v1.State.HoldersEntry
-	nil,                            // 159: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                            // 160: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                            // 161: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                            // 162: fairlead.ledger.v1.State.HeldEntry
-	nil,                            // 163: fairlead.ledger.v1.State.RecordsEntry
-	nil,                            // 164: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                            // 165: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                            // 166: fairlead.ledger.v1.State.DrillsEntry
-	nil,                            // 167: fairlead.ledger.v1.State.AddressesEntry
-	nil,                            // 168: fairlead.ledger.v1.State.GrantsEntry
-	nil,                            // 169: fairlead.ledger.v1.State.CountersEntry
-	nil,                            // 170: fairlead.ledger.v1.State.TokensEntry
-	nil,                            // 171: fairlead.ledger.v1.State.PortsEntry
-	nil,                            // 172: fairlead.ledger.v1.State.NoticesEntry
-	nil,                            // 173: fairlead.ledger.v1.State.LocksEntry
-	nil,                            // 174: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                            // 175: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                            // 176: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                            // 177: fairlead.ledger.v1.Session.DependenciesEntry
-	nil,                            // 178: fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	nil,                            // 179: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                            // 180: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                            // 181: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                            // 182: fairlead.ledger.v1.Location.FatesEntry
-	nil,                            // 183: fairlead.ledger.v1.FateDetails.ContextEntry
-	(*DeliverySeeds_Override)(nil), // 184: fairlead.ledger.v1.DeliverySeeds.Override
-	nil,                            // 185: fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	nil,                            // 186: fairlead.ledger.v1.Counter.NextEntry
+	(*Result)(nil),                 // 56: fairlead.ledger.v1.Result
+	(*TakeOver)(nil),               // 57: fairlead.ledger.v1.TakeOver
+	(*Notice)(nil),                 // 58: fairlead.ledger.v1.Notice
+	(*Redirect)(nil),               // 59: fairlead.ledger.v1.Redirect
+	(*Delivered)(nil),              // 60: fairlead.ledger.v1.Delivered
+	(*Delivery)(nil),               // 61: fairlead.ledger.v1.Delivery
+	(*Suspend)(nil),                // 62: fairlead.ledger.v1.Suspend
+	(*Acknowledged)(nil),           // 63: fairlead.ledger.v1.Acknowledged
+	(*Attempt)(nil),                // 64: fairlead.ledger.v1.Attempt
+	(*Adopt)(nil),                  // 65: fairlead.ledger.v1.Adopt
+	(*Settled)(nil),                // 66: fairlead.ledger.v1.Settled
+	(*Forget)(nil),                 // 67: fairlead.ledger.v1.Forget
+	(*OrderItems)(nil),             // 68: fairlead.ledger.v1.OrderItems
+	(*ItemRef)(nil),                // 69: fairlead.ledger.v1.ItemRef
+	(*SetEndpoint)(nil),            // 70: fairlead.ledger.v1.SetEndpoint
+	(*ReleaseLocation)(nil),        // 71: fairlead.ledger.v1.ReleaseLocation
+	(*Hold)(nil),                   // 72: fairlead.ledger.v1.Hold
+	(*Backup)(nil),                 // 73: fairlead.ledger.v1.Backup
+	(*PauseFates)(nil),             // 74: fairlead.ledger.v1.PauseFates
+	(*QueueImport)(nil),            // 75: fairlead.ledger.v1.QueueImport
+	(*DecideQueueImport)(nil),      // 76: fairlead.ledger.v1.DecideQueueImport
+	(*FinishQueueImport)(nil),      // 77: fairlead.ledger.v1.FinishQueueImport
+	(*BackupSource)(nil),           // 78: fairlead.ledger.v1.BackupSource
+	(*SetSecret)(nil),              // 79: fairlead.ledger.v1.SetSecret
+	(*SetKey)(nil),                 // 80: fairlead.ledger.v1.SetKey
+	(*ShareKey)(nil),               // 81: fairlead.ledger.v1.ShareKey
+	(*Note)(nil),                   // 82: fairlead.ledger.v1.Note
+	(*SetToken)(nil),               // 83: fairlead.ledger.v1.SetToken
+	(*Token)(nil),                  // 84: fairlead.ledger.v1.Token
+	(*EditGrants)(nil),             // 85: fairlead.ledger.v1.EditGrants
+	(*ApplicationGrants)(nil),      // 86: fairlead.ledger.v1.ApplicationGrants
+	(*Vault)(nil),                  // 87: fairlead.ledger.v1.Vault
+	(*Share)(nil),                  // 88: fairlead.ledger.v1.Share
+	(*Secret)(nil),                 // 89: fairlead.ledger.v1.Secret
+	(*State)(nil),                  // 90: fairlead.ledger.v1.State
+	(*ItemLocks)(nil),              // 91: fairlead.ledger.v1.ItemLocks
+	(*ItemLock)(nil),               // 92: fairlead.ledger.v1.ItemLock
+	(*Notices)(nil),                // 93: fairlead.ledger.v1.Notices
+	(*RecordedNotice)(nil),         // 94: fairlead.ledger.v1.RecordedNotice
+	(*Expecting)(nil),              // 95: fairlead.ledger.v1.Expecting
+	(*Expected)(nil),               // 96: fairlead.ledger.v1.Expected
+	(*Draft)(nil),                  // 97: fairlead.ledger.v1.Draft
+	(*Record)(nil),                 // 98: fairlead.ledger.v1.Record
+	(*NameSpan)(nil),               // 99: fairlead.ledger.v1.NameSpan
+	(*Node)(nil),                   // 100: fairlead.ledger.v1.Node
+	(*Host)(nil),                   // 101: fairlead.ledger.v1.Host
+	(*RecordDrill)(nil),            // 102: fairlead.ledger.v1.RecordDrill
+	(*Drill)(nil),                  // 103: fairlead.ledger.v1.Drill
+	(*Event)(nil),                  // 104: fairlead.ledger.v1.Event
+	(*Session)(nil),                // 105: fairlead.ledger.v1.Session
+	(*AdapterStore)(nil),           // 106: fairlead.ledger.v1.AdapterStore
+	(*PushedAdapter)(nil),          // 107: fairlead.ledger.v1.PushedAdapter
+	(*PushAdapter)(nil),            // 108: fairlead.ledger.v1.PushAdapter
+	(*AdapterInfo)(nil),            // 109: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),                  // 110: fairlead.ledger.v1.Group
+	(*SetAddresses)(nil),           // 111: fairlead.ledger.v1.SetAddresses
+	(*AddressClaim)(nil),           // 112: fairlead.ledger.v1.AddressClaim
+	(*Failure)(nil),                // 113: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),             // 114: fairlead.ledger.v1.Deployment
+	(*Location)(nil),               // 115: fairlead.ledger.v1.Location
+	(*Fate)(nil),                   // 116: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),            // 117: fairlead.ledger.v1.FateDetails
+	(*Correction)(nil),             // 118: fairlead.ledger.v1.Correction
+	(*ReplaceItem)(nil),            // 119: fairlead.ledger.v1.ReplaceItem
+	(*DeliverySeeds)(nil),          // 120: fairlead.ledger.v1.DeliverySeeds
+	(*BeforeRedirect)(nil),         // 121: fairlead.ledger.v1.BeforeRedirect
+	(*SetDependencies)(nil),        // 122: fairlead.ledger.v1.SetDependencies
+	(*DependencyState)(nil),        // 123: fairlead.ledger.v1.DependencyState
+	(*Counter)(nil),                // 124: fairlead.ledger.v1.Counter
+	(*CounterSettings)(nil),        // 125: fairlead.ledger.v1.CounterSettings
+	(*Number)(nil),                 // 126: fairlead.ledger.v1.Number
+	(*Draw)(nil),                   // 127: fairlead.ledger.v1.Draw
+	(*Mute)(nil),                   // 128: fairlead.ledger.v1.Mute
+	(*EditCounter)(nil),            // 129: fairlead.ledger.v1.EditCounter
+	nil,                            // 130: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                            // 131: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                            // 132: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                            // 133: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                            // 134: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                            // 135: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                            // 136: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                            // 137: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                            // 138: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                            // 139: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                            // 140: fairlead.ledger.v1.Deploy.CountersEntry
+	nil,                            // 141: fairlead.ledger.v1.Layout.LocationHostsEntry
+	nil,                            // 142: fairlead.ledger.v1.Layout.PortHostsEntry
+	nil,                            // 143: fairlead.ledger.v1.Layout.HostGroupsEntry
+	nil,                            // 144: fairlead.ledger.v1.Telling.RevisionsEntry
+	nil,                            // 145: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                            // 146: fairlead.ledger.v1.Reply.SummaryEntry
+	nil,                            // 147: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                            // 148: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 149: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 150: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 151: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 152: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 153: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 154: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 155: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 156: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 157: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 158: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 159: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 160: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 161: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 162: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 163: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 164: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 165: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 166: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 167: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 168: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 169: fairlead.ledger.v1.State.GrantsEntry
+	nil,                            // 170: fairlead.ledger.v1.State.CountersEntry
+	nil,                            // 171: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 172: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 173: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 174: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 175: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 176: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 177: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 178: fairlead.ledger.v1.Session.DependenciesEntry
+	nil,                            // 179: fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	nil,                            // 180: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 181: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 182: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 183: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 184: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 185: fairlead.ledger.v1.DeliverySeeds.Override
+	nil,                            // 186: fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	nil,                            // 187: fairlead.ledger.v1.Counter.NextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	8,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -12209,217 +12316,219 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	22,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
 	23,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
 	41,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
-	67,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
-	118, // 16: fairlead.ledger.v1.Command.replace_item:type_name -> fairlead.ledger.v1.ReplaceItem
-	69,  // 17: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
+	68,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
+	119, // 16: fairlead.ledger.v1.Command.replace_item:type_name -> fairlead.ledger.v1.ReplaceItem
+	70,  // 17: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
 	26,  // 18: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
 	21,  // 19: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
 	33,  // 20: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
 	37,  // 21: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
-	78,  // 22: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
-	79,  // 23: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
-	80,  // 24: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
-	82,  // 25: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
-	70,  // 26: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
-	101, // 27: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
-	73,  // 28: fairlead.ledger.v1.Command.pause_fates:type_name -> fairlead.ledger.v1.PauseFates
-	76,  // 29: fairlead.ledger.v1.Command.finish_queue_import:type_name -> fairlead.ledger.v1.FinishQueueImport
-	75,  // 30: fairlead.ledger.v1.Command.decide_queue_import:type_name -> fairlead.ledger.v1.DecideQueueImport
-	81,  // 31: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
+	79,  // 22: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
+	80,  // 23: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
+	81,  // 24: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
+	83,  // 25: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
+	71,  // 26: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
+	102, // 27: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
+	74,  // 28: fairlead.ledger.v1.Command.pause_fates:type_name -> fairlead.ledger.v1.PauseFates
+	77,  // 29: fairlead.ledger.v1.Command.finish_queue_import:type_name -> fairlead.ledger.v1.FinishQueueImport
+	76,  // 30: fairlead.ledger.v1.Command.decide_queue_import:type_name -> fairlead.ledger.v1.DecideQueueImport
+	82,  // 31: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
 	11,  // 32: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
-	84,  // 33: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
-	107, // 34: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
-	128, // 35: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
-	127, // 36: fairlead.ledger.v1.Command.set_mute:type_name -> fairlead.ledger.v1.Mute
+	85,  // 33: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
+	108, // 34: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
+	129, // 35: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
+	128, // 36: fairlead.ledger.v1.Command.set_mute:type_name -> fairlead.ledger.v1.Mute
 	13,  // 37: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	110, // 38: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
-	121, // 39: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
-	104, // 40: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	111, // 38: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	122, // 39: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
+	105, // 40: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
 	14,  // 41: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	129, // 42: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	130, // 43: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	130, // 42: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	131, // 43: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
 	14,  // 44: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
 	14,  // 45: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
 	1,   // 46: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
 	24,  // 47: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	131, // 48: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	132, // 49: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	133, // 50: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	134, // 51: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	135, // 52: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	136, // 53: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	137, // 54: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	138, // 55: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	132, // 48: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	133, // 49: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	134, // 50: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	135, // 51: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	136, // 52: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	137, // 53: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	138, // 54: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	139, // 55: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
 	29,  // 56: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
 	29,  // 57: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
-	139, // 58: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
-	140, // 59: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
-	141, // 60: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
-	142, // 61: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
+	140, // 58: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
+	141, // 59: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
+	142, // 60: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
+	143, // 61: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
 	30,  // 62: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
 	36,  // 63: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
 	34,  // 64: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
 	35,  // 65: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
 	39,  // 66: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
 	38,  // 67: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	143, // 68: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
-	144, // 69: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	144, // 68: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
+	145, // 69: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
 	43,  // 70: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
 	47,  // 71: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	59,  // 72: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	61,  // 73: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	65,  // 74: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	66,  // 75: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	58,  // 76: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	60,  // 72: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	62,  // 73: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	66,  // 74: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	67,  // 75: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	59,  // 76: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
 	55,  // 77: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	57,  // 78: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	58,  // 78: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
 	46,  // 79: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	56,  // 80: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	57,  // 80: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
 	54,  // 81: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
 	45,  // 82: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	62,  // 83: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
-	64,  // 84: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	63,  // 83: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
+	65,  // 84: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
 	0,   // 85: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
-	126, // 86: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
+	127, // 86: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
 	44,  // 87: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
 	50,  // 88: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
 	51,  // 89: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
 	48,  // 90: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	119, // 91: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	120, // 91: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
 	49,  // 92: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
-	145, // 93: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
+	146, // 93: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
 	53,  // 94: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	115, // 95: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	116, // 95: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
 	52,  // 96: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
 	2,   // 97: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
 	50,  // 98: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	115, // 99: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	51,  // 100: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	49,  // 101: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
-	146, // 102: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	63,  // 103: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	3,   // 104: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	68,  // 105: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	77,  // 106: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	147, // 107: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	148, // 108: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	149, // 109: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	150, // 110: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	83,  // 111: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	151, // 112: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	152, // 113: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	153, // 114: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	154, // 115: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	155, // 116: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	113, // 117: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	156, // 118: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	157, // 119: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	103, // 120: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	103, // 121: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	158, // 122: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	159, // 123: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	160, // 124: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	161, // 125: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	162, // 126: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	163, // 127: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	96,  // 128: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	164, // 129: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	165, // 130: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	166, // 131: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	167, // 132: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	86,  // 133: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	74,  // 134: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
-	168, // 135: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	106, // 136: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
-	169, // 137: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
-	127, // 138: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
-	170, // 139: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	12,  // 140: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	98,  // 141: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
-	171, // 142: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	172, // 143: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	173, // 144: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	174, // 145: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	93,  // 146: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	57,  // 147: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	175, // 148: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	35,  // 149: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	46,  // 150: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	45,  // 151: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 152: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	108, // 153: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	176, // 154: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	177, // 155: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	105, // 156: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
-	108, // 157: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
-	178, // 158: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	106, // 159: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
-	112, // 160: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	179, // 161: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	180, // 162: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	181, // 163: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	182, // 164: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 165: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	183, // 166: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	63,  // 167: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	55,  // 168: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	60,  // 169: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	50,  // 170: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	120, // 171: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	51,  // 172: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	52,  // 173: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	48,  // 174: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	119, // 175: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 176: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	125, // 177: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
-	117, // 178: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
-	68,  // 179: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
-	115, // 180: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
-	184, // 181: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	185, // 182: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	124, // 183: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
-	186, // 184: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
-	125, // 185: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
-	6,   // 186: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
-	25,  // 187: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	25,  // 188: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	32,  // 189: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	30,  // 190: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	30,  // 191: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	124, // 192: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
-	40,  // 193: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	87,  // 194: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	87,  // 195: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	87,  // 196: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	88,  // 197: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	104, // 198: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	109, // 199: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	114, // 200: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	99,  // 201: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	100, // 202: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	71,  // 203: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	97,  // 204: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	94,  // 205: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	39,  // 206: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	102, // 207: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	111, // 208: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	85,  // 209: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	123, // 210: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
-	83,  // 211: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	31,  // 212: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	92,  // 213: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	90,  // 214: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	91,  // 215: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	95,  // 216: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	122, // 217: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	25,  // 218: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	115, // 219: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	122, // 220: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	221, // [221:221] is the sub-list for method output_type
-	221, // [221:221] is the sub-list for method input_type
-	221, // [221:221] is the sub-list for extension type_name
-	221, // [221:221] is the sub-list for extension extendee
-	0,   // [0:221] is the sub-list for field type_name
+	56,  // 99: fairlead.ledger.v1.Progress.result:type_name -> fairlead.ledger.v1.Result
+	116, // 100: fairlead.ledger.v1.Result.fate:type_name -> fairlead.ledger.v1.Fate
+	116, // 101: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	51,  // 102: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	49,  // 103: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
+	147, // 104: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	64,  // 105: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	3,   // 106: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	69,  // 107: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	78,  // 108: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	148, // 109: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	149, // 110: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	150, // 111: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	151, // 112: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	84,  // 113: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	152, // 114: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	153, // 115: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	154, // 116: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	155, // 117: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	156, // 118: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	114, // 119: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	157, // 120: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	158, // 121: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	104, // 122: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	104, // 123: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	159, // 124: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	160, // 125: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	161, // 126: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	162, // 127: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	163, // 128: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	164, // 129: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	97,  // 130: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	165, // 131: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	166, // 132: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	167, // 133: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	168, // 134: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	87,  // 135: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	75,  // 136: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
+	169, // 137: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	107, // 138: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
+	170, // 139: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
+	128, // 140: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
+	171, // 141: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	12,  // 142: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	99,  // 143: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
+	172, // 144: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	173, // 145: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	174, // 146: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	175, // 147: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	94,  // 148: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	58,  // 149: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	176, // 150: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	35,  // 151: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	46,  // 152: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	45,  // 153: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 154: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	109, // 155: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	177, // 156: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	178, // 157: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	106, // 158: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
+	109, // 159: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
+	179, // 160: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	107, // 161: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
+	113, // 162: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	180, // 163: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	181, // 164: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	182, // 165: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	183, // 166: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 167: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	184, // 168: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	64,  // 169: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	55,  // 170: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	61,  // 171: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	50,  // 172: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	121, // 173: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	51,  // 174: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	52,  // 175: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	48,  // 176: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	120, // 177: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 178: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	126, // 179: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
+	118, // 180: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
+	69,  // 181: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
+	116, // 182: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
+	185, // 183: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	186, // 184: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	125, // 185: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
+	187, // 186: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
+	126, // 187: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
+	6,   // 188: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
+	25,  // 189: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	25,  // 190: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	32,  // 191: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	30,  // 192: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	30,  // 193: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	125, // 194: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
+	40,  // 195: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	88,  // 196: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	88,  // 197: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	88,  // 198: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	89,  // 199: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	105, // 200: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	110, // 201: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	115, // 202: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	100, // 203: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	101, // 204: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	72,  // 205: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	98,  // 206: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	95,  // 207: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	39,  // 208: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	103, // 209: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	112, // 210: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	86,  // 211: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	124, // 212: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
+	84,  // 213: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	31,  // 214: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	93,  // 215: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	91,  // 216: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	92,  // 217: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	96,  // 218: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	123, // 219: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	25,  // 220: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	116, // 221: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	123, // 222: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	223, // [223:223] is the sub-list for method output_type
+	223, // [223:223] is the sub-list for method input_type
+	223, // [223:223] is the sub-list for extension type_name
+	223, // [223:223] is the sub-list for extension extendee
+	0,   // [0:223] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -12493,7 +12602,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   180,
+			NumMessages:   181,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -15,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 	"github.com/fairlead-io/fairlead/runtime/view"
@@ -75,7 +76,7 @@ func (s *selection) add(m *api.Message) error {
 	parent, _ := pipeline.ParentOf(m.ID, m.Context)
 	itemKey, _, _ := strings.Cut(m.Key, "#") // a part's key ends with its number
 	switch {
-	case exchange.IsResend(itemKey, cmp.Or(parent, m.ID)) && !replacesSourceItem(m):
+	case responsekey.Is(m.Key), exchange.IsResend(itemKey, cmp.Or(parent, m.ID)) && !replacesSourceItem(m):
 		s.derived++
 	case parent != "":
 		s.derived++

@@ -68,7 +68,9 @@ type Config struct {
 	Spool       *exchange.Spool
 	Kept        *kept.Store
 	KeptServers *kept.Servers
-	History     *tracking.Store
+	// HasQueueServer, if not nil, reports whether this node is meant to run a queue server.
+	HasQueueServer func() bool
+	History        *tracking.Store
 	// Identity, if not nil, encrypts the properties of a copy in the history if they have credentials.
 	Identity *secrets.Identity
 	// Sealer, if not nil, encrypts the credentials of stored items.

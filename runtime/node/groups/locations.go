@@ -15,8 +15,9 @@ import (
 // runningLocation is a location in the group's exchange.
 type runningLocation struct {
 	plannedLocation
-	store    *kept.Shared // nil unless content is kept on several nodes
-	stopping bool         // intake has stopped permanently; only the group's run uses it
+	store     *kept.Shared // nil unless content is kept on several nodes
+	responses *kept.Shared // set by the exchange; read it only after the location is removed there
+	stopping  bool         // intake has stopped permanently; only the group's run uses it
 }
 
 // addLocation adds a location to the exchange, with its fates from the replica.
@@ -26,12 +27,23 @@ func (g *group) addLocation(planned plannedLocation) {
 		l.Restored, l.Poll = ledger.HeldText(l.Name, s.GetHeld()[record]), s.GetRecords()[record].GetPoll()
 		l.CompleteLedger = !ledger.WasRecovered(s.GetClusterId())
 	})
-	if l.KeepShared {
-		l.store = kept.OpenShared(kept.SharedConfig{
-			Servers: g.cfg.KeptServers, Disk: g.cfg.Kept, Records: []string{record}, Log: g.log,
+	open := func() *kept.Shared {
+		return kept.OpenShared(kept.SharedConfig{
+			Servers: g.cfg.KeptServers, Disk: g.cfg.Kept, Records: []string{record}, OnlyResponses: !l.KeepShared, Log: g.log,
 			Owns: func() bool { return g.ctx.Err() == nil && g.lease.Valid() },
 		})
+	}
+	if l.KeepShared {
+		l.store = open()
 		l.SharedStore = g.cfg.Sealer.Wrap(l.store)
+	} else if !l.Shared && g.cfg.HasQueueServer != nil {
+		l.OpenResponseStore = func() exchange.ContentStore {
+			if !g.cfg.HasQueueServer() {
+				return nil
+			}
+			l.responses = open()
+			return g.cfg.Sealer.Wrap(l.responses)
+		}
 	}
 	g.cfg.Arrivals.Begin(l.Name)
 	var fates map[string]*pb.Fate
@@ -59,6 +71,9 @@ func (g *group) removeLocations(names []string) {
 func (l *runningLocation) closeStore() {
 	if l.store != nil {
 		l.store.Close()
+	}
+	if l.responses != nil {
+		l.responses.Close()
 	}
 }
 

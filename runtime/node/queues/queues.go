@@ -204,6 +204,9 @@ func (q *Queues) Status() *api.QueueServer {
 	return out
 }
 
+// HasServer reports whether this node has a queue server, whatever its state.
+func (q *Queues) HasServer() bool { return q.server.Load() != nil }
+
 // Runs reports whether the server runs, and describes its state.
 func (q *Queues) Runs() (runs bool, state string) {
 	server := q.server.Load()

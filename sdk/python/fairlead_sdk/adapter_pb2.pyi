@@ -842,7 +842,7 @@ class Resolved(_message.Message):
     def __init__(self, call: _Optional[int] = ..., arrival: _Optional[_Union[Arrival, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., inferred: bool = ..., replaced: _Optional[str] = ..., written: _Optional[str] = ...) -> None: ...
 
 class Response(_message.Message):
-    __slots__ = ["body", "content_type", "context", "lost", "spooled", "summary"]
+    __slots__ = ["body", "content_type", "context", "lost", "read_only", "spooled", "summary"]
     class ContextEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -861,15 +861,17 @@ class Response(_message.Message):
     CONTENT_TYPE_FIELD_NUMBER: _ClassVar[int]
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
     LOST_FIELD_NUMBER: _ClassVar[int]
+    READ_ONLY_FIELD_NUMBER: _ClassVar[int]
     SPOOLED_FIELD_NUMBER: _ClassVar[int]
     SUMMARY_FIELD_NUMBER: _ClassVar[int]
     body: bytes
     content_type: str
     context: _containers.ScalarMap[str, str]
     lost: str
+    read_only: bool
     spooled: Part
     summary: _containers.ScalarMap[str, str]
-    def __init__(self, content_type: _Optional[str] = ..., body: _Optional[bytes] = ..., context: _Optional[_Mapping[str, str]] = ..., lost: _Optional[str] = ..., spooled: _Optional[_Union[Part, _Mapping]] = ..., summary: _Optional[_Mapping[str, str]] = ...) -> None: ...
+    def __init__(self, content_type: _Optional[str] = ..., body: _Optional[bytes] = ..., context: _Optional[_Mapping[str, str]] = ..., lost: _Optional[str] = ..., spooled: _Optional[_Union[Part, _Mapping]] = ..., summary: _Optional[_Mapping[str, str]] = ..., read_only: bool = ...) -> None: ...
 
 class Send(_message.Message):
     __slots__ = ["call", "message", "port", "response_dir", "response_max", "sender_waits", "stage", "wants_response"]

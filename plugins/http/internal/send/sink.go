@@ -207,6 +207,7 @@ func (s *sink) responseOf(r *request, resp *response) sdk.Response {
 			properties[headerPrefix+strings.ToLower(name)] = strings.Join(values, ", ")
 		}
 	}
+	answer.ReadOnly = s.builder.method == http.MethodGet
 	answer.Body, answer.Spooled, answer.Context = resp.body, resp.spooled, properties
 	return answer
 }

@@ -65,10 +65,13 @@ func (r *resultSets) encode(format database.Format) (record, error) {
 	return record{outcome: string(format), response: body}, nil
 }
 
-func respond(m *sdk.Message, r record) {
+func (s *sink) respond(m *sdk.Message, r record) {
 	if r.outcome == outcomeDone {
 		m.Respond(sdk.Response{Lost: "the message was written before the port had to respond, so its result was not stored"})
 		return
 	}
-	m.Respond(sdk.Response{ContentType: database.Format(r.outcome).ContentType(), Body: r.response})
+	m.Respond(sdk.Response{ContentType: database.Format(r.outcome).ContentType(), Body: r.response, ReadOnly: s.isLookup(m)})
 }
+
+// isLookup reports whether sending the message only reads, and may therefore be repeated.
+func (s *sink) isLookup(m *sdk.Message) bool { return m.IsLookup() && onlyReads(s.plan.statement) }

@@ -91,13 +91,13 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 		}
 		return s.mark("write the message", err)
 	}
-	respond(m, result)
+	s.respond(m, result)
 	return nil
 }
 
 // write is the body of a message's transaction.
 func (s *sink) write(ctx context.Context, tx *sql.Tx, m *sdk.Message, ports []string, limits *serverLimits) (record, error) {
-	if s.ids == nil {
+	if s.ids == nil || s.isLookup(m) { // the ID table would give a repeated lookup its first answer
 		return s.writeUnrecorded(ctx, tx, m, limits)
 	}
 	// A procedure that commits early also commits the ID, which must not count as a delivery yet.
@@ -226,7 +226,7 @@ func (s *sink) repeat(ctx context.Context, m *sdk.Message, ports []string) error
 		return fmt.Errorf("the procedure rolled back, or committed on its own and then failed or was interrupted, so message %s may be partly written in %s; "+
 			"check its data, then discard the message, or delete its row from %s and resume it (the row has message_id %s)", m.ID, s.db.Connection.Target(), s.ids.name, m.DeliveryID())
 	}
-	respond(m, r)
+	s.respond(m, r)
 	return nil
 }
 
@@ -236,10 +236,10 @@ var errNotRecorded = errors.New("the message ID is not recorded")
 // Probe implements [sdk.Prober]. A repeat would be harmless, but the runtime also relies on the
 // answer before it uses a backup port. The probe therefore inserts the ID, and rolls back.
 func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
+	if s.isLookup(m) {
+		return sdk.Repeatable, nil
+	}
 	if s.ids == nil {
-		if m.IsLookup() && onlyReads(s.plan.statement) {
-			return sdk.Repeatable, nil
-		}
 		return sdk.Unknown, nil
 	}
 	if _, err := s.ready(ctx); err != nil {

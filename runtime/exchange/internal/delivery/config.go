@@ -54,6 +54,7 @@ type Settings struct {
 	StepsID                      uint64
 	SkipBadParts                 bool
 	FailedTo, ReplyFrom          string
+	SettleAfter                  string
 	Ordered, Hold                bool
 	AtLeastOnce, Shared          bool
 	ArchiveAll, ArchiveSuspended bool
@@ -111,6 +112,8 @@ type Store struct {
 	// Add stores a new item and queues it. Drop removes content that is no longer needed.
 	Add  func(context.Context, kept.Copy) error
 	Drop func(key string)
+	// Responses returns the store for the responses of calls.
+	Responses func() items.Store
 }
 
 // Claims names the location that holds claim content, if any. Files returns nil unless it runs here.

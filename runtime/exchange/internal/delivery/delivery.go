@@ -39,7 +39,9 @@ type Delivery struct {
 	choice       portChoice
 	predecessors predecessors
 
-	skipsSteps bool // set by the origin
+	// The origin sets these. call is nil unless the message takes response steps and routes.
+	skipsSteps bool
+	call       *call
 
 	// m is the message. It is set once the content has been read or has started streaming.
 	m      *Message
@@ -53,6 +55,13 @@ type Delivery struct {
 func New(cfg *Config, job items.Job, session *sources.Session) *Delivery {
 	h := newHalt()
 	a := &activity{key: job.Key(), scheduler: cfg.Scheduler, halt: h, limited: cfg.Router.HasRoutes() || job.SharesSlots, attempts: job.Attempts}
+	d := newReading(cfg, job, session, h, a)
+	d.sends.detaches = cfg.detachesResponses(job.Candidate)
+	return d
+}
+
+// newReading returns a delivery that takes the whole sequence.
+func newReading(cfg *Config, job items.Job, session *sources.Session, h *halt, a *activity) *Delivery {
 	if isCall(job.Candidate) {
 		cfg = cfg.forCall(job.Item)
 	}
@@ -81,14 +90,17 @@ func newDelivery(cfg *Config, job items.Job, h *halt, a *activity) *Delivery {
 	d.caller = portCaller{journal: j, fate: fate, ports: &cfg.Ports}
 	d.responses = responses{journal: j, fate: fate, ports: &cfg.Ports, store: &cfg.Store, spool: cfg.Spool, lane: job.Lane, senders: cfg.Senders}
 	d.sends = fanOut{
-		journal: j, fate: fate, halt: h, ports: &cfg.Ports, activity: a,
-		runner: &d.runner, caller: &d.caller, responses: &d.responses, originals: job.Originals,
+		cfg: cfg, journal: j, fate: fate, halt: h, ports: &cfg.Ports, activity: a,
+		runner: &d.runner, caller: &d.caller, responses: &d.responses, originals: job.Originals, backlog: job.Backlog,
 	}
 	return d
 }
 
 // Drain ends the delivery's waits. Calls that have reached a port continue.
 func (d *Delivery) Drain() { d.halt.signal(items.ErrDraining) }
+
+// DrainExceptResults is like Drain, but lets the results of the item's calls continue.
+func (d *Delivery) DrainExceptResults() { d.halt.close(items.ErrDraining) }
 
 // Park is like Drain, for an item that this owner will pick up again when its wait is over.
 func (d *Delivery) Park() { d.halt.signal(errParked) }
@@ -197,8 +209,8 @@ func (d *Delivery) prepare(ctx context.Context) error {
 		return d.saveForTurn(ctx)
 	}
 	err := d.process(ctx)
-	d.activity.size = max(ports.SizeOf(d.m), ports.SizeOf(d.steps.m))
-	d.activity.large = d.steps.parts != nil || ports.SizeOf(d.m) > spool.InlineMax
+	large := d.steps.parts != nil || ports.SizeOf(d.m) > spool.InlineMax
+	d.activity.hold(max(ports.SizeOf(d.m), ports.SizeOf(d.steps.m)), large)
 	return err
 }
 

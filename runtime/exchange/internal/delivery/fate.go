@@ -29,8 +29,27 @@ type itemFate struct {
 	inDoubt bool
 	// transient means that the fate is left out of the ledger; see skipsLedger.
 	transient bool
-	// part is set for a part, whose fate is stored inside that of its item.
-	part *partEntry
+
+	// The fate of a part or a result is stored in a slot of its parent's fate. committing serializes its changes.
+	parent     *itemFate
+	slot       slot
+	committing sync.Mutex
+}
+
+// slot is the place of one fate inside another.
+type slot interface {
+	// put commits the whole fate.
+	put(ctx context.Context, fate *pb.Fate) error
+	// draw commits draws for the message or for those inside it.
+	draw(ctx context.Context, draws []*pb.Draw) (numbersByMessage, error)
+}
+
+// item returns the outermost fate, which the ledger has under the item's key.
+func (f *itemFate) item() *itemFate {
+	for f.parent != nil {
+		f = f.parent
+	}
+	return f
 }
 
 // current returns the committed fate, or nil if there is none.
@@ -56,6 +75,7 @@ func (f *itemFate) isDelivered() bool {
 // at least once. An item that stays at its source always needs a fate, or it would be resent
 // after every poll; see record.
 func (f *itemFate) skipsLedger() bool {
+	f = f.item()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.transient
@@ -69,8 +89,8 @@ func (f *itemFate) hasProgress() bool {
 // commit commits changes in one ledger entry, unless the fate skips the ledger, and applies them
 // locally.
 func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error {
-	if f.part != nil {
-		return f.commitPart(ctx, changes)
+	if f.slot != nil {
+		return f.commitNested(ctx, changes)
 	}
 	durable := !f.skipsLedger()
 	for _, change := range changes {
@@ -103,6 +123,23 @@ func (f *itemFate) apply(changes []*pb.FateChange) error {
 	return nil
 }
 
+// commitNested is commit for a part or a result.
+func (f *itemFate) commitNested(ctx context.Context, changes []*pb.FateChange) error {
+	f.committing.Lock()
+	defer f.committing.Unlock()
+	next, err := f.after(f.current(), changes)
+	if err != nil {
+		return fmt.Errorf("message %s: %w", f.journal.id, err)
+	}
+	if err := f.slot.put(ctx, next); err != nil {
+		return err
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.committed = next
+	return nil
+}
+
 // after returns the result of applying changes to a fate.
 func (f *itemFate) after(fate *pb.Fate, changes []*pb.FateChange) (_ *pb.Fate, err error) {
 	for _, change := range changes {
@@ -116,7 +153,7 @@ func (f *itemFate) after(fate *pb.Fate, changes []*pb.FateChange) (_ *pb.Fate, e
 
 // shareLocked copies the fate to the owner's fate table.
 func (f *itemFate) shareLocked() {
-	if !f.transient && f.part == nil {
+	if !f.transient && f.parent == nil {
 		f.store.Table.SetFate(f.journal.key(), f.committed, f.committed.GetState() == pb.Fate_INTENDED && f.inDoubt)
 	}
 }
@@ -140,7 +177,7 @@ func (f *itemFate) clearDoubt() {
 // this tenure had committed without a reply. It continues from the replica's fate and returns
 // that fate. In any other case it returns nil.
 func (f *itemFate) adoptEarlierIntent(refusal error) *pb.Fate {
-	if !errors.Is(refusal, ledger.ErrIllegal) || f.part != nil {
+	if !errors.Is(refusal, ledger.ErrIllegal) || f.parent != nil {
 		return nil
 	}
 	was := f.store.Replica(f.store.Record, f.journal.key())
@@ -165,7 +202,8 @@ func (f *itemFate) record() (missing bool) {
 
 // progress returns the change that replaces the message's progress at a port.
 func (f *itemFate) progress(port string, state pb.Progress_State, receipt string) *pb.FateChange {
-	p := &pb.Progress{Port: port, State: state, Receipt: receipt, Serial: f.current().ProgressAt(port).GetSerial() + 1}
+	was := f.current().ProgressAt(port)
+	p := &pb.Progress{Port: port, State: state, Receipt: receipt, Serial: was.GetSerial() + 1, Result: was.GetResult()}
 	return &pb.FateChange{Change: &pb.FateChange_Progress{Progress: p}}
 }
 

@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -41,6 +42,8 @@ type journal struct {
 	// part, whose item has the message ID partOf.
 	item, sourceItem *adapterpb.Item
 	partOf           string
+	// sourceID is the message ID of sourceItem, for a part or a result.
+	sourceID string
 	// pickedUp is when the message's latency starts.
 	pickedUp time.Time
 	// For an item that had no fate: its arrival has not been reported yet, or not been counted.
@@ -57,6 +60,19 @@ func (j *journal) key() string       { return j.item.GetKey() }
 func (j *journal) name() string      { return items.Name(j.item) }
 func (j *journal) log() *slog.Logger { return j.to.Log.With("item", j.name(), "message", j.id) }
 func (j *journal) countFailed()      { j.to.Traffic.LocationFailed(j.to.Record) }
+
+// itemID returns the message ID by which the ledger and operators know the item.
+func (j *journal) itemID() string { return cmp.Or(j.sourceID, j.id) }
+
+// descendFrom makes the message a part or a result of another.
+func (j *journal) descendFrom(parent *journal, id string) {
+	j.id = id
+	j.sourceID = parent.itemID()
+	j.sourceItem = parent.sourceItem
+	j.pickedUp = parent.pickedUp
+	j.fresh = false
+	j.uncounted = false
+}
 
 // identify gives the message an ID, unless it has one.
 func (j *journal) identify() {
@@ -164,9 +180,13 @@ func (j *journal) noteAttempt(port string, failed int, err error, wait time.Dura
 	j.to.Traffic.PortFailed(port)
 	j.addEvent(Event{Kind: "failed", Port: port, Attempt: failed + 1, Text: err.Error()})
 	j.noteUndelivered("port " + port + " did not accept the message: " + err.Error())
+	j.addAttempts(&pb.Attempt{AtMs: time.Now().UnixMilli(), Port: port, Error: err.Error()})
+}
+
+func (j *journal) addAttempts(failed ...*pb.Attempt) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.attempts = append(j.attempts, &pb.Attempt{AtMs: time.Now().UnixMilli(), Port: port, Error: err.Error()})
+	j.attempts = append(j.attempts, failed...)
 	if extra := len(j.attempts) - maxSuspendedAttempts; extra > 0 {
 		j.attempts = j.attempts[extra:]
 	}

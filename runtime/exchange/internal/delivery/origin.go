@@ -83,7 +83,8 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 			d.fate.transient = false
 		}
 		if isCall(c) {
-			d.origin = &call{storedItem: storedItem{base}, responses: &d.responses}
+			d.call = &call{storedItem: storedItem{base}, responses: &d.responses}
+			d.origin = d.call
 			d.steps.ofCall = true
 			d.responses.sender = senderOf(c.Item)
 		}
@@ -204,7 +205,7 @@ func (o *part) Settle(context.Context) error {
 
 func (o *part) Reject(_ context.Context, r rejection) error {
 	o.journal.log().Warn("part suspended", "reason", r.Reason, "part_of", o.journal.partOf)
-	text := r.Reason + "; resume or discard message " + o.journal.partOf
+	text := r.Reason + "; resume or discard message " + o.journal.itemID()
 	r.Reason = shortened(r.Reason)
 	if err := r.commit(); err != nil {
 		return err

@@ -13,11 +13,10 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A call is a stored item with two parts: a port's response, and the message as it was before that
-// port's steps. It is delivered like any other item, with the port's response steps and routes in place
-// of the location's. So the steps can run again, after a failover or a fix, without another request.
+// A call is a message with two parts: a port's response, and the request as it was before that port's steps.
+// It takes the port's response steps and routes in place of the location's.
 
-// call is the origin of such an item.
+// call answers the sender of a call's chain. It is also the origin of a detached call.
 type call struct {
 	storedItem
 	responses *responses
@@ -124,8 +123,15 @@ func (o *call) owesAnswer() bool {
 	return o.responses.sender != nil && !o.replied && !o.responses.hasPassedSenderOn()
 }
 
-// Settle answers the sender of a chain that ends before the reply_from port.
 func (o *call) Settle(ctx context.Context) error {
+	if err := o.answerAtEnd(ctx); err != nil {
+		return err
+	}
+	return o.storedItem.Settle(ctx)
+}
+
+// answerAtEnd answers the sender of a chain that ends before the reply_from port.
+func (o *call) answerAtEnd(ctx context.Context) error {
 	fate := o.fate.current()
 	if o.owesAnswer() && !o.responses.sender.Last {
 		a := lastAnswer{verdict: adapterpb.Verdict_VERDICT_REJECTED, response: o.responses.reply.Load()}
@@ -137,11 +143,9 @@ func (o *call) Settle(ctx context.Context) error {
 		default:
 			a = lastAnswer{verdict: adapterpb.Verdict_VERDICT_DELIVERED}
 		}
-		if err := o.responses.answerSender(ctx, a); err != nil {
-			return err
-		}
+		return o.responses.answerSender(ctx, a)
 	}
-	return o.storedItem.Settle(ctx)
+	return nil
 }
 
 func (o *call) Reject(ctx context.Context, r rejection) error {

@@ -180,7 +180,7 @@ func (d *Delivery) checkForEdit(ctx context.Context, s *portSend) error {
 	switch {
 	case time.Since(d.reader.readAt) < refreshAfter:
 		return nil
-	case d.activity.large, d.cfg.Store.Has(d.journal.key()):
+	case d.activity.large.Load(), d.cfg.Store.Has(d.journal.key()):
 		return nil
 	case s.doubt.open, s.receipt != "", items.IsPartlySent(d.fate.current()):
 		return nil

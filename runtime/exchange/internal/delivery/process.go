@@ -26,6 +26,8 @@ type processing struct {
 	runner *stepRunner
 	// ofCall means that the item is a call, so the steps are response steps.
 	ofCall bool
+	// lookup is set if that response is from a lookup, and may differ from an earlier one.
+	lookup *result
 
 	// m is the message to route and send. If the steps have changed it, output describes it and source
 	// is their input.
@@ -48,12 +50,16 @@ func (p *processing) digest() []byte {
 	return p.parts.digest
 }
 
-// process runs the location's steps and sets d.steps. It returns an error if it suspends the item.
+// process runs the location's steps, or a port's response steps, and sets d.steps. It returns an error if it
+// suspends the item.
 func (d *Delivery) process(ctx context.Context) error {
-	if o, ok := d.origin.(*call); ok {
-		return d.processCall(ctx, o)
+	if d.call == nil {
+		return d.runSteps(ctx)
 	}
-	return d.runSteps(ctx)
+	if err := d.processCall(ctx, d.call); err != nil || d.steps.lookup == nil {
+		return err
+	}
+	return d.useNewAnswer(ctx)
 }
 
 func (d *Delivery) runSteps(ctx context.Context) error {
@@ -75,7 +81,11 @@ func (d *Delivery) runSteps(ctx context.Context) error {
 		d.steps.m = d.m
 		if d.steps.ofCall {
 			port := d.m.GetContext()[itemcontext.ResponsePort]
-			return d.suspendFor(ctx, fmt.Sprintf("send port %q: response %v; resuming the message runs the steps again, but not the call", port, failure))
+			resuming := "runs the steps again, but not the call"
+			if d.steps.lookup != nil {
+				resuming = "repeats the lookup"
+			}
+			return d.suspendFor(ctx, fmt.Sprintf("send port %q: response %v; resuming the message %s", port, failure, resuming))
 		}
 		return d.fail(ctx, failureOf(failure))
 	}
@@ -89,7 +99,7 @@ func (d *Delivery) runSteps(ctx context.Context) error {
 // run replaces the result with that of steps, which may be nil.
 func (p *processing) run(ctx context.Context, m *Message, steps ports.Pipeline, id uint64) error {
 	p.room.Free()
-	*p = processing{cfg: p.cfg, runner: p.runner, ofCall: p.ofCall, id: id}
+	*p = processing{cfg: p.cfg, runner: p.runner, ofCall: p.ofCall, lookup: p.lookup, id: id}
 	options := pipeline.Options{SkipBadParts: p.cfg.SkipBadParts}
 	if p.ofCall {
 		m, options.Request = splitCall(m)
@@ -149,6 +159,10 @@ func (p *processing) runEarlier(ctx context.Context, m *Message, fate *pb.Fate) 
 		if err := p.run(ctx, m, steps, id); err != nil || bytes.Equal(p.digest(), parts.GetDigest()) {
 			return "", err
 		}
+	}
+	if p.lookup != nil {
+		return sent + ", but the lookup now gives different parts, so continuing could lose or duplicate some; " +
+			"move the host back to the node that made the first lookup and resume the message, or discard it and submit the missing parts again", nil
 	}
 	return sent + ", but its steps now produce different parts, so continuing could lose or duplicate some; " +
 		"roll back their plugin if it has changed, or make the steps produce the same parts in every run; then resume the message, or discard it and submit the missing parts again", nil

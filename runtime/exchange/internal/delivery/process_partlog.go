@@ -1,8 +1,9 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
-	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
@@ -35,7 +36,7 @@ type partBatch struct {
 	finished []uint32
 	draws    []*pb.Draw
 	done     chan struct{} // closed when drawn and err are set
-	drawn    map[uint32][]*pb.Number
+	drawn    numbersByMessage
 	err      error
 }
 
@@ -79,10 +80,10 @@ func (l *partLog) put(index uint32, fate *pb.Fate) *partBatch {
 }
 
 // draw numbers a part with the next commit, and returns that commit.
-func (l *partLog) draw(d *pb.Draw) *partBatch {
+func (l *partLog) draw(draws []*pb.Draw) *partBatch {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.pending.draws = append(l.pending.draws, d)
+	l.pending.draws = append(l.pending.draws, draws...)
 	return l.pending
 }
 
@@ -122,6 +123,7 @@ func (l *partLog) commitPending(ctx context.Context) {
 		for index, fate := range b.open {
 			parts.Open = append(parts.Open, &pb.OpenPart{Index: index, Fate: fate})
 		}
+		slices.SortStableFunc(b.draws, func(a, b *pb.Draw) int { return cmp.Compare(a.Part, b.Part) })
 		b.drawn, l.failed = l.item.commitDraws(ctx, b.draws, partsChange(parts, b.finished, l.steps))
 	}
 	b.err = l.failed
@@ -132,46 +134,40 @@ func partsChange(parts *pb.Parts, finished []uint32, steps uint64) *pb.FateChang
 	return &pb.FateChange{Change: &pb.FateChange_Parts{Parts: &pb.PartsChange{Parts: parts, Finished: finished, Steps: steps}}}
 }
 
-// partEntry connects a part's fate to the log of its item.
+// partEntry is the slot of a part in the log of its item.
 type partEntry struct {
-	log   *partLog
-	index uint32
-	// committing serializes the commits of the part's ports, and guards finished.
-	committing sync.Mutex
-	finished   bool
+	log      *partLog
+	index    uint32
+	finished bool
 }
 
-// commitPart is commit for a part. A delivered part is finished once no receipt has to be released.
-func (f *itemFate) commitPart(ctx context.Context, changes []*pb.FateChange) error {
-	p := f.part
-	p.committing.Lock()
-	defer p.committing.Unlock()
-	next, err := f.after(f.current(), changes)
-	if err != nil {
-		return fmt.Errorf("part %d: %w", p.index+1, err)
-	}
+// put finishes a delivered part once no receipt has to be released.
+func (p *partEntry) put(ctx context.Context, fate *pb.Fate) error {
 	switch {
 	case p.finished:
-	case next.GetState() == pb.Fate_DELIVERED && !items.HasReceipts(next):
-		err = p.log.await(ctx, p.log.finish(p.index, next))
+		return nil
+	case fate.GetState() == pb.Fate_DELIVERED && !items.HasReceipts(fate):
+		err := p.log.await(ctx, p.log.finish(p.index, fate))
 		p.finished = err == nil
-	default:
-		err = p.log.await(ctx, p.log.put(p.index, next))
-	}
-	if err != nil {
 		return err
 	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.committed = next
-	return nil
+	return p.log.await(ctx, p.log.put(p.index, fate))
+}
+
+func (p *partEntry) draw(ctx context.Context, draws []*pb.Draw) (numbersByMessage, error) {
+	for _, d := range draws {
+		d.Part = p.index + 1
+	}
+	batch := p.log.draw(draws)
+	if err := p.log.await(ctx, batch); err != nil {
+		return nil, err
+	}
+	return batch.drawn, nil
 }
 
 // finish closes the part without waiting for the commit. If that is lost, the next owner only
 // repeats the cleanup.
 func (p *partEntry) finish() {
-	p.committing.Lock()
-	defer p.committing.Unlock()
 	if !p.finished {
 		p.finished = true
 		p.log.finish(p.index, nil)

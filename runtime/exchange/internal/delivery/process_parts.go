@@ -31,6 +31,9 @@ const (
 	// maxFailedParts is the number of suspended parts at which no further ones are started, because
 	// each takes space in the item's fate.
 	maxFailedParts = 1000
+	// The result of a part can be split again. All those fates must still fit in one ledger entry.
+	innerWindow      = 4
+	maxInnerFailures = 4
 	// listedFailures is the number of parts that an item's suspension describes.
 	listedFailures = 3
 	// flushEvery limits the finished parts that wait for a commit.
@@ -70,8 +73,9 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 		cfg: d.cfg, item: &d.journal, halt: d.halt, lane: d.job.Lane, originals: d.job.Originals,
 		log: newPartLog(&d.fate, d.steps.parts, d.steps.id, committed), next: committed.GetNext(),
 		open: openParts(committed), window: partsInFlight{activity: d.activity, finished: make(chan int64, PartWindow)}, ports: d.fate.current().GetPending(),
-		catchingUp: committed.GetCatchingUp() && d.cfg.Router.HasRoutes(),
+		catchingUp: committed.GetCatchingUp() && d.cfg.Router.HasRoutes(), detaches: d.sends.detaches,
 	}
+	s.maxInFlight, s.maxFailed = d.partLimits()
 	if len(s.ports) == 0 {
 		s.ports = d.choice.chosen
 	}
@@ -89,7 +93,35 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 		d.fate.markInDoubt()
 		return d.halt.err()
 	}
-	return d.suspend(ctx, &pb.Suspend{Reason: failedPartsReason(d.fate.current().GetParts())})
+	reason := failedPartsReason(d.fate.current().GetParts())
+	if d.fate.parent == nil && !items.HasOpenChain(d.fate.current()) {
+		reason += "; to correct their content, use `fairlead message replace`"
+	}
+	return d.suspend(ctx, &pb.Suspend{Reason: reason})
+}
+
+// partLimits returns how many parts may be in flight, and how many may fail before no further one starts.
+func (d *Delivery) partLimits() (inFlight, failed int) {
+	inFlight, failed = PartWindow, maxFailedParts
+	if d.fate.isInsidePart() {
+		inFlight, failed = innerWindow, maxInnerFailures
+	}
+	if d.cfg.Ordered {
+		inFlight = 1
+	}
+	if d.cfg.Ordered && d.cfg.Hold {
+		failed = 1
+	}
+	return inFlight, failed
+}
+
+func (f *itemFate) isInsidePart() bool {
+	for ; f != nil; f = f.parent {
+		if _, isPart := f.slot.(*partEntry); isPart {
+			return true
+		}
+	}
+	return false
 }
 
 // beginParts commits how the item is split, unless the ledger has that already.
@@ -144,7 +176,10 @@ type partSender struct {
 	ports []string
 	// catchingUp means that each of those ports gets only the parts that are routed there.
 	catchingUp bool
-	window     partsInFlight
+	detaches   bool
+
+	maxInFlight, maxFailed int
+	window                 partsInFlight
 
 	mu     sync.Mutex
 	failed int   // suspended parts
@@ -168,10 +203,8 @@ func (s *partSender) startAll(ctx context.Context) error {
 		if index < s.next && !isOpen {
 			continue
 		}
-		weight := int64(windowBytes) // an ordered location sends one part at a time
-		if !s.cfg.Ordered {
-			weight = min(max(int64(len(o.Message.GetParts()[0].GetInline())), windowBytes/PartWindow), windowBytes)
-		}
+		size := len(o.Message.GetParts()[0].GetInline())
+		weight := int64(min(max(size, windowBytes/s.maxInFlight), windowBytes))
 		s.window.makeRoom(weight)
 		if ctx.Err() != nil || s.mustStop() {
 			return ctx.Err()
@@ -199,23 +232,21 @@ func (s *partSender) mustStop() bool {
 	if s.err != nil || s.halt.err() != nil {
 		return true
 	}
-	if s.cfg.Ordered && s.cfg.Hold {
-		return s.failed > 0
-	}
-	return s.failed >= maxFailedParts
+	return s.failed >= s.maxFailed
 }
 
 // newPart returns the delivery of a part.
 func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *Delivery {
 	item := &adapterpb.Item{Key: fmt.Sprintf("%s#%d", s.item.key(), index+1), Context: o.Message.GetContext()}
 	d := newDelivery(s.cfg, items.Job{Candidate: items.Candidate{Item: item}, Fate: fate, InDoubt: fate != nil, Backlog: !s.cfg.Ordered}, s.halt, s.window.activity)
-	d.journal.id = o.Message.GetId()
+	d.journal.descendFrom(s.item, o.Message.GetId())
 	d.journal.partOf = s.item.id
-	d.journal.sourceItem = s.item.item
-	d.journal.pickedUp = s.item.pickedUp
+	d.sends.detaches = s.detaches
 	d.sends.originals = items.OriginalsOfPart(s.originals, index)
-	d.fate.part = &partEntry{log: s.log, index: index}
-	d.origin = &part{journal: &d.journal, entry: d.fate.part, m: o.Message}
+	entry := &partEntry{log: s.log, index: index}
+	d.fate.parent = s.log.item
+	d.fate.slot = entry
+	d.origin = &part{journal: &d.journal, entry: entry, m: o.Message}
 	d.m = o.Message
 	d.responses.lane = s.lane
 	d.choice.chosen = s.ports
@@ -231,7 +262,7 @@ func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcom
 		routed, _ := s.cfg.Router.portsOf(o.Message) // as in portsOfParts
 		d.choice.chosen = slices.DeleteFunc(slices.Clone(s.ports), func(port string) bool { return !slices.Contains(routed, port) })
 		if len(d.choice.chosen) == 0 {
-			d.fate.part.finish()
+			s.log.finish(uint32(o.Index), nil)
 			return
 		}
 	}
@@ -293,8 +324,7 @@ func failedPartsReason(parts *pb.Parts) string {
 	if more := len(failures) - listedFailures; more > 0 {
 		failures = append(failures[:listedFailures], fmt.Sprintf("%d more", more))
 	}
-	return text + ": " + strings.Join(failures, "; ") + "; resume the message to retry the unfinished parts, or discard it to give them up" +
-		"; to correct their content, use `fairlead message replace`"
+	return text + ": " + strings.Join(failures, "; ") + "; resume the message to retry the unfinished parts, or discard it to give them up"
 }
 
 // partsInFlight limits the parts of one item that run at a time. Only end is safe for concurrent use.

@@ -15,16 +15,16 @@ import (
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
+	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
 	"github.com/fairlead-io/fairlead/runtime/kept"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A port's response is stored before the delivery that caused it is committed. If the owner fails
-// in between, its successor finds the response, which also proves that the message has arrived. If
-// it fails earlier, the message is in doubt like any other.
-//
-// A response for other ports is a new item in the location's ContentStore, like a resent message.
-// A reply to the sender of a request is stored only if the sender can ask for it again.
+// A port's response becomes a result for other ports (respond_result.go), a reply to the sender of a request
+// (respond_reply.go), or both. Whatever must be stored of it is stored before the call is committed. If the
+// owner fails in between, its successor finds the response, which also proves that the message has arrived.
+// If it fails earlier, the message is in doubt like any other.
 
 // responses handles what ports answer to one message. Safe for concurrent use.
 type responses struct {
@@ -58,7 +58,12 @@ type responses struct {
 
 // wantsResponse reports whether the response of a port is needed.
 func (p *responses) wantsResponse(port string) bool {
-	return len(p.ports.Policy(port).ResponseTo) > 0 || p.repliesFrom(port)
+	return len(p.ports.Policy(port).ResponseTo) > 0 || p.repliesFrom(port) || p.resultAt(port).GetFate() != nil
+}
+
+// resultAt returns what the ledger has of a port's result, or nil.
+func (p *responses) resultAt(port string) *pb.Result {
+	return p.fate.current().ProgressAt(port).GetResult()
 }
 
 // repliesFrom reports whether a port's response goes to the sender of this message.
@@ -78,7 +83,13 @@ func (p *responses) repliesFrom(port string) bool {
 	return false
 }
 
-func (p *responses) responseID(port string) string { return pipeline.ResponseID(p.journal.id, port) }
+// responseID returns the message ID of a port's response, which survives a rename of the port.
+func (p *responses) responseID(port string) string {
+	if id := p.resultAt(port).GetMessageId(); id != "" {
+		return id
+	}
+	return pipeline.ResponseID(p.journal.id, port)
+}
 
 // becomesItem reports whether a port's response is delivered as a message of its own.
 func (p *responses) becomesItem(port string) bool {
@@ -95,88 +106,80 @@ func (p *responses) hasResponse(port string) bool {
 	return replies && p.store.Has(items.ReplyKeyPrefix+p.journal.key())
 }
 
-// handleResponse stores the response of a send that has arrived.
-func (p *responses) handleResponse(ctx context.Context, s *portSend, chained bool) error {
+// isCall reports whether a port's response is processed and routed together with its request.
+func (p *responses) isCall(port string) bool {
+	return p.passesSenderOn(port) || p.ports.Policy(port).ResponseRoute != nil
+}
+
+// handleResponse keeps the reply of a send that has arrived. It returns the response if that becomes a
+// message, and otherwise nil.
+func (p *responses) handleResponse(ctx context.Context, s *portSend) (*kept.Copy, error) {
 	r := s.last.Response
 	if r == nil {
 		r = &adapterpb.Response{Lost: "an earlier attempt arrived without being answered, or the adapter gave no response"}
 	}
-	policy := p.ports.Policy(s.port)
-	if chained || policy.ResponseRoute != nil {
-		return p.storeCall(ctx, s, r, chained)
-	}
-	if p.repliesFrom(s.port) {
+	needed := p.isCall(s.port) || p.resultAt(s.port).GetFate() != nil
+	if p.repliesFrom(s.port) && !p.isCall(s.port) {
 		p.reply.Store(r)
+		if err := p.storeReply(ctx, s.port, r); err != nil {
+			return nil, err
+		}
 	}
-	if r.GetLost() != "" {
-		return p.fate.report(ctx, "response-lost", s.port, responseLost+r.GetLost())
+	switch {
+	case r.GetLost() != "":
+		return nil, p.lost(ctx, s.port, r.GetLost(), needed)
+	case !needed && len(p.ports.Policy(s.port).ResponseTo) == 0:
+		return nil, nil
 	}
-	if err := p.storeReply(ctx, s.port, r); err != nil || len(policy.ResponseTo) == 0 {
-		return err
-	}
-	properties := itemcontext.OfResponse(s.m.GetContext(), s.m.GetId(), s.port, fileNameOf(s.m))
-	properties[items.ResendToProperty] = strings.Join(policy.ResponseTo, ",")
-	err := p.storeItem(ctx, s, properties, contentOfResponse(r))
-	if errors.Is(err, kept.ErrTooLarge) && ctx.Err() == nil {
-		return p.fate.report(ctx, "response-lost", s.port, responseLost+err.Error())
-	}
-	return err
+	return p.asMessage(ctx, s, r)
 }
 
-const responseLost = "the message has arrived, but its response is lost: "
+// lost handles a response that is unavailable. If the message needs it to reach the end of its flow, it
+// returns a suspension.
+func (p *responses) lost(ctx context.Context, port, why string, needed bool) error {
+	text := "the message has arrived, but its response is lost: " + why
+	if !needed {
+		return p.fate.report(ctx, "response-lost", port, text)
+	}
+	return &suspension{reason: fmt.Sprintf("send port %q: %s; resume the message to repeat the call, or discard it", port, text), final: true}
+}
 
-// storeCall stores a response together with its request. If the response is lost, the message is
-// suspended, because it has not reached the end of its flow.
-func (p *responses) storeCall(ctx context.Context, s *portSend, r *adapterpb.Response, chained bool) (err error) {
-	lost := func(why string) error {
-		return &suspension{reason: fmt.Sprintf("send port %q: %s%s; resume the message to repeat the call, or discard it", s.port, responseLost, why), final: true}
-	}
-	if r.GetLost() != "" {
-		return lost(r.GetLost())
-	}
+// asMessage returns a response in the form in which it is stored and delivered. r may be nil.
+func (p *responses) asMessage(ctx context.Context, s *portSend, r *adapterpb.Response) (_ *kept.Copy, err error) {
 	request := s.original
 	if s.stream != nil {
 		if request, err = s.stream.wait(ctx); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	properties := itemcontext.OfResponse(s.m.GetContext(), s.m.GetId(), s.port, fileNameOf(request))
-	properties[itemcontext.ResponseCall] = itemcontext.NextCall(request.GetContext())
-	properties[items.LaneProperty] = p.lane
-	if chained {
+	content := contentOfResponse(r)
+	var properties map[string]string
+	if p.isCall(s.port) {
+		properties = itemcontext.OfResponse(s.m.GetContext(), s.m.GetId(), s.port, fileNameOf(request))
+		properties[itemcontext.ResponseCall] = itemcontext.NextCall(request.GetContext())
+		properties[items.LaneProperty] = p.lane
+		body := request.GetParts()[0]
+		content.Parts = append(content.Parts, &adapterpb.Part{
+			Name: fileNameOf(request), ContentType: body.GetContentType(), Size: body.GetSize(), Sha256: body.GetSha256(), Content: body.GetContent(),
+		})
+	} else {
+		properties = itemcontext.OfResponse(s.m.GetContext(), s.m.GetId(), s.port, fileNameOf(s.m))
+		properties[items.ResendToProperty] = strings.Join(p.ports.Policy(s.port).ResponseTo, ",")
+	}
+	if p.passesSenderOn(s.port) {
 		properties[senderProperty] = p.senderAt(s.port)
 	}
-	content := contentOfResponse(r)
-	body := request.GetParts()[0]
-	content.Parts = append(content.Parts, &adapterpb.Part{
-		Name: fileNameOf(request), ContentType: body.GetContentType(), Size: body.GetSize(), Sha256: body.GetSha256(), Content: body.GetContent(),
-	})
-	err = p.storeItem(ctx, s, properties, content)
-	if errors.Is(err, kept.ErrTooLarge) && ctx.Err() == nil {
-		return lost(err.Error())
-	}
-	return err
+	p.journal.traceResponse(s.m, properties)
+	item := &adapterpb.Item{Key: p.responseKey(s.port), Size: bodySize(r), Context: properties}
+	return &kept.Copy{Record: p.store.Record, Message: p.responseID(s.port), Item: item, Content: content, Only: true}, nil
+}
+
+func (p *responses) responseKey(port string) string {
+	return responsekey.Of(p.journal.sourceItem.GetKey(), p.responseID(port))
 }
 
 func fileNameOf(m *Message) string {
 	return itemcontext.FileName(m.GetContext(), m.GetParts()[0].GetName())
-}
-
-// storeItem stores a response as a new item of the location.
-func (p *responses) storeItem(ctx context.Context, s *portSend, properties map[string]string, content *adapterpb.Content) error {
-	id := p.responseID(s.port)
-	p.journal.traceResponse(s.m, properties)
-	if guard, ok := p.journal.to.Loops.(responseGuard); ok {
-		guard.Responded(p.journal.sourceItem.GetContext(), s.port, s.m.GetId())
-	}
-	item := &adapterpb.Item{Key: items.ResendKeyPrefix + id, Size: content.GetParts()[0].GetSize(), Context: properties}
-	stored := kept.Copy{Message: id, Item: item, Content: content, Only: true}
-	stored.MayInline = properties[itemcontext.ResponseCall] != "" // older releases cannot deliver a call anyway
-	if err := p.storeResponse(ctx, stored); err != nil {
-		return err
-	}
-	p.recordResponse(s.port)
-	return nil
 }
 
 func (p *responses) recordResponse(port string) {
@@ -188,7 +191,7 @@ const tooLargeWait = 15 * time.Minute
 
 // storeResponse retries for as long as the store refuses a response, because memory has its only
 // copy. It keeps retrying during a drain, and gives up only if a spooled response can never fit.
-func (p *responses) storeResponse(ctx context.Context, c kept.Copy) error {
+func (p *responses) storeResponse(ctx context.Context, c kept.Copy, put func(context.Context, kept.Copy) error) error {
 	c.Record = p.store.Record
 	if p.store.Contents == nil {
 		return fmt.Errorf("location %s cannot store responses", p.journal.to.Location)
@@ -197,7 +200,7 @@ func (p *responses) storeResponse(ctx context.Context, c kept.Copy) error {
 	spooled := isSpooled(c.Content)
 	began := time.Now()
 	err := untilStored(ctx, p.journal, func() error {
-		err := p.store.Add(ctx, c)
+		err := put(ctx, c)
 		cannotFit := spooled && errors.Is(err, kept.ErrTooLarge)
 		if cannotFit && time.Since(began) >= tooLargeWait {
 			tooLarge = err

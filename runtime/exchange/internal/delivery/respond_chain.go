@@ -17,8 +17,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A request's reply may come from a chain of calls. The request is then settled once its first call is
-// stored, and its fate records that the answer follows. Each call that can lead to the reply_from port
+// A request's reply may come from a chain of calls. The request's fate then records only that the
+// answer is stored, or will be. Each call that can lead to the reply_from port
 // names the sender. The call at which the chain ends, or fails, stores the answer as the request's reply,
 // where the waiting sender and its repeats find it.
 
@@ -134,7 +134,7 @@ func (p *responses) answerSender(ctx context.Context, a lastAnswer) error {
 	}
 	item := &adapterpb.Item{Key: items.ReplyKeyPrefix + s.Key, Size: bodySize(a.response), Request: &adapterpb.Request{}}
 	p.store.Drop(item.Key)
-	if err := p.storeResponse(ctx, kept.Copy{Message: s.Message, Item: item, Content: content, Only: true}); err != nil {
+	if err := p.storeResponse(ctx, kept.Copy{Message: s.Message, Item: item, Content: content, Only: true}, p.store.Add); err != nil {
 		return err
 	}
 	if !p.store.IsShared(item.Key) { // or the node would report it as an item that the ledger lacks

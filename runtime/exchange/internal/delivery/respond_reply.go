@@ -85,7 +85,7 @@ func (p *responses) storeReply(ctx context.Context, port string, r *adapterpb.Re
 			p.tryStoreReply(ctx, port, r)
 		}
 	} else if c, ok := p.replyCopy(port, r); ok {
-		return p.storeResponse(ctx, c)
+		return p.storeResponse(ctx, c, p.store.Add)
 	}
 	return nil
 }
@@ -149,6 +149,9 @@ func (p *responses) earlierReply(ctx context.Context) *adapterpb.Response {
 		if err := p.readReply(ctx, key, r); err != nil {
 			return ports.LostResponse(r, "cannot read the stored response: "+err.Error())
 		}
+		if r.Context[answerVerdict] != "" { // likewise
+			return nil
+		}
 		return r
 	case isEmptyReply(outcome), outcome == nil && !p.hasAccepted(fate) && !p.hasFailed(fate):
 		return nil
@@ -158,6 +161,10 @@ func (p *responses) earlierReply(ctx context.Context) *adapterpb.Response {
 
 // hasAccepted reports whether a port that replies to the sender has accepted the message.
 func (p *responses) hasAccepted(fate *pb.Fate) bool {
+	answered := func(port string) bool { return p.repliesFrom(port) && fate.ProgressAt(port).GetResult() != nil }
+	if slices.ContainsFunc(fate.GetPending(), answered) {
+		return true
+	}
 	return slices.ContainsFunc(fate.GetDelivered(), p.repliesFrom) && !items.HasNegativeReply(fate)
 }
 

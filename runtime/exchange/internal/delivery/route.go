@@ -25,6 +25,9 @@ func (d *Delivery) route(ctx context.Context, m *Message) error {
 	if err != nil {
 		return err
 	}
+	if d.fate.current() == nil && d.fate.skipsLedger() && d.sends.hasChain(ports) {
+		d.fate.record() // even at least once, a completed call is not repeated
+	}
 	unsent := ports
 	early := d.sends.turn.isAhead()
 	if !early {
@@ -277,14 +280,8 @@ func (d *Delivery) stopLoop(ctx context.Context, ports []string) error {
 	return nil
 }
 
-// wasResumed reports whether the item, or the item that this part belongs to, was suspended before.
-func (f *itemFate) wasResumed() bool {
-	fate := f.current()
-	if f.part != nil {
-		fate = f.part.log.item.current()
-	}
-	return fate.GetSuspensions() > 0
-}
+// wasResumed reports whether the message's item was suspended before.
+func (f *itemFate) wasResumed() bool { return f.item().current().GetSuspensions() > 0 }
 
 // Ports may share a stream, a table or a temporary directory, so each delivery of a message needs
 // its own ID. The ID is derived from the message ID and a seed. The intent fixes the seeds, so
@@ -320,10 +317,10 @@ func (f *itemFate) seeds(deployed *Ports, ports []string) *pb.DeliverySeeds {
 // catchUpRound returns 0, except for a part that may have been finished before and now goes to
 // further destinations. Its earlier seeds are gone, so each round has a number to keep them apart.
 func (f *itemFate) catchUpRound() uint32 {
-	if f.part == nil {
+	if f.parent == nil {
 		return 0
 	}
-	if item := f.part.log.item.current(); len(item.GetPending()) > 0 && ledger.HasPartDeliveries(item) {
+	if item := f.item().current(); len(item.GetPending()) > 0 && ledger.HasPartDeliveries(item) {
 		return item.GetSuspensions()
 	}
 	return 0

@@ -97,7 +97,7 @@ func (p *predecessors) checkEarlier(was earlierFate, port string) error {
 		return nil
 	case was.GetState() == pb.Fate_INTENDED && p.succession.isOngoing():
 		return fmt.Errorf("waiting for location %s, which may still be delivering it", was.Location)
-	case was.ProgressAt(was.GetPending()[i]).GetState() == pb.Progress_UNSENT:
+	case was.ProgressAt(was.GetPending()[i]).IsUnsent():
 		return nil
 	default:
 		doubt = fmt.Sprintf("location %s may have delivered it to %s", was.Location, port)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -104,6 +105,7 @@ func sendError(errs []error) error {
 
 // fanOut is the state shared by the sends of one message to its ports. Safe for concurrent use.
 type fanOut struct {
+	cfg       *Config
 	journal   *journal
 	fate      *itemFate
 	halt      *halt
@@ -118,6 +120,8 @@ type fanOut struct {
 	source *Message
 	// originals are the fates of the earlier items that the message may repeat; see origin_pushed.go.
 	originals []*pb.Fate
+	// backlog is items.Job.Backlog, and detaches the result of detachesResponses.
+	backlog, detaches bool
 	// first means that no earlier delivery has sent any part of the message.
 	first bool
 	// stayedInOrder means that the message was interrupted in an ordered flow and never left it. Whatever went
@@ -197,6 +201,10 @@ func (f *fanOut) deliver(ctx context.Context, b *branch) error {
 
 // run returns nil when the message has arrived, and a *suspension if the port has given up.
 func (f *fanOut) run(ctx context.Context, s *portSend) error {
+	if answered, err := f.hasAnswered(ctx, s); answered || err != nil {
+		s.state = continuingChain
+		return err
+	}
 	inDoubt := s.doubt.open
 	if inDoubt && f.responses.hasResponse(s.port) {
 		s.state = answeredEarlier
@@ -272,7 +280,7 @@ func (f *fanOut) reroute(ctx context.Context, b *branch, s *portSend, err error)
 // suspended. A message that failed a step never goes to the backup port, which may lack that step.
 func (f *fanOut) fallback(port string, given *suspension) *pb.Redirect {
 	switch policy := f.ports.Policy(port); {
-	case given.final:
+	case given.final, items.IsChainOpenAt(f.fate.current(), port):
 	case policy.Backup != "" && given.step == nil:
 		return &pb.Redirect{From: port, To: policy.Backup}
 	case policy.FailedTo != "":
@@ -294,9 +302,18 @@ func (f *fanOut) commitDelivered(ctx context.Context, s *portSend) error {
 		f.responses.dropped.Store(s.port, nil)
 	case s.state == answeredEarlier:
 		chained = f.responses.passesSenderOn(s.port)
+	case s.state == continuingChain:
+		return f.continueChain(ctx, s)
 	case f.responses.wantsResponse(s.port):
 		chained = f.responses.passesSenderOn(s.port)
-		if err := f.responses.handleResponse(ctx, s, chained); err != nil {
+		response, err := f.responses.handleResponse(ctx, s)
+		if response != nil && !f.isDetached(s) {
+			return f.beginChain(ctx, s, response)
+		}
+		if response != nil {
+			err = f.responses.detach(ctx, s.port, response)
+		}
+		if err != nil {
 			return err
 		}
 	}

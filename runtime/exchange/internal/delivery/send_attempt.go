@@ -28,7 +28,8 @@ const (
 	withdrawing                     // the send only takes back what was staged ahead; see Withdraw
 
 	dropped         // by one of the port's steps
-	answeredEarlier // an earlier delivery has stored the port's response
+	answeredEarlier // an earlier delivery has stored the port's response as a reply or an item
+	continuingChain // the port's result needs no further call
 )
 
 // portSend sends one message through one port. It belongs to one goroutine.

@@ -158,7 +158,7 @@ func (l *leftover) isBlocked() bool {
 		return false
 	}
 	pending := slices.Contains(f.GetPending(), l.request.Port) || slices.Contains(f.GetPending(), name)
-	return pending || f.GetParts().IsSplit()
+	return pending || f.GetParts().IsSplit() || len(f.Results()) > 0
 }
 
 // portName returns the current name of the port.
@@ -223,7 +223,7 @@ func (c *portCaller) leftover(r ports.Request) *leftover {
 	r.Message = withDeliveryID(r.Message, fate, r.Port)
 	l := &leftover{
 		request: r, since: time.Now(), location: c.journal.to.Location, key: c.journal.sourceItem.GetKey(),
-		ports: c.ports, fates: c.fate.store, log: c.journal.log(), itemID: cmp.Or(c.journal.partOf, c.journal.id),
+		ports: c.ports, fates: c.fate.store, log: c.journal.log(), itemID: c.journal.itemID(),
 	}
 	l.destination = cmp.Or(fate.ProgressAt(r.Port).GetDestination(), c.ports.Policy(l.portName()).Destination.ID)
 	return l

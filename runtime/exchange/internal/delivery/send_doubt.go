@@ -139,10 +139,7 @@ func (s *portSend) reportDuplicate(ctx context.Context, text string) error {
 
 // gap reports whether a restore or a recovery may have lost the record of the message's sends.
 func (f *itemFate) gap() pb.FateDetails_Gap {
-	if f.part != nil {
-		return f.part.log.item.gap()
-	}
-	return f.current().GetGap()
+	return f.item().current().GetGap()
 }
 
 // gapProgress returns the changes that put a new intent's sends in doubt, if the lost part of the

@@ -55,9 +55,8 @@ func (m *marker) isInherited() bool { return m.mayExist && m.created == nil }
 func NewMarkers(fates map[string]*pb.Fate) *Markers {
 	all := &Markers{byID: map[string]*marker{}, open: map[string]*marker{}}
 	for _, f := range fates {
-		all.inherit(f)
-		for _, part := range f.GetParts().GetOpen() {
-			all.inherit(part.GetFate())
+		for message := range f.Tree() {
+			all.inherit(message)
 		}
 	}
 	return all

@@ -225,7 +225,7 @@ func (s *portSend) wait(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := s.activity.wait(ctx, s.enlist()); err != nil || s.afterWait == nil {
+	if err := s.activity.wait(ctx, s.enlist(), s.halt); err != nil || s.afterWait == nil {
 		return err
 	}
 	return s.afterWait(ctx, s)

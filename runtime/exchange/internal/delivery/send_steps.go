@@ -100,7 +100,7 @@ func (s *portSend) waitForSteps(ctx context.Context, cause error) error {
 	if port := s.ports.Get(s.port); port != nil {
 		port.Breaker.Postpone(s.attempts, cause, time.Now())
 	}
-	return s.activity.wait(ctx, s.ticket)
+	return s.activity.wait(ctx, s.ticket, s.halt)
 }
 
 // stepsFailed ends a send whose steps have no result. It returns nil if an earlier attempt turns
@@ -266,13 +266,7 @@ func (f *itemFate) draw(ctx context.Context, wanted []*pb.Number) error {
 		return stepsUnavailable{err}
 	}
 	draw := &pb.Draw{MessageId: f.current().GetMessageId(), Numbers: wanted}
-	var err error
-	if f.part != nil {
-		err = f.drawForPart(ctx, draw)
-	} else {
-		_, err = f.commitDraws(ctx, []*pb.Draw{draw})
-	}
-	if err != nil {
+	if _, err := f.commitDraws(ctx, []*pb.Draw{draw}); err != nil {
 		return fmt.Errorf("number the message: %w", err)
 	}
 	if missing := ledger.MissingNumbers(f.current(), wanted); len(missing) > 0 {
@@ -281,35 +275,34 @@ func (f *itemFate) draw(ctx context.Context, wanted []*pb.Number) error {
 	return nil
 }
 
-func (f *itemFate) drawForPart(ctx context.Context, draw *pb.Draw) error {
-	p := f.part
-	// A commit for another port would overwrite the part's fate with one that lacks the numbers.
-	p.committing.Lock()
-	defer p.committing.Unlock()
-	draw.Part = p.index + 1
-	batch := p.log.draw(draw)
-	if err := p.log.await(ctx, batch); err != nil {
-		return err
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.committed = ledger.WithNumbers(f.committed, batch.drawn[draw.Part])
-	return nil
-}
+// numbersByMessage has newly drawn numbers, by message ID.
+type numbersByMessage = map[string][]*pb.Number
 
-// commitDraws commits an item's draws together with other changes, and returns the numbers by part.
-func (f *itemFate) commitDraws(ctx context.Context, draws []*pb.Draw, changes ...*pb.FateChange) (drawn map[uint32][]*pb.Number, _ error) {
-	slices.SortFunc(draws, func(a, b *pb.Draw) int { return cmp.Compare(a.Part, b.Part) })
-	for _, draw := range draws {
-		changes = append(changes, &pb.FateChange{Change: &pb.FateChange_Draw{Draw: draw}})
+// commitDraws commits changes, and then draws for the message or for its parts and results.
+func (f *itemFate) commitDraws(ctx context.Context, draws []*pb.Draw, changes ...*pb.FateChange) (drawn numbersByMessage, err error) {
+	if f.slot == nil {
+		for _, draw := range draws {
+			changes = append(changes, &pb.FateChange{Change: &pb.FateChange_Draw{Draw: draw}})
+		}
 	}
-	if err := f.commit(ctx, changes...); err != nil || len(draws) == 0 {
-		return nil, err
+	if len(changes) > 0 {
+		if err := f.commit(ctx, changes...); err != nil || len(draws) == 0 {
+			return nil, err
+		}
 	}
-	replica := f.store.Replica(f.store.Record, f.journal.key())
+	if f.slot == nil {
+		drawn = ledger.Drawn(f.store.Replica(f.store.Record, f.journal.key()), draws)
+	} else {
+		// A commit for another port would overwrite the fate with one that lacks the numbers.
+		f.committing.Lock()
+		defer f.committing.Unlock()
+		if drawn, err = f.slot.draw(ctx, draws); err != nil {
+			return nil, err
+		}
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.committed, drawn = ledger.CopyNumbers(f.committed, replica, draws)
+	f.committed = ledger.WithDrawn(f.committed, drawn)
 	f.shareLocked()
 	return drawn, nil
 }

@@ -56,7 +56,7 @@ func (d *Delivery) suspendOn(ctx context.Context, err error) error {
 // primary port again, unless the backup may have the message.
 func (d *Delivery) suspendUnsent(ctx context.Context, reason string) error {
 	for _, backup := range d.fate.current().GetPending() {
-		if d.fate.current().ProgressAt(backup).GetState() != pb.Progress_UNSENT {
+		if p := d.fate.current().ProgressAt(backup); !p.IsUnsent() || p.GetResult().GetFate() != nil {
 			continue
 		}
 		routed, err := d.currentPorts(ctx)
@@ -183,8 +183,8 @@ func shortened(value string) string {
 func (d *Delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend {
 	s := &pb.Suspend{Reason: reason, KeepDeliveries: true}
 	fate := d.fate.current()
-	deployed := func(port string) bool { return d.cfg.Ports.Get(port) != nil }
-	left := slices.DeleteFunc(slices.Clone(fate.GetPending()), func(port string) bool { return !deployed(port) })
+	replaced := func(port string) bool { return d.cfg.Ports.Get(port) == nil && !items.IsChainOpenAt(fate, port) }
+	left := slices.DeleteFunc(slices.Clone(fate.GetPending()), replaced)
 	if len(left) == len(fate.GetPending()) {
 		return s
 	}

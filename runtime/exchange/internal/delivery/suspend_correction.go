@@ -31,6 +31,8 @@ func CheckCorrectable(cfg *Config, job items.Job) error {
 		return errors.New("a port may have it without having confirmed it; check the destination, then resume or discard the message")
 	case strings.HasPrefix(fate.GetReason(), reasonPrefixEdited):
 		return errors.New("an earlier version of the file was partly delivered; submit the missing parts under another name, and discard the message")
+	case items.HasOpenChain(fate):
+		return errors.New("a call was made for it, or a port has its result; resume or discard it")
 	case job.IsResponse():
 		return errors.New("it is a port's response; resume or discard it")
 	case fate.IsRequest() && cfg.ReplyFrom != "":

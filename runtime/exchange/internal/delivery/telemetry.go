@@ -52,9 +52,9 @@ func (j *journal) countReceived(f *itemFate, m *Message) {
 	j.to.Traffic.Received(j.to.Record, ports.SizeOf(m))
 }
 
-// countCompleted records the latency of an item. Its parts do not count separately.
+// countCompleted records the latency of an item. Its parts and results do not count separately.
 func (j *journal) countCompleted() {
-	if j.partOf == "" {
+	if j.sourceID == "" {
 		j.to.Traffic.Completed(j.to.Record, time.Since(j.pickedUp))
 	}
 }
@@ -95,7 +95,7 @@ func (j *journal) traceReceive(fate *pb.Fate, m *Message) {
 		return
 	}
 	start := j.pickedUp
-	if j.partOf != "" {
+	if j.sourceID != "" {
 		start = time.Now()
 	}
 	tracer.Received(j.traced(m), start)

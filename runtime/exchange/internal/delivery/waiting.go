@@ -11,16 +11,18 @@ import (
 )
 
 // activity implements items.Activity, from which the scheduler learns that a delivery does nothing but
-// wait. The parts of an item share one. Safe for concurrent use.
+// wait. The parts and results of an item share one. Safe for concurrent use.
 type activity struct {
 	key       string
 	scheduler Scheduler
 	halt      *halt
 	// limited means that one port must not take all of the location's slots.
 	limited bool
-	// awaited means that a sender is waiting, and large that the delivery holds spool space or parts.
-	awaited, large bool
-	size           int64 // of the content, in bytes
+	// awaited means that a sender is waiting.
+	awaited bool
+	// large means that the delivery holds spool space or parts, and size is that of its largest message.
+	large atomic.Bool
+	size  atomic.Int64
 	// refused means that a destination has refused the item or one of its parts.
 	refused atomic.Bool
 
@@ -33,8 +35,16 @@ type activity struct {
 }
 
 func (a *activity) Tasks() int                        { return 1 + int(a.extraTasks.Load()) }
-func (a *activity) IsHalted() bool                    { return a.halt.err() != nil }
-func (a *activity) Content() (size int64, large bool) { return a.size, a.large }
+func (a *activity) IsHalted() bool                    { return a.halt.ofResults.err() != nil }
+func (a *activity) Content() (size int64, large bool) { return a.size.Load(), a.large.Load() }
+
+// hold records the content of the item, or of one of its results.
+func (a *activity) hold(size int64, large bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.size.Store(max(a.size.Load(), size))
+	a.large.Store(a.large.Load() || large)
+}
 
 // add adjusts the number of tasks.
 func (a *activity) add(n int) {
@@ -75,15 +85,15 @@ func (a *activity) newTicket(port string, attempts *ports.Attempts) *items.Ticke
 
 // wait blocks in the port's queue until the ticket's turn has come. It returns ports.ErrHalted if the
 // delivery is halted.
-func (a *activity) wait(ctx context.Context, t *items.Ticket) error {
+func (a *activity) wait(ctx context.Context, t *items.Ticket, h *halt) error {
 	a.watched.Store(true)
 	a.scheduler.Wait(t)
 	select {
 	case <-t.Ready:
-	case <-a.halt.closed:
+	case <-h.closed:
 	case <-ctx.Done():
 	}
-	if ctx.Err() == nil && a.IsHalted() {
+	if ctx.Err() == nil && h.err() != nil {
 		return ports.ErrHalted
 	}
 	return ctx.Err()
@@ -133,15 +143,26 @@ type halt struct {
 	closed chan struct{}
 	cause  error // set before closed is closed
 	// waited means that the delivery has had to wait for a port, a step or a retry.
-	waited atomic.Bool
+	waited *atomic.Bool
 	// reclaimed is set by Delivery.Reclaim.
-	reclaimed atomic.Bool
+	reclaimed *atomic.Bool
+	// ofResults is the halt of the item's results, which a drain lets finish first.
+	ofResults *halt
 }
 
-func newHalt() *halt { return &halt{closed: make(chan struct{})} }
+func newHalt() *halt {
+	results := &halt{closed: make(chan struct{}), waited: new(atomic.Bool), reclaimed: new(atomic.Bool)}
+	results.ofResults = results
+	return &halt{closed: make(chan struct{}), waited: results.waited, reclaimed: results.reclaimed, ofResults: results}
+}
 
 // signal halts the delivery, with items.ErrDraining or a *suspension, for example. The first cause wins.
 func (h *halt) signal(cause error) {
+	h.close(cause)
+	h.ofResults.close(cause)
+}
+
+func (h *halt) close(cause error) {
 	h.once.Do(func() {
 		h.cause = cause
 		close(h.closed)

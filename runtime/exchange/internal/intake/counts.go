@@ -55,7 +55,7 @@ func (c *fateCounts) update(key string, k *knownItem) {
 	}
 }
 
-func isOnlyOnNode(f *pb.Fate) bool { return isUndelivered(f) && f.GetKeptOn() != "" }
+func isOnlyOnNode(f *pb.Fate) bool { return isUndelivered(f) && f.OnlyOn() != "" }
 
 // keptOnGrace is how long an item may be in flight before the status reports that its only copy
 // is on a node's disk.
@@ -70,6 +70,6 @@ func CountKept(nodes map[string]int, f *pb.Fate, now time.Time) map[string]int {
 	if nodes == nil {
 		nodes = map[string]int{}
 	}
-	nodes[f.GetKeptOn()]++
+	nodes[f.OnlyOn()]++
 	return nodes
 }

@@ -55,8 +55,8 @@ func (m *Machine) hasWorkToFinish() bool {
 			return true
 		}
 	}
-	for key, f := range m.flights.byKey {
-		if !f.IsResponse() || !m.Queues.isBlocked(key) {
+	for key := range m.flights.byKey {
+		if !m.Queues.isBlocked(key) {
 			return true
 		}
 	}

@@ -41,7 +41,7 @@ func (a *lookahead) isInterrupted(item *adapterpb.Item) bool {
 }
 
 func mayBeFollower(f *pb.Fate) bool {
-	return len(f.GetDelivered()) == 0 && !f.GetParts().IsSplit() &&
+	return len(f.GetDelivered()) == 0 && !f.GetParts().IsSplit() && len(f.Results()) == 0 &&
 		!slices.ContainsFunc(f.GetPending(), func(port string) bool { return f.ProgressAt(port).GetState() == pb.Progress_NONE })
 }
 

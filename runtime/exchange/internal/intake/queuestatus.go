@@ -44,7 +44,7 @@ func (p *parking) waitsOf(key string) (waits []apitypes.Wait) {
 		}
 		waits = append(waits, wait)
 	}
-	for _, name := range p.fates.Of(key).GetPending() {
+	for _, name := range p.fates.Of(key).AwaitedPorts() {
 		queued := slices.ContainsFunc(waits, func(w apitypes.Wait) bool { return w.Port == name })
 		switch port := p.cfg.Port(name); {
 		case queued:

@@ -1,9 +1,11 @@
 package intake
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -62,6 +64,25 @@ func (s *storedItems) CheckStored(stored kept.Item) (unneeded bool, resumable *p
 	return false, nil
 }
 
+// CheckResponses is like CheckStored for an item's responses with the given message IDs.
+func (s *storedItems) CheckResponses(key string, ids []string) (unneeded bool, resumable *pb.Fate) {
+	if s.flights.has(key) {
+		return false, nil
+	}
+	fate := s.fates.ofAnyNode(key)
+	if fate.GetState() != pb.Fate_SUSPENDED {
+		return !isUndelivered(fate), nil
+	}
+	for f := range fate.Tree() {
+		for _, r := range f.Results() {
+			if r.GetMissing() && slices.Contains(ids, r.GetMessageId()) {
+				return false, fate
+			}
+		}
+	}
+	return false, nil
+}
+
 // isFinished reports whether an item needs no further work.
 func isFinished(f *pb.Fate, item *adapterpb.Item) bool {
 	return f.GetState() == pb.Fate_SETTLED || item.GetKept() && isDone(f)
@@ -80,7 +101,7 @@ func (s *storedItems) enqueueAll() {
 		return
 	}
 	for _, stored := range s.cfg.Store.Items() {
-		if items.IsReply(stored.Item) {
+		if items.IsReply(stored.Item) || responsekey.Is(stored.Item.GetKey()) {
 			continue
 		}
 		if s.fates.ofAnyNode(stored.Item.GetKey()) != nil || !stored.Known {

@@ -80,7 +80,26 @@ func IsSetAside(f *pb.Fate) bool { return f.GetSuspensions() > 0 && !f.IsOutstan
 
 // IsMovable reports whether a fate is unfinished and its content is at the source.
 func IsMovable(f *pb.Fate) bool {
-	return (f.GetState() == pb.Fate_INTENDED || f.GetState() == pb.Fate_SUSPENDED) && f.GetKeptOn() == ""
+	return (f.GetState() == pb.Fate_INTENDED || f.GetState() == pb.Fate_SUSPENDED) && f.GetKeptOn() == "" && !HasOpenChain(f)
+}
+
+// HasOpenChain reports whether a chain of the item or of one of its parts has had an effect, and is unfinished.
+func HasOpenChain(item *pb.Fate) bool {
+	for f := range item.Tree() {
+		for _, port := range f.GetPending() {
+			if IsChainOpenAt(f, port) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// IsChainOpenAt reports whether a pending port has completed a call, or some port may have its result.
+// No other port can take its place then.
+func IsChainOpenAt(f *pb.Fate, port string) bool {
+	p := f.ProgressAt(port)
+	return p.GetState() == pb.Progress_ANSWERED || IsPartlySent(p.GetResult().GetFate())
 }
 
 // HasNegativeReply reports whether the reply_from port has given a request a final negative answer.

@@ -29,7 +29,7 @@ func MayHaveReached(original *pb.Fate, port string) bool {
 		return true
 	}
 	pending := slices.Contains(original.GetPending(), port)
-	unsent := pending && original.ProgressAt(port).GetState() == pb.Progress_UNSENT
+	unsent := pending && original.ProgressAt(port).IsUnsent()
 	if unsent && !original.GetParts().IsSplit() {
 		return false
 	}
@@ -62,6 +62,19 @@ func OriginalsOfPart(originals []*pb.Fate, index uint32) (fates []*pb.Fate) {
 		case open >= 0:
 			fates = append(fates, parts.GetOpen()[open].GetFate())
 		case index < parts.GetNext():
+			fates = append(fates, f)
+		}
+	}
+	return fates
+}
+
+// OriginalsOfResult narrows the originals of a message to the result of one port.
+func OriginalsOfResult(originals []*pb.Fate, port string) (fates []*pb.Fate) {
+	for _, f := range originals {
+		if slices.Contains(f.GetPending(), port) && f.GetGap() == pb.FateDetails_NONE {
+			f = f.ProgressAt(port).GetResult().GetFate()
+		}
+		if f != nil {
 			fates = append(fates, f)
 		}
 	}

@@ -19,7 +19,7 @@ func (rn *Runner) fateOf(m *api.Message) *pb.Fate {
 func (rn *Runner) unconfirmedWarnings(messages []api.Message, target string) (warnings []string) {
 	byPort := map[string][]string{}
 	for i := range messages {
-		for _, port := range unconfirmedPorts(rn.fateOf(&messages[i])) {
+		for _, port := range rn.fateOf(&messages[i]).UnconfirmedPorts() {
 			byPort[port] = append(byPort[port], messages[i].ID)
 		}
 	}
@@ -37,21 +37,4 @@ func nameMessages(ids []string) string {
 		return "message " + ids[0]
 	}
 	return fmt.Sprintf("message %s and %d more", ids[0], len(ids)-1)
-}
-
-// unconfirmedPorts returns the pending ports that may have a message or one of its parts.
-func unconfirmedPorts(fate *pb.Fate) (ports []string) {
-	if parts := fate.GetParts(); parts.IsSplit() {
-		for _, part := range parts.GetOpen() {
-			ports = append(ports, unconfirmedPorts(part.GetFate())...)
-		}
-		slices.Sort(ports)
-		return slices.Compact(ports)
-	}
-	for _, port := range fate.GetPending() {
-		if fate.ProgressAt(port).GetState() != pb.Progress_UNSENT {
-			ports = append(ports, port)
-		}
-	}
-	return ports
 }
