@@ -220,6 +220,8 @@ send_ports:
     # Combine each response with its message first, and route the results by condition:
     #   response_steps: [{step: transform, with: {program: '$request + {customer: .}'}}]
     #   response_routes: [{when: 'context["http.status"] == "202"', to: [pending]}]
+    # Keep only the message's custom properties, instead of all of them:
+    #   response_keeps: custom
     # Give each message a number, as the property counter.interchange:
     #   counters: [interchange]
     # Limit the send rate and the time of day:

@@ -58,6 +58,9 @@ var excluded = map[string][]string{
 	"scenarios get both of its values, as the defaults of their sources": {
 		`receive_locations\.\*\.settle_after`,
 	},
+	"it changes only the properties of a result, not where or how often it arrives": {
+		`send_ports\.\*\.response_keeps`,
+	},
 	"response steps load files like the other steps, whose files scenarios use": {
 		`send_ports\.\*\.response_steps\.files`,
 	},

@@ -151,6 +151,7 @@ type SendPort struct {
 
 	ResponseSteps  []Step  `json:"response_steps,omitempty" jsonschema_description:"Processing steps that run in order on every response, before it is routed or returned to a caller. At most 32. They can split it, and can read the message as it was before the port's steps."`
 	ResponseRoutes []Route `json:"response_routes,omitempty" jsonschema_description:"Routes for this port's responses, in addition to response_to. A response that reaches no port and no caller is suspended."`
+	ResponseKeeps  string  `json:"response_keeps,omitempty" jsonschema:"enum=all,enum=custom" defaults:"0.6=all" jsonschema_description:"Which of a message's properties its response keeps. With all, it keeps those of the source and the steps, except for a caller's credentials. With custom, it keeps only the file name, custom properties and counters. Default: custom."`
 
 	defaultInFlight bool // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
 }

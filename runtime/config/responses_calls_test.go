@@ -80,3 +80,21 @@ func TestLookupWithOldAdapterWarns(t *testing.T) {
 		}
 	}
 }
+
+func TestAPropertyThatAResponseDropsIsReported(t *testing.T) {
+	responds := []byte(`{"x-fairlead-responds": true}`)
+	facts := Facts{Partial: true, Adapters: map[string]AdapterFacts{
+		"http":  {ReceiveSchema: []byte("{}"), SendSchema: responds, Context: []string{"http.status"}},
+		"steps": {Steps: []StepFacts{{Name: "convert", Schema: []byte("{}"), Context: []string{"edi."}}}},
+	}}
+	for keeps, want := range map[string]bool{"custom": true, "all": false} {
+		lookup := `response_routes: [{when: 'context["edi.st01"] == "850"', to: [erp]}], response_keeps: ` + keeps
+		d, err := ParseDeployment("app.yaml", withCall("steps: [{step: convert}]", lookup, ""), facts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(d.Warnings); strings.Contains(got, "edi.st01") != want || strings.Contains(got, "response_keeps: all") != want {
+			t.Errorf("with %s, the warnings are %s", keeps, got)
+		}
+	}
+}

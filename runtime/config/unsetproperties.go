@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -17,18 +18,28 @@ var runtimeProperties = []string{"fairlead.", "trace.", "claim.", "batch."}
 
 // propertySet describes the properties that messages can have at some point of a flow.
 type propertySet struct {
-	names []string
+	// dropped has the names that were set before a response that did not keep them.
+	names, dropped []string
 	// undeclared means that an adapter declares no properties, and unknown that anything is possible.
 	undeclared, unknown bool
 }
 
 func (s propertySet) with(o propertySet) propertySet {
-	if !slices.Equal(s.names, o.names) { // most locations of a large deployment are alike
-		s.names = slices.Concat(s.names, o.names)
-		slices.Sort(s.names)
-		s.names = slices.Compact(s.names)
+	return propertySet{
+		names: union(s.names, o.names), dropped: union(s.dropped, o.dropped),
+		undeclared: s.undeclared || o.undeclared, unknown: s.unknown || o.unknown,
 	}
-	return propertySet{s.names, s.undeclared || o.undeclared, s.unknown || o.unknown}
+}
+
+func (s propertySet) equals(o propertySet) bool {
+	return slices.Equal(s.names, o.names) && slices.Equal(s.dropped, o.dropped) && s.undeclared == o.undeclared && s.unknown == o.unknown
+}
+
+func union(a, b []string) []string {
+	if slices.Equal(a, b) { // most locations of a large deployment are alike
+		return a
+	}
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
 // propertyCheck warns of conditions and placeholders that use a property which no source sets.
@@ -40,7 +51,6 @@ type propertyCheck struct {
 func (c *deploymentCheck) unsetProperties(d *Deployment) {
 	p := propertyCheck{c, map[string]propertySet{}}
 	atPort, routed := map[string]propertySet{}, map[string]propertySet{} // routed[""] is for all locations
-	reach := d.Reach()
 	for _, name := range c.names("receive_locations") {
 		l, at := d.ReceiveLocations[name], keyPath{"receive_locations", name}
 		set := p.ofAdapter(l.Adapter)
@@ -51,12 +61,8 @@ func (c *deploymentCheck) unsetProperties(d *Deployment) {
 		if len(l.To) == 0 {
 			routed[name], routed[""] = set, routed[""].with(set)
 		}
-		ports := reach(name)
-		for _, port := range ports {
-			set = p.passedOn(d.SendPorts[port], set)
-		}
-		for _, port := range ports {
-			atPort[port] = atPort[port].with(set)
+		for _, port := range append([]string{l.FailedTo}, c.reach(name)...) {
+			p.follow(d, port, set, atPort)
 		}
 	}
 	for i, r := range d.Routes {
@@ -68,9 +74,9 @@ func (c *deploymentCheck) unsetProperties(d *Deployment) {
 		port, at := d.SendPorts[name], keyPath{"send_ports", name}
 		numbered := p.checkCounters(d, name, atPort[name])
 		p.checkPlaceholders(at, port.Adapter+" send", port.Endpoint, p.checkSteps(at.with("steps"), port.Steps, numbered))
-		p.checkSteps(at.with("response_steps"), port.ResponseSteps, numbered)
+		result := p.checkSteps(at.with("response_steps"), port.ResponseSteps, p.ofResponse(port, atPort[name]))
 		for i, r := range port.ResponseRoutes {
-			p.checkExpression(at.with("response_routes", strconv.Itoa(i), "when"), r.When, numbered)
+			p.checkExpression(at.with("response_routes", strconv.Itoa(i), "when"), r.When, result)
 		}
 	}
 }
@@ -94,18 +100,47 @@ func (p propertyCheck) ofStep(s Step) propertySet {
 	return propertySet{names: p.stepFacts(s.Step).Context, unknown: len(p.installedSteps()[s.Step]) == 0}
 }
 
-// passedOn adds the properties that a port can pass to other ports.
-func (p propertyCheck) passedOn(port SendPort, set propertySet) propertySet {
-	if len(port.ResponsePorts())+len(port.ResponseSteps) > 0 {
-		set = set.with(p.ofAdapter(port.Adapter))
-	} else if port.ClaimCheck.Port == "" {
-		return set
+// follow adds a set to the properties at a port, and at the ports that it leads to.
+func (p propertyCheck) follow(d *Deployment, name string, set propertySet, atPort map[string]propertySet) {
+	port, deployed := d.SendPorts[name]
+	was, seen := atPort[name]
+	set = was.with(set)
+	if !deployed || seen && set.equals(was) {
+		return
 	}
-	set = set.with(propertySet{names: counterProperties(port.Counters)})
-	for _, s := range port.AllSteps() {
+	atPort[name] = set
+	p.follow(d, port.Backup, set, atPort)
+	p.follow(d, port.FailedTo, set, atPort)
+	p.follow(d, port.ClaimCheck.Port, p.ofSent(port, set), atPort)
+	for _, next := range port.ResponsePorts() {
+		p.follow(d, next, p.afterSteps(port.ResponseSteps, p.ofResponse(port, set)), atPort)
+	}
+}
+
+func (p propertyCheck) afterSteps(steps []Step, set propertySet) propertySet {
+	for _, s := range steps {
 		set = set.with(p.ofStep(s))
 	}
 	return set
+}
+
+// ofSent returns the properties with which a port sends a message.
+func (p propertyCheck) ofSent(port SendPort, set propertySet) propertySet {
+	return p.afterSteps(port.Steps, set.with(propertySet{names: counterProperties(port.Counters)}))
+}
+
+// ofResponse returns the properties of a port's response, before its response steps.
+func (p propertyCheck) ofResponse(port SendPort, set propertySet) propertySet {
+	set = p.ofSent(port, set)
+	if port.ResponseKeeps != "all" {
+		set.dropped = union(set.dropped, set.names)
+		kept := slices.DeleteFunc(slices.Clone(itemcontext.AlwaysKept), func(name string) bool { return !declares(set.names, name) })
+		set.names = union(kept, slices.DeleteFunc(slices.Clone(set.names), func(name string) bool { return !itemcontext.IsAlwaysKept(name) }))
+	}
+	own := p.ofAdapter(port.Adapter)
+	// An adapter declares the properties of its items and of its responses together, but only an item is a row.
+	own.names = slices.DeleteFunc(slices.Clone(own.names), func(name string) bool { return strings.HasSuffix(name, ".column.") })
+	return set.with(own)
 }
 
 // checkSteps returns the properties after the steps.
@@ -145,6 +180,10 @@ func (p propertyCheck) warnUnset(at keyPath, names []string, set propertySet) {
 		prefix, last, _ := strings.Cut(name, ".")
 		// An adapter without declarations may set anything but another adapter's properties.
 		if set.unknown || declares(set.names, name) || declares(runtimeProperties, name) || set.undeclared && p.ofAdapter(prefix).undeclared {
+			continue
+		}
+		if declares(set.dropped, name) {
+			p.warnf(at, "set response_keeps: all on the port that responds", "the property %s is lost, because a response before this point does not keep it", quoted(name))
 			continue
 		}
 		remedy := p.suggestion(name, set.names, "available properties", "see the properties of the location's adapter")

@@ -260,3 +260,21 @@ func TestADetachedCallContinuesWithNestedResults(t *testing.T) {
 		w.keepsNothing("in the end")
 	})
 }
+
+func TestAResultKeepsPropertiesButItsReplyDoesNot(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.useCalls("erp")
+		w.settleAfter("chain")
+		w.lookUp("gold")
+		erp := w.calling(appending("?"), "gold")
+		erp.ResponseKeepsAll = true
+		erp.ResponseRoute = func(p map[string]string) ([]string, error) { return []string{p["answer"]}, nil }
+		answer, _ := w.requestTerm(0, portPolicies{"out": w.calling(appending("!"), "erp"), "erp": erp, "gold": {}})
+		wantLastAnswer(t, "the request", answer, "a&gold!&booked?")
+		w.want("the request", "gold", "a&gold!&booked?")
+		if got := answer.GetAnswer().GetResponse().GetContext(); got["answer"] != "" {
+			t.Errorf("the reply has a property of the lookup: %v", got)
+		}
+	})
+}

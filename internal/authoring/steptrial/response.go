@@ -46,6 +46,9 @@ func (t *Trial) responseProperties(r Response) map[string]string {
 		properties[itemcontext.Filename] = r.Request.Name
 		properties[itemcontext.ResponseCall] = itemcontext.NextCall(r.Request.Context)
 	}
+	if d.SendPorts[t.cfg.Port].ResponseKeeps == "all" {
+		maps.Copy(properties, itemcontext.Inherited(r.Sent.Context, r.Context))
+	}
 	maps.Copy(properties, r.Context)
 	properties["fairlead.id"] = pipeline.ResponseID(r.Sent.ID(), t.cfg.Port) // expected files do not depend on the application's name
 	for _, name := range []string{"fairlead.location", "fairlead.received_at"} {

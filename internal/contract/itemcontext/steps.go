@@ -2,8 +2,11 @@ package itemcontext
 
 import (
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 )
 
 // Properties that the runtime sets on messages that pass through steps.
@@ -39,22 +42,57 @@ const (
 	ItemID = "fairlead.item_id"
 )
 
-// OfResponse returns the properties that a port's response gets from its message. Those of adapters
-// describe the message's own content, so they stay behind.
+// AlwaysKept lists the names and prefixes of the properties that every response gets from its message. A
+// reply must use the caller's SOAP version.
+var AlwaysKept = []string{"custom.", "counter.", "trace.", "soap.version"}
+
+// IsAlwaysKept reports whether AlwaysKept covers a property.
+func IsAlwaysKept(name string) bool {
+	return slices.ContainsFunc(AlwaysKept, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
+// OfResponse returns the properties that a port's response always has.
 func OfResponse(message map[string]string, id, port, filename string) map[string]string {
 	properties := map[string]string{ResponseOf: id, ResponsePort: port}
 	for name, value := range message {
-		if strings.HasPrefix(name, "custom.") || strings.HasPrefix(name, "counter.") || strings.HasPrefix(name, "trace.") {
+		if IsAlwaysKept(name) {
 			properties[name] = value
 		}
-	}
-	if version := message["soap.version"]; version != "" { // a reply must use the caller's version
-		properties["soap.version"] = version
 	}
 	if filename != "" {
 		properties[Filename] = filename
 	}
 	return properties
+}
+
+// Inherited returns the further properties that a response gets from its message with response_keeps: all.
+// own has the response's own properties, which take precedence.
+func Inherited(message, own map[string]string) map[string]string {
+	inherited := map[string]string{}
+	for name, value := range message {
+		_, replaced := own[name]
+		if !replaced && !IsAlwaysKept(name) && !staysBehind(name, value) {
+			inherited[name] = value
+		}
+	}
+	return inherited
+}
+
+// staysBehind reports whether a property is a caller's credential, or is true only of the message itself.
+func staysBehind(name, value string) bool {
+	namespace, rest, _ := strings.Cut(name, ".")
+	kind, _, _ := strings.Cut(rest, ".")
+	switch {
+	case name == Part, name == Parts, name == Position:
+		return false
+	case namespace == "fairlead", namespace == "claim":
+		return true
+	case rest == "decoded", strings.HasPrefix(rest, "header.content-"):
+		return true
+	case kind == "header", kind == "query", kind == "form":
+		return credential.Declared().Property(name, value) != value
+	}
+	return false
 }
 
 // NextCall returns the ResponseCall of the response to a message.

@@ -164,7 +164,8 @@ func checkHeaderValue(_, _, value string) (string, error) {
 
 // build returns the request for a message. Retrying can fix only its disconnected errors.
 func (b *builder) build(m *sdk.Message, now time.Time) (*request, error) {
-	if len(m.Parts) > 1 {
+	looksUp := m.IsLookup() && b.method == http.MethodGet // the result gets the attachments
+	if len(m.Parts) > 1 && !looksUp {
 		return nil, fmt.Errorf("the message has %d parts, but a request has one body; receive the parts as separate messages", len(m.Parts))
 	}
 	u, err := b.target.expand(m, now)

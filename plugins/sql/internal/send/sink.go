@@ -63,7 +63,7 @@ func open(ctx context.Context, p Properties, env sdk.Env) (sdk.Sink, error) {
 
 // Send implements [sdk.Sink].
 func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
-	if len(m.Parts) > 1 {
+	if len(m.Parts) > 1 && !s.isLookup(m) { // the result of a lookup gets the attachments
 		return sdk.Permanent(fmt.Errorf("the message has %d parts, but an sql port writes only one; split it at the receive location", len(m.Parts)))
 	}
 	limits, err := s.ready(ctx)

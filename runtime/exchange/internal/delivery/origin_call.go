@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
@@ -13,8 +14,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A call is a message with two parts: a port's response, and the request as it was before that port's steps.
-// It takes the port's response steps and routes in place of the location's.
+// A call is a message whose parts are a port's response, the request as it was before that port's steps, and
+// the request's attachments. It takes the port's response steps and routes in place of the location's.
 
 // call answers the sender of a call's chain. It is also the origin of a detached call.
 type call struct {
@@ -66,7 +67,7 @@ func splitCall(m *Message) (response *Message, request *adapterpb.Part) {
 		return m, nil
 	}
 	response = ports.ShallowCopy(m)
-	response.Parts = m.GetParts()[:1]
+	response.Parts = slices.Concat(m.GetParts()[:1], m.GetParts()[2:])
 	return response, m.GetParts()[1]
 }
 
@@ -104,7 +105,7 @@ func (d *Delivery) replyIfLast(ctx context.Context, o *call) error {
 		return nil
 	}
 	m := d.steps.m // nil if a step has dropped it
-	if err := d.responses.answerSender(ctx, lastAnswer{verdict: adapterpb.Verdict_VERDICT_DELIVERED, response: asResponse(m)}); err != nil {
+	if err := d.responses.answerSender(ctx, lastAnswer{verdict: adapterpb.Verdict_VERDICT_DELIVERED, response: asResponse(m, d.journal.item)}); err != nil {
 		return err
 	}
 	o.replied = true

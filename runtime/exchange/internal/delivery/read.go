@@ -196,6 +196,7 @@ func (r *reader) message(content *adapterpb.Content) *Message {
 		r.file = to.Name
 	}
 	delete(properties, senderProperty)
+	delete(properties, inheritedProperty)
 	delete(properties, items.LaneProperty)
 	delete(properties, items.CorrectionProperty)
 	properties["fairlead.id"] = r.journal.id

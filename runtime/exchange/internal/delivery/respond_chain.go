@@ -25,6 +25,8 @@ import (
 const (
 	// senderProperty has the encoded sender. It belongs to a call's item, and is not passed to its message.
 	senderProperty = "fairlead.sender"
+	// inheritedProperty likewise has the names of the properties that are not the response's own, one per line.
+	inheritedProperty = "fairlead.inherited"
 	// chainedSummary marks the Reply in the fate of a request whose answer follows.
 	chainedSummary = "fairlead.chained"
 
@@ -102,13 +104,19 @@ type lastAnswer struct {
 	response *adapterpb.Response // may be nil
 }
 
-// asResponse converts the result of response steps, which may be nil.
-func asResponse(m *Message) *adapterpb.Response {
+// asResponse converts the result of response steps, which may be nil. It leaves out the inherited
+// properties: the sender must not get the status of an earlier call, or its own headers.
+func asResponse(m *Message, call *adapterpb.Item) *adapterpb.Response {
 	if m == nil {
 		return nil
 	}
 	body := m.GetParts()[0]
-	r := &adapterpb.Response{ContentType: body.GetContentType(), Context: m.GetContext(), Body: body.GetInline()}
+	r := &adapterpb.Response{ContentType: body.GetContentType(), Context: maps.Clone(m.GetContext()), Body: body.GetInline()}
+	for name := range strings.SplitSeq(call.GetContext()[inheritedProperty], "\n") {
+		if r.Context[name] == call.GetContext()[name] {
+			delete(r.Context, name)
+		}
+	}
 	if body.GetSpooled() != "" {
 		r.Spooled = body
 	}
