@@ -84,7 +84,7 @@ func TestLookupWithOldAdapterWarns(t *testing.T) {
 func TestAPropertyThatAResponseDropsIsReported(t *testing.T) {
 	responds := []byte(`{"x-fairlead-responds": true}`)
 	facts := Facts{Partial: true, Adapters: map[string]AdapterFacts{
-		"http":  {ReceiveSchema: []byte("{}"), SendSchema: responds, Context: []string{"http.status"}},
+		"http":  {ReceiveSchema: []byte(`{"x-fairlead-context": ["http.status"]}`), SendSchema: responds},
 		"steps": {Steps: []StepFacts{{Name: "convert", Schema: []byte("{}"), Context: []string{"edi."}}}},
 	}}
 	for keeps, want := range map[string]bool{"custom": true, "all": false} {

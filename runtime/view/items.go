@@ -201,8 +201,7 @@ func (x *items) message(i ledger.Item) api.Message {
 	}
 	undecided := f.GetState() == pb.Fate_SUSPENDED || f.GetState() == pb.Fate_INTENDED
 	if undecided {
-		m.Pending = f.AwaitedPorts()
-		addParts(&m, details.GetParts())
+		addParts(&m, f)
 	}
 	if on := f.GetKeptOn(); on != "" && undecided {
 		m.Where = "in the data directory of " + on + "; it is no longer at its source"

@@ -315,7 +315,9 @@ func (v *View) Selected(ctx context.Context, o api.MessageCommand) (chosen []api
 			split = append(split, i.Fate.GetMessageId())
 		}
 		for id := range openResults(i.Fate) {
-			if _, named := byID[id]; named {
+			if _, named := byID[id]; named && isOneChain(i.Fate) {
+				byID[id] = x.message(i)
+			} else if named {
 				chainOf[id] = i.Fate.GetMessageId()
 			}
 		}

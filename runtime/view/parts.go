@@ -32,8 +32,10 @@ func itemKey(m *api.Message) string {
 	return m.Key
 }
 
-// addParts adds the progress of an unfinished item's parts to its message.
-func addParts(m *api.Message, parts *pb.Parts) {
+// addParts adds the ports and the progress of an unfinished item's parts to its message.
+func addParts(m *api.Message, f *pb.Fate) {
+	m.Pending = f.AwaitedPorts()
+	parts := f.GetParts()
 	if m.Reason == "" && parts.GetCount() > 0 {
 		m.Reason = fmt.Sprintf("%d of %d parts are finished", parts.Finished(), parts.GetCount())
 	}

@@ -43,7 +43,9 @@ func TestUndeliveredPartIsNotShownAsSettled(t *testing.T) {
 
 func TestSplitItemShowsThePortsOfItsParts(t *testing.T) {
 	var m api.Message
-	if addParts(&m, threeParts()); !slices.Equal(m.Pending, []string{"bank", "archive"}) || m.Reason != "1 of 3 parts are finished" {
+	f := &pb.Fate{}
+	f.SetDetails(&pb.FateDetails{Parts: threeParts()})
+	if addParts(&m, f); !slices.Equal(m.Pending, []string{"bank", "archive"}) || m.Reason != "1 of 3 parts are finished" {
 		t.Errorf("pending %v, reason %q", m.Pending, m.Reason)
 	}
 }

@@ -82,3 +82,17 @@ func (x *items) describeResults(messages []api.Message, records []tracking.Recor
 		}
 	}
 }
+
+// isOneChain reports whether only one message is left of an item. A command for that result then means the
+// same as one for the item.
+func isOneChain(item *pb.Fate) bool {
+	for f := range item.Tree() {
+		open := f.GetParts().GetOpen()
+		branches := len(f.Results()) > 0 && len(f.GetPending()) > 1
+		unstarted := f.GetParts().GetNext() < f.GetParts().GetCount()
+		if branches || unstarted || len(open) > 1 {
+			return false
+		}
+	}
+	return true
+}
