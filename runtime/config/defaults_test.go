@@ -97,8 +97,9 @@ func TestDifferenceShowsWhatTheDefaultsChange(t *testing.T) {
 	got, err := Difference(parseVersioned(t, ""), parseVersioned(t, defaults.Line), versionedFacts().Adapters)
 	want := []string{
 		"defaults is 0.6, was not set", "receive location in: endpoint.wait is 30, was not set",
-		"receive location in: keep is suspended, was not set", "send port out: endpoint.safe is true, was not set",
-		"send port out: implicit_overwrite is refuse, was not set",
+		"receive location in: keep is suspended, was not set", "receive location in: settle_after is chain, was not set",
+		"receive location own: settle_after is chain, was not set", "send port out: endpoint.safe is true, was not set",
+		"send port out: implicit_overwrite is refuse, was not set", "send port out: response_keeps is all, was not set",
 	}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v, want %q", got, err, want)

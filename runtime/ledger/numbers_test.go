@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"fmt"
 	"testing"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -12,8 +13,9 @@ func TestPartsAreNumberedWithOneUpdate(t *testing.T) {
 	parts := &pb.Parts{}
 	var changes []*pb.FateChange
 	for i := range uint32(5) {
-		parts.Open = append(parts.Open, &pb.OpenPart{Index: i, Fate: &pb.Fate{State: pb.Fate_INTENDED, MessageId: "part", Pending: []string{"p"}}})
-		changes = append(changes, drawn("split", "part", n))
+		id := fmt.Sprint("part-", i)
+		parts.Open = append(parts.Open, &pb.OpenPart{Index: i, Fate: &pb.Fate{State: pb.Fate_INTENDED, MessageId: id, Pending: []string{"p"}}})
+		changes = append(changes, drawn("split", id, n))
 		changes[i].GetDraw().Part = i + 1
 	}
 	split := &pb.Fate{State: pb.Fate_INTENDED}

@@ -6,12 +6,6 @@
 #   some       The failure depends on timing, but at least one of these flows must have it.
 #   sometimes  The failure depends on timing, and a run may not have it at all.
 
-- issue: 74
-  behavior: After an outage, the old version of a file that passes through a lookup arrives after its correction.
-  mishap: outage
-  checks: [stale]
-  some: [enrich-from-api, enrich-from-table]
-
 - issue: 75
   behavior: The alert of a port that is down counts only the messages in flight as waiting.
   mishap: outage
