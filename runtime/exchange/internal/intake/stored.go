@@ -70,7 +70,7 @@ func (s *storedItems) CheckResponses(key string, ids []string) (unneeded bool, r
 		return false, nil
 	}
 	fate := s.fates.ofAnyNode(key)
-	if fate.GetState() != pb.Fate_SUSPENDED {
+	if fate.GetState() != pb.Fate_SUSPENDED || items.IsOvertaken(fate) {
 		return !isUndelivered(fate), nil
 	}
 	for f := range fate.Tree() {
