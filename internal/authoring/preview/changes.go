@@ -24,7 +24,7 @@ type selector struct {
 	Location, Port, Step []string
 	// With requires one of these settings, and Without requires that none of them is set.
 	With, Without []string
-	// Containing requires a text in the value of a setting.
+	// Containing requires a text in the value of a setting. Commas separate alternatives.
 	Containing string
 }
 
@@ -39,7 +39,8 @@ func (s selector) selects(p part) bool {
 	case slices.ContainsFunc(s.Without, isSet):
 		return false
 	}
-	return strings.Contains(fmt.Sprint(p.settings), s.Containing)
+	settings := fmt.Sprint(p.settings)
+	return slices.ContainsFunc(strings.Split(s.Containing, ","), func(text string) bool { return strings.Contains(settings, text) })
 }
 
 // Change is a row of the manual, together with the endpoints that it can affect.

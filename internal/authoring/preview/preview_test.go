@@ -23,7 +23,7 @@ func TestChangesNameTheEndpointsThatTheyCanAffect(t *testing.T) {
 | Nodes | They start sooner. |
 | Files | They [wait](files.md#wait). <!-- {in: 0.10, location: [ftp], without: [wait]} --> |
 | Copies | Do this. | They vanish. <!-- {in: 0.6, location: [any], with: [keep]} --> |
-| Dates | They work. <!-- {in: 0.6, port: [any], step: [any], containing: "now:"} --> |
+| Dates | They work. <!-- {in: 0.6, port: [any], step: [any], containing: "absent,now:"} --> |
 | Mail | It is read. <!-- {in: 0.6, location: [imap]} --> |
 | Sorting | It is stable. <!-- {in: 0.5, step: [sort]} --> |
 `
