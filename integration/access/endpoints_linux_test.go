@@ -389,6 +389,8 @@ func requiredFields(path []string, receive bool) tree {
 		return tree{"by": "cursor", "parameter": "after", "next": "cursor", "delta": "sync"}
 	case key == "paging" && path[1] == "from_record":
 		return tree{"by": "cursor", "parameter": "after"}
+	case key == "paging" && path[1] == "unique":
+		return tree{"by": "cursor", "parameter": "after", "from_record": "id"}
 	case key == "paging":
 		return tree{"by": "cursor", "parameter": "after", "next": "cursor"}
 	}

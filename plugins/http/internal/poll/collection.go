@@ -93,6 +93,9 @@ func (c *collection) poll(ctx context.Context, f *fetcher) error {
 	if err := c.replace(f, append(late, records...)); err != nil {
 		return err
 	}
+	if f.skipsTies {
+		f.warn(tiesWarning)
+	}
 	if c.scope.Lost > 0 {
 		f.warn(fmt.Sprintf("up to %d records were not delivered, because the server dropped them while they were waiting; get them from the server's owner, then "+setPosition+"current to clear this alert", c.scope.Lost))
 	}

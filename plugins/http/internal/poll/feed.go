@@ -84,6 +84,9 @@ func (d *feed) poll(ctx context.Context, f *fetcher) error {
 	for try := 0; try < maxShifts && errors.Is(err, errShifted); try++ {
 		err = d.advance(ctx, f)
 	}
+	if d.position.SkippedTies && d.p.cursorMayTie() {
+		f.warn(tiesWarning + "; " + setPosition + "start to deliver everything again, or with current to clear this alert")
+	}
 	if d.position.Scrolls {
 		f.warn("the server returns different records for the same cursor, so paging.resume can miss records; remove it, then " + setPosition + "start to deliver everything again")
 	}
@@ -218,6 +221,7 @@ func (d *feed) accept(f *fetcher, p *page) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	next := d.position
+	next.SkippedTies = next.SkippedTies || f.skipsTies
 	u := undelivered{Page: p.token, Since: f.since.UTC(), Prefix: next.Prefix}
 	waiting := setOf(keysOf(next.Undelivered))
 	isWaiting := func(r record) bool { return waiting[r.key] }

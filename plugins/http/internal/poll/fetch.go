@@ -44,6 +44,8 @@ type fetcher struct {
 	warnings []string
 	// incomplete means that the walk may have left pages unread.
 	incomplete bool
+	// skipsTies means that a page has started after a cursor that unread records may share.
+	skipsTies bool
 }
 
 // startAt prepares a walk for the records since a time.

@@ -15,7 +15,7 @@ import (
 
 const (
 	// maxEmptyPages is the number of empty pages in a row that ends a poll, unless the server
-	// declares that it has more.
+	// declares that it has more, or marks its last page.
 	maxEmptyPages = 10
 	// maxPages limits one walk through the pages.
 	maxPages = 100_000
@@ -145,7 +145,7 @@ func (w *walk) after(ctx context.Context, p *page) (*page, error) {
 		return nil, nil
 	case w.visited[digest(p.next)]:
 		return nil, errLoop
-	case w.empty >= maxEmptyPages:
+	case w.empty >= maxEmptyPages && !paging.marksLastPage():
 		storesPage := w.p.isIncremental() && !w.p.Since.isSet()
 		if !storesPage || paging.mayShift(p.next) {
 			w.warnIncomplete(fmt.Sprintf("the poll stopped after %d empty pages in a row, so later records may be missing; set paging.more, or page by offset or page", maxEmptyPages))
@@ -165,6 +165,9 @@ func (w *walk) after(ctx context.Context, p *page) (*page, error) {
 			return nil, nil
 		}
 		return nil, errLoop
+	}
+	if w.p.cursorMayTie() && len(p.records) > 0 && !p.overlaps(next) {
+		w.skipsTies = true
 	}
 	return next, nil
 }

@@ -147,3 +147,18 @@ func FuzzPage(f *testing.F) {
 		}
 	})
 }
+
+func TestEmptyPagesAreFollowedToTheDeltaLink(t *testing.T) {
+	url := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if len(r.URL.Path) < 3*maxEmptyPages {
+			io.WriteString(w, `{"value":[],"@odata.nextLink":"`+r.URL.Path+`x"}`)
+		} else {
+			io.WriteString(w, `{"value":[{"id":1}],"@odata.deltaLink":"?deltatoken=a"}`)
+		}
+	})
+	for _, paging := range []object{{"delta": odataDelta}, {"resume": true}} {
+		paging["by"] = "next_url"
+		paging["next"] = odataNext
+		start(t, object{"url": url, "records": "value", "key": []string{"id"}, "paging": paging}).delivers(ids(1, 1)...)
+	}
+}

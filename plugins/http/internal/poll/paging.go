@@ -40,6 +40,7 @@ type paging struct {
 	By             string `json:"by" jsonschema:"required,enum=link,enum=next_url,enum=cursor,enum=offset,enum=page" jsonschema_description:"link (the Link header), next_url (a URL in the body), cursor (a value in the body), offset (the number of records so far) or page (a page number)."`
 	Next           string `json:"next,omitempty" jsonschema:"example=meta.next" jsonschema_description:"For next_url and cursor: JSON path of the next page's URL or cursor."`
 	FromRecord     string `json:"from_record,omitempty" jsonschema:"example=id" jsonschema_description:"For cursor, instead of next: JSON path of the cursor in a page's last record."`
+	Unique         bool   `json:"unique,omitempty" jsonschema_description:"With from_record: no two records have the same value, so none can be skipped at the end of a page. This is implied if from_record is the whole key."`
 	Parameter      string `json:"parameter,omitempty" jsonschema_description:"For cursor, offset and page: query parameter that selects the page. Its value in url is the start; offsets otherwise start at 0 and pages at 1."`
 	In             string `json:"in,omitempty" jsonschema:"enum=query,enum=body" jsonschema_description:"Where parameter goes. With body, parameter is a dotted path, such as variables.after. Default: query."`
 	Delta          string `json:"delta,omitempty" jsonschema_description:"For next_url and cursor: JSON path of the URL or cursor that the last page gives for the next poll. It is stored in the cluster, and every change of a record is delivered."`
@@ -61,6 +62,12 @@ func (p paging) linkPaths() (next, delta string) {
 	return p.Next, p.Delta
 }
 
+// marksLastPage reports whether the server's protocol defines the last page, however many are empty.
+func (p paging) marksLastPage() bool {
+	_, delta := p.linkPaths()
+	return delta != ""
+}
+
 // mayScroll reports whether a page with records names its own cursor as the next one.
 func (p paging) mayScroll(at *page) bool {
 	return p.By == byCursor && p.FromRecord == "" && at.next != "" && at.next == at.token && len(at.records) > 0
@@ -77,6 +84,7 @@ func (p paging) problems() (errs []error) {
 	}{
 		{"next", p.Next != "", p.By == byNextURL || p.By == byCursor && p.FromRecord == ""},
 		{"from_record", p.FromRecord != "", p.By == byCursor && p.FromRecord != ""},
+		{"unique", p.Unique, p.Unique && p.FromRecord != ""},
 		{"parameter", p.Parameter != "", !p.followsLinks()},
 		{"in", p.In != "", p.In != "" && !p.followsLinks()},
 		{"delta", p.Delta != "", p.Delta != "" && p.Next != ""},

@@ -25,6 +25,8 @@ type position struct {
 	Complete bool     `json:"complete,omitempty"`
 	// Inserted means that the server has added records before Page, which were not picked up.
 	Inserted bool `json:"inserted,omitempty"`
+	// SkippedTies means that records before Page may have been missed; see tiesWarning.
+	SkippedTies bool `json:"skipped_ties,omitempty"`
 	// Scrolls means that reading Page again has returned other records, so it marks no position.
 	Scrolls bool  `json:"scrolls,omitempty"`
 	Trial   trial `json:"order,omitzero"`

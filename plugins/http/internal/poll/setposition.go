@@ -66,6 +66,7 @@ func (d *feed) moved(ctx context.Context, text string) (*position, error) {
 			p.Trial = trial{} // it would report the same records again
 		}
 		p.Inserted = false
+		p.SkippedTies = false
 		p.Scrolls = false
 		p.Window.Shortened = false
 		p.Settings = next.Settings

@@ -204,6 +204,9 @@ func examinePages(ctx context.Context, f *fetcher, x *sdk.Examination) error {
 		if f.pages == 1 && f.p.Paging.By != "" && p.next == "" && !p.last {
 			x.Warn("the first page names no next page; if the server has more records, check paging")
 		}
+		if f.skipsTies {
+			x.Warn(tiesWarning)
+		}
 		return f.pages < 2
 	})
 }

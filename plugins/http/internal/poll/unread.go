@@ -23,6 +23,20 @@ var totalHints = []string{"total", "total_count", "totalCount", "totalSize", "to
 // smallestFullPage is the smallest default page size of common APIs.
 const smallestFullPage = 10
 
+const tiesWarning = "records that share a value of paging.from_record at the end of a page may have been skipped; " +
+	"for a time, use since and another paging style, or set paging.unique: true if no two records share a value"
+
+// cursorMayTie reports whether several records may have the same value of paging.from_record.
+func (p *properties) cursorMayTie() bool {
+	if p.Paging.FromRecord == "" || p.Paging.Unique {
+		return false
+	}
+	cursor := pathOf(p.Paging.FromRecord)
+	return slices.ContainsFunc(p.Key, func(field string) bool {
+		return field != p.Since.Field && !slices.Equal(pathOf(field), cursor)
+	})
+}
+
 // warnOfUnreadPages checks a page at which the location's settings end the walk.
 func (f *fetcher) warnOfUnreadPages(r *response, p *page) {
 	const unread = "the server has further pages that are not read; "

@@ -128,3 +128,43 @@ func TestCursorThatIsALinkGetsARemedy(t *testing.T) {
 		}
 	}
 }
+
+// tiedPages serves nine records in pages of three. Pairs of them have the same time.
+func tiedPages(inclusive bool) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		after, _ := strconv.Atoi(r.URL.Query().Get("after"))
+		var records []string
+		for id := range 9 {
+			if at := 1 + id/2; at > after || inclusive && at == after {
+				records = append(records, fmt.Sprintf(`{"id":%d,"at":%d}`, id, at))
+			}
+		}
+		fmt.Fprintf(w, `{"data":[%s],"more":%t}`, strings.Join(records[:min(len(records), 3)], ","), len(records) > 3)
+	}
+}
+
+func TestACursorThatMayTieRaisesAnAlert(t *testing.T) {
+	for _, c := range []struct {
+		key                     []string
+		inclusive, unique, want bool
+	}{
+		{key: []string{"id"}, want: true},
+		{key: []string{"id", "at"}, want: true},
+		{key: []string{"id"}, inclusive: true},
+		{key: []string{"id"}, unique: true},
+		{key: []string{"at"}},
+	} {
+		for _, resume := range []bool{false, true} {
+			paging := object{"by": "cursor", "from_record": "at", "parameter": "after", "more": "more", "unique": c.unique, "resume": resume}
+			l := start(t, object{"url": serve(t, tiedPages(c.inclusive)), "records": "data", "key": c.key, "paging": paging})
+			for _, item := range l.items() {
+				must(0, l.Settle(t.Context(), item))
+			}
+			l.failOver()
+			l.items()
+			if got := l.alerts(); strings.Contains(got, tiesWarning) != c.want {
+				t.Errorf("%+v, resume %t: got the alerts %q", c, resume, got)
+			}
+		}
+	}
+}
