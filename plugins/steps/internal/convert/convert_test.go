@@ -47,7 +47,7 @@ func TestConversions(t *testing.T) {
 		{"values stay strings", "from: csv, to: json", "id,note\n007,\"a \"\"b\"\"\n\\\x01\"\n1e3,\n",
 			"[\n" + `{"id":"007","note":"a \"b\"\n\\\u0001"},` + "\n" + `{"id":"1e3","note":""}` + "\n]\n"},
 		{"only a header", "from: csv, to: json, on_empty: keep", "a,b\n", "[]\n"},
-		{"empty CSV", "from: csv, to: json, fields: [{name: a}]", "", "[]\n"},
+		{"empty CSV", "from: csv, to: json, on_empty: keep, fields: [{name: a}]", "", "[]\n"},
 		{"exact numbers", toLines + ", fields: [{name: n, type: number}]", "n\n12345678901234567890.10\n+007\n.5-\n1E-400\n\" \"\n",
 			"{\"n\":12345678901234567890.10}\n{\"n\":7}\n{\"n\":-0.5}\n{\"n\":1E-400}\n{\"n\":null}\n"},
 		{"German Excel", toLines + ", encoding: cp1252, skip_lines: 1, decimal_separator: comma, fields: [{name: amount, source: Betrag, type: number}]",
@@ -248,6 +248,24 @@ func TestMemoryStaysFlat(t *testing.T) {
 		_, err := decodeSettings(t, with).convert(&w, io.NewSectionReader(content, 0, int64(size)), text.UTF8)
 		if len(w.heap) < 4 || w.heap[3] > w.heap[0]+1<<20 { // the XML has no end tag, so it fails at the end
 			t.Errorf("%s: the heap after each MiB was %v (error: %v)", with, w.heap, err)
+		}
+	}
+}
+
+func TestEmptyCSVNeedsItsHeader(t *testing.T) {
+	const with = "from: csv, to: json, fields: [{name: price}]"
+	for _, c := range []struct {
+		with, input string
+		fails       bool
+	}{
+		{with, "", true},
+		{with, "\ufeff\r\n", true},
+		{with, "price\n", false},
+		{with + ", on_empty: drop", "", false},
+		{with + ", header: false", "", false},
+	} {
+		if _, err := run(t, c.with, steptest.Input{Content: []byte(c.input)}); (err != nil) != c.fails {
+			t.Errorf("%s on %q: got %v, want failure: %t", c.with, c.input, err, c.fails)
 		}
 	}
 }

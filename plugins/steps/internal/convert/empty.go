@@ -30,6 +30,8 @@ func (s settings) checkEmpty(r reader) error {
 		return csvfile.ErrOnlyHeader
 	case s.OnEmpty == "fail" || isCSV && len(s.Fields) == 0:
 		return errors.New("the input has no records; if that is expected, set on_empty: keep")
+	case isCSV && s.HasNames() && len(r.columns()) == 0:
+		return errors.New("the input has no header and no records; if that is expected, set on_empty: keep")
 	}
 	return nil
 }
