@@ -28,7 +28,7 @@ func (l *list) steps(of subject, s *api.StepsStatus) {
 		count[step]++
 		l.add(of, alert{
 			typ: typeStepWarning, id: fmt.Sprint(step, " warning ", count[step]), title: step + " of " + name + " has a warning", cause: cause,
-			action: "update the step's settings or secret before messages fail; for details", command: show,
+			action: "follow the warning, which may require new settings or a new secret; for details", command: show,
 		})
 	}
 }

@@ -19,23 +19,27 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/flatfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // Step returns the convert step.
 func Step() sdk.StepType {
 	info := sdk.StepInfo{Name: "convert", Summary: "Converts CSV, flat files, X12, EDIFACT and HL7 to and from JSON and XML, and between JSON and XML."}
-	info.Context = []string{messagetypes.SourceEncoding, flatfile.BlanksProperty}
-	return sdk.NewStep(info, func(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
-		if s.standard() != nil {
-			return sdk.StepFunc(s.processEDI), nil
-		}
-		if s.uses("flat") {
-			return s.newFlatStep(env.Files)
-		}
-		s.widthCharset = s.inputCharset()
-		return sdk.StepFunc(s.process), nil
-	})
+	info.Context = []string{messagetypes.SourceEncoding, flatfile.BlanksProperty, segments.CharsetsProperty, segments.CompositesProperty, trailers.Property}
+	return sdk.NewStep(info, openStep)
+}
+
+func openStep(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
+	if s.standard() != nil {
+		return ediStep{s, &trailers.Notices{Log: env.Log}}, nil
+	}
+	if s.uses("flat") {
+		return s.newFlatStep(env.Files)
+	}
+	s.widthCharset = s.inputCharset()
+	return sdk.StepFunc(s.process), nil
 }
 
 // reader reads the records of one message.

@@ -18,21 +18,37 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // ediExtensions are replaced like formatExtensions, but only in these conversions.
 var ediExtensions = []string{".edi", ".x12", ".edifact", ".hl7"}
 
-// processEDI converts X12, EDIFACT or HL7 to or from JSON or XML.
-func (s settings) processEDI(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
+// ediStep converts X12, EDIFACT or HL7 to or from JSON or XML.
+type ediStep struct {
+	settings
+	*trailers.Notices
+}
+
+// ediResult describes a finished conversion.
+type ediResult struct {
+	messages int64
+	charset  *text.Charset // of the output
+	// properties describe the input to a step that writes it back.
+	properties map[string]string
+	policy     trailers.Policy
+}
+
+// Process implements [sdk.Step].
+func (s ediStep) Process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
 	if s.From == "x12" || s.From == "edifact" { // these hold one segment; the others, one message
 		return s.convertEDI(in, out)
 	}
 	return memory.Hold(ctx, in.Content.Size()*memory.TreeFactor, func() error { return s.convertEDI(in, out) })
 }
 
-func (s settings) convertEDI(in *sdk.StepInput, out *sdk.StepOutput) error {
+func (s ediStep) convertEDI(in *sdk.StepInput, out *sdk.StepOutput) error {
 	charset, err := formats.Charset(formats.Encoding(in, s.Encoding))
 	if err != nil {
 		return err
@@ -45,19 +61,25 @@ func (s settings) convertEDI(in *sdk.StepInput, out *sdk.StepOutput) error {
 		contentType = standard.ContentType
 	}
 	target := &lazyWriter{open: func() io.Writer { return out.Replace(contentType) }}
-	messages, written, err := convert(target, in, charset)
+	result, err := convert(target, in, charset)
 	if err != nil {
 		return err
 	}
-	out.Count(sdk.RecordCounts{In: messages, Out: messages})
-	if messages == 0 {
-		if s.OnEmpty != "drop" {
-			return errors.New("the input has no messages; if that is expected, set on_empty: drop")
-		}
+	out.Count(sdk.RecordCounts{In: result.messages, Out: result.messages})
+	if result.messages == 0 && s.OnEmpty != "drop" {
+		return errors.New("the input has no messages; if that is expected, set on_empty: drop")
+	}
+	s.Add(in.ID, &result.policy)
+	if result.messages == 0 {
 		out.Drop("the input has no messages")
 		return nil
 	}
-	out.SetFormat(sdk.Format{Type: s.To, Encoding: written.Name()})
+	out.SetFormat(sdk.Format{Type: s.To, Encoding: result.charset.Name()})
+	for name, value := range result.properties {
+		if value != in.Context[name] {
+			out.Set(name, value)
+		}
+	}
 	if in.Name != "" && !s.KeepName {
 		out.Rename(withEDIExtension(in.Name, extension))
 	}
@@ -71,17 +93,45 @@ func withEDIExtension(name, extension string) string {
 	return withExtension(name, extension)
 }
 
-func (s settings) readEDI(target io.Writer, in *sdk.StepInput, charset *text.Charset) (messages int64, written *text.Charset, _ error) {
-	var content io.Reader = in.Content
-	if charset != nil {
-		content = text.NewReader(content, charset)
+func (s settings) readEDI(target io.Writer, in *sdk.StepInput, charset *text.Charset) (ediResult, error) {
+	if s.To == "json" && s.JSONStyle == "" && s.standard().HasSeveral(decodedContent(in, charset)) {
+		s.JSONStyle = "array"
 	}
+	result := ediResult{charset: text.UTF8, policy: trailers.Policy{Accept: s.AcceptWrongTrailers}}
 	output := s.segmentOutput(target)
 	e := segments.NewEncoder(s.standard(), s.segmentShape(), output)
-	if err := s.standard().Read(content, charset != nil, e); err != nil || e.Messages == 0 {
-		return 0, nil, err
+	options := segments.ReadOptions{IsUTF8: charset != nil, Trailers: &result.policy}
+	if err := s.standard().Read(decodedContent(in, charset), options, e); err != nil || e.Messages == 0 {
+		return result, err
 	}
-	return e.Messages, text.UTF8, output.Close()
+	result.messages = e.Messages
+	result.properties = map[string]string{
+		segments.CharsetsProperty:   s.sourceCharsets(in, charset, e.Charsets),
+		segments.CompositesProperty: e.Composites(),
+		trailers.Property:           cmp.Or(result.policy.First, in.Context[trailers.Property]),
+	}
+	return result, output.Close()
+}
+
+// decodedContent reads the input from its start, and converts it to UTF-8 unless charset is nil.
+func decodedContent(in *sdk.StepInput, charset *text.Charset) io.Reader {
+	content := io.NewSectionReader(in.Content, 0, in.Content.Size())
+	if charset == nil {
+		return content
+	}
+	return text.NewReader(content, charset)
+}
+
+func (s settings) sourceCharsets(in *sdk.StepInput, given *text.Charset, found segments.Charsets) string {
+	if in.Format.Encoding == text.UTF8.Name() {
+		return "" // an earlier step may have converted the content, without changing its header
+	}
+	var start [4]byte
+	n, _ := in.Content.ReadAt(start[:], 0) // the content has already been read once
+	if detected, _ := text.Detect(start[:n]); detected != nil && (detected != text.UTF8 || given != nil) {
+		given = detected
+	}
+	return found.Property(given, s.KeepEDIEncoding)
 }
 
 func (s settings) segmentOutput(target io.Writer) segments.Output {
@@ -102,10 +152,10 @@ func (s settings) segmentOutput(target io.Writer) segments.Output {
 	return segments.NewXML(target, segments.Frame{Start: start + ">\n", Between: "\n", End: "\n</" + root + ">\n"})
 }
 
-func (s settings) writeEDI(target io.Writer, in *sdk.StepInput, charset *text.Charset) (messages int64, written *text.Charset, _ error) {
+func (s settings) writeEDI(target io.Writer, in *sdk.StepInput, charset *text.Charset) (ediResult, error) {
 	options, err := s.segmentOptions(in)
 	if err != nil {
-		return 0, nil, err
+		return ediResult{}, err
 	}
 	w := segments.NewWriter(target, s.standard(), options)
 	from := w.FromJSON
@@ -113,13 +163,14 @@ func (s settings) writeEDI(target io.Writer, in *sdk.StepInput, charset *text.Ch
 		from = w.FromXML
 	}
 	if err := from(in.Content, charset); err != nil || w.Messages == 0 {
-		return 0, nil, err
+		return ediResult{}, err
 	}
-	return w.Messages, w.Charset, w.Close()
+	return ediResult{messages: w.Messages, charset: w.Charset}, w.Close()
 }
 
 func (s settings) segmentOptions(in *sdk.StepInput) (o segments.Options, err error) {
 	id, _ := uuid.Parse(in.ID) // a UUIDv7 with the time of receipt, so a retry writes the same bytes
+	o.Properties = in.Context
 	o.Order = s.SegmentOrder
 	o.Now = time.Unix(id.Time().UnixTime()).UTC()
 	for level, name := range s.standard().ControlNames() {

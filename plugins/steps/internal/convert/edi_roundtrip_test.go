@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os/exec"
 	"reflect"
 	"strings"
@@ -14,15 +15,19 @@ import (
 )
 
 // ediCodec converts one standard to and from JSON or XML.
-type ediCodec struct{ from, to settings }
+type ediCodec struct {
+	from, to   settings
+	properties map[string]string // of the latest input that was read
+}
 
 func newEDICodec(t testing.TB, standard, via, shape string) ediCodec {
 	if via == "json" {
 		shape += ", json_style: array"
 	}
 	return ediCodec{
-		from: decodeSettings(t, fmt.Sprintf(`from: %s, to: %s, other_repeats: array, types: {"*": components}%s`, standard, via, shape)),
-		to:   decodeSettings(t, fmt.Sprintf("from: %s, to: %s", via, standard)),
+		properties: map[string]string{},
+		from:       decodeSettings(t, fmt.Sprintf(`from: %s, to: %s, types: {"*": components}%s`, standard, via, shape)),
+		to:         decodeSettings(t, fmt.Sprintf("from: %s, to: %s", via, standard)),
 	}
 }
 
@@ -32,13 +37,17 @@ func stepInputOf(s string) *sdk.StepInput {
 
 func (c ediCodec) read(input string) (string, error) {
 	var out strings.Builder
-	_, _, err := c.from.readEDI(&out, stepInputOf(input), nil)
+	result, err := c.from.readEDI(&out, stepInputOf(input), nil)
+	clear(c.properties)
+	maps.Copy(c.properties, result.properties)
 	return out.String(), err
 }
 
 func (c ediCodec) write(input string) (string, error) {
 	var out strings.Builder
-	_, _, err := c.to.writeEDI(&out, stepInputOf(input), nil)
+	in := stepInputOf(input)
+	in.Context = c.properties
+	_, err := c.to.writeEDI(&out, in, nil)
 	return out.String(), err
 }
 
@@ -57,6 +66,14 @@ var ediSamples = []struct{ standard, content string }{
 	{"x12", x12Of("N1*A:B^^C::D**é ~LS~N1~")},
 	{"x12", edited(x12Of("N1*A~"), "*", "\x1d", "~", "\r\n", "^", "U")},
 	{"x12", isa + "TA1*000000001*260304*1200*A*000~IEA*0*000000007~"},
+	{"x12", x12Of("N1*M\xfcller~")},
+	{"x12", edited(x12Of("N1*A~"), "~", "\x85")},
+	{"x12", edited(x12Of("N1*A~"), "~", "…")},
+	{"x12", edited(x12Of("BIN*6*%~BDS*NOF*6*%~N1*é~"), "%", "\xff~*\r\n:")},
+	{"x12", edited(x12Of(""), gs, "ISB*1~ISE*260304*1200~"+gs) + edited(x12Of(""), "007", "008")},
+	{"hl7", latin1HL7},
+	{"hl7", msh + "||||||ISO IR6\r"},
+	{"edifact", "UNA:+.? '" + edifactOf("UNOA:3", "NAD+\xdc")},
 	{"edifact", "UNA:+,? '" + edifactOf("UNOE:3", "FTX+\xb6?+*+1,5")},
 	{"edifact", "UNA:+.?*'" + edited(edifactOf("UNOW:4", "FTX+a:b*c?*"), "UNH", "UNG+ORDERS+A+B+260304:1200+3'UNH", "UNZ", "UNE+1+3'UNZ")},
 	{"hl7", msh + "\r" + `NTE|a&b^c~~d|\H\a\N\\E\H\E\\.sp 2\\.br\|""` + "\r"},
@@ -191,7 +208,9 @@ for written, segments in json.load(sys.stdin):
 func ediChecker(t testing.TB) func(*testing.T, string) {
 	var codecs []ediCodec
 	for standard := range standards {
-		codecs = append(codecs, newEDICodec(t, standard, "json", ""), newEDICodec(t, standard, "xml", ", loops: [NTE/FTX]"))
+		plain := newEDICodec(t, standard, "json", "")
+		plain.from = decodeSettings(t, "from: "+standard+", to: json, accept_wrong_trailers: true, keep_edi_encoding: true")
+		codecs = append(codecs, plain, newEDICodec(t, standard, "json", ""), newEDICodec(t, standard, "xml", ", loops: [NTE/FTX]"))
 	}
 	return func(t *testing.T, input string) {
 		for _, c := range codecs {

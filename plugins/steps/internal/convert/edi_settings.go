@@ -18,6 +18,9 @@ type EDISettings struct {
 	SegmentOrder   []string          `json:"segment_order,omitempty" jsonschema_description:"To X12, EDIFACT or HL7: the order of segments, such as BEG, N1, PO1, the nested PO1/PID, and CTT. An unlisted segment beside listed ones fails the message. Default: the order of the input."`
 	Separators     map[string]string `json:"separators,omitempty" jsonschema_description:"To X12, EDIFACT or HL7: characters for element, component, subcomponent, repetition, escape, truncation, decimal and segment, which may end with a line break. Default: the message's separators, or the usual ones."`
 	ControlNumbers map[string]string `json:"control_numbers,omitempty" jsonschema_description:"To X12, EDIFACT or HL7: the properties that hold control numbers, by element, such as ISA13, GS06, UNB5 or MSH_10. They replace the message's own."`
+
+	AcceptWrongTrailers bool `json:"accept_wrong_trailers,omitempty" jsonschema_description:"From X12, EDIFACT or HL7: accept wrong counts and control numbers in trailers, with a warning. A missing trailer still fails."`
+	KeepEDIEncoding     bool `json:"keep_edi_encoding,omitempty" defaults:"0.6=true" jsonschema_description:"From X12, EDIFACT or HL7: a later step writes the character set that was read even if it is EBCDIC or UTF-16, or the header declares another."`
 }
 
 var standards = map[string]*segments.Standard{"x12": edi.X12Standard, "edifact": edi.EDIFACTStandard, "hl7": hl7file.Standard}
@@ -26,7 +29,7 @@ var standards = map[string]*segments.Standard{"x12": edi.X12Standard, "edifact":
 func (s settings) standard() *segments.Standard { return cmp.Or(standards[s.From], standards[s.To]) }
 
 func (s settings) segmentShape() segments.Shape {
-	return segments.Shape{Loops: s.Loops, Arrays: s.Arrays, Types: s.Types, KeepRepeats: s.OtherRepeats == "array"}
+	return segments.Shape{Loops: s.Loops, Arrays: s.Arrays, Types: s.Types, KeepRepeats: s.OtherRepeats != "fail"}
 }
 
 func (s settings) checkEDI(p *problems) {
@@ -37,6 +40,7 @@ func (s settings) checkEDI(p *problems) {
 		p.addIf(s.SegmentOrder != nil, "segment_order", scope)
 		p.addIf(s.Separators != nil, "separators", scope)
 		p.addIf(s.ControlNumbers != nil, "control_numbers", scope)
+		p.addIf(s.AcceptWrongTrailers, "accept_wrong_trailers", scope)
 		return
 	}
 	p.addIf(!s.uses("json") && !s.uses("xml"), "to", "X12, EDIFACT and HL7 convert only to and from JSON or XML")
@@ -58,10 +62,11 @@ func (s settings) checkEDI(p *problems) {
 // ediSettingNames lists the settings that apply.
 func (s settings) ediSettingNames() []string {
 	names := []string{"from", "to", "encoding", "on_empty", "keep_name"}
+	names = append(names, "keep_blanks", "keep_edi_encoding") // a version of the defaults sets these on every step
 	if standards[s.To] != nil {
 		return append(names, "segment_order", "separators", "control_numbers", "output_encoding")
 	}
-	names = append(names, "loops", "arrays", "types", "other_repeats")
+	names = append(names, "loops", "arrays", "types", "other_repeats", "accept_wrong_trailers")
 	if s.To == "json" {
 		return append(names, "json_style")
 	}

@@ -23,7 +23,7 @@ type settings struct {
 	OtherFields      string  `json:"other_fields,omitempty" jsonschema:"enum=keep,enum=drop,enum=fail" jsonschema_description:"What happens to input fields that are not listed in fields. Default: keep, or fail if the output is fixed or has no header."`
 	DecimalSeparator string  `json:"decimal_separator" jsonschema:"enum=point,enum=comma,default=point" jsonschema_description:"Decimal separator of numbers in CSV and fixed-width files."`
 
-	OnEmpty        string   `json:"on_empty,omitempty" jsonschema:"enum=fail,enum=drop,enum=keep" jsonschema_description:"Whether a table without records fails, is dropped, or is converted. Default: fail for X12, EDIFACT, HL7 and CSV input without fields, otherwise keep."`
+	OnEmpty        string   `json:"on_empty,omitempty" jsonschema:"enum=fail,enum=drop,enum=keep" jsonschema_description:"Whether a table without records fails, is dropped, or is converted. Default: fail for X12, EDIFACT, HL7 and CSV input without fields or with a missing header, otherwise keep."`
 	IgnoreElements []string `json:"ignore_elements,omitempty" jsonschema_description:"For XML input with record: elements that are not records, such as Header. Any other element beside the records then fails the message. By default, only one that may be a missed record does. For JSON input: the same, for keys outside path."`
 
 	csvfile.Settings
@@ -43,7 +43,7 @@ type settings struct {
 	KeepBlanks bool   `json:"keep_blanks,omitempty" defaults:"0.4=true" jsonschema_description:"When writing with a layout, leave a null or empty value blank instead of using the field's default. Zero-padded, totaled and not_blank fields still get theirs."`
 
 	Path      string `json:"path,omitempty" jsonschema_description:"Path to the records in JSON input, such as data.orders. Default: the whole document."`
-	JSONStyle string `json:"json_style,omitempty" jsonschema:"enum=array,enum=lines,enum=object" jsonschema_description:"JSON output: an array of objects, one object per line, or a single object, which requires exactly one record. Default: array, or object from X12, EDIFACT and HL7."`
+	JSONStyle string `json:"json_style,omitempty" jsonschema:"enum=array,enum=lines,enum=object" jsonschema_description:"JSON output: an array of objects, one object per line, or a single object, which requires exactly one record. Default: array, or object for a single X12, EDIFACT or HL7 message."`
 
 	Root        string `json:"root,omitempty" jsonschema_description:"Name of the XML root element. Default: records in the output, and any name in the input. Between JSON and XML, the default is the only key of the JSON object."`
 	Record      string `json:"record,omitempty" jsonschema_description:"Name of the XML element for one record. Default: record in the output, and the root's children in the input. For flat: the layout's record or group that the message holds, if it is not a whole file. Between JSON and XML, the default is to convert the whole document."`
@@ -53,7 +53,7 @@ type settings struct {
 	DocumentSettings
 	EDISettings
 
-	OutputEncoding string `json:"output_encoding,omitempty" jsonschema_description:"Character set of any output but JSON. Default: UTF-8, or the one that an EDIFACT or HL7 header declares."`
+	OutputEncoding string `json:"output_encoding,omitempty" jsonschema_description:"Character set of any output but JSON. Default: UTF-8. For X12, EDIFACT and HL7, the one that was read or that the header declares."`
 	BOM            bool   `json:"bom,omitempty" jsonschema_description:"Start the output with a byte order mark, which Excel needs to recognize UTF-8."`
 	LineEndings    string `json:"line_endings" jsonschema:"enum=lf,enum=crlf,default=lf" jsonschema_description:"Line endings of the output."`
 	KeepName       bool   `json:"keep_name,omitempty" jsonschema_description:"Keep the file name, instead of giving it the extension of the output's format."`

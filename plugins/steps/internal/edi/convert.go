@@ -19,24 +19,39 @@ const (
 	edifactRepeats = "4"
 )
 
-// unconvertible segments hold binary data, or extend the interchange header.
-var unconvertible = []string{"BIN", "BDS", "UNO", "ISB", "ISE", "ISX"}
+// unconvertible segments change the syntax of the input after them.
+var unconvertible = []string{"UNO", "ISX"}
 
 // converter passes the segments that a Reader visits to an encoder. The Reader checks their order.
 type converter struct {
-	reader    *Reader
-	encoder   *segments.Encoder
-	isUTF8    bool
-	syntax    *segments.Syntax
-	inMessage bool
+	reader     *Reader
+	encoder    *segments.Encoder
+	options    segments.ReadOptions
+	extensions []segments.Raw // of the current ISA
+	syntax     *segments.Syntax
+	inMessage  bool
 }
 
-func (d *Dialect) convert(content io.Reader, isUTF8 bool, e *segments.Encoder) error {
+func (d *Dialect) hasSeveral(content io.Reader) bool {
+	r, err := NewReader(content, d)
+	if err != nil {
+		return false
+	}
+	r.Lenient = true
+	if _, err := r.Next(); err != nil {
+		return false
+	}
+	_, err = r.Next()
+	return err == nil
+}
+
+func (d *Dialect) convert(content io.Reader, o segments.ReadOptions, e *segments.Encoder) error {
 	r, err := NewReader(content, d)
 	if err != nil {
 		return err
 	}
-	c := &converter{reader: r, encoder: e, isUTF8: isUTF8}
+	c := &converter{reader: r, encoder: e, options: o}
+	r.Trailers = o.Trailers
 	var failed error
 	r.Visit = func(s Segment) {
 		if failed == nil {
@@ -71,7 +86,12 @@ func (c *converter) visit(s Segment) error {
 		return fmt.Errorf("the tag %s has components; ask the sender not to use explicit nesting", s.Tag)
 	case len(c.reader.open) == 0:
 		c.syntax = c.newSyntax(s)
+		c.extensions = nil
+	case d == X12 && extendsISA(s.Tag):
+		return c.addExtension(s)
 	case c.inMessage && d.isEnvelope(s.Tag):
+	case c.inMessage && d == X12 && binaryElements[s.Tag] > 0:
+		return c.binarySegment(s)
 	case c.inMessage:
 		return c.encoder.Segment(c.raw(s))
 	case s.Tag == d.levels[message].header:
@@ -86,6 +106,15 @@ func (c *converter) visit(s Segment) error {
 	return nil
 }
 
+func (c *converter) addExtension(s Segment) error {
+	repeats := slices.ContainsFunc(c.extensions, func(e segments.Raw) bool { return e.Tag == s.Tag })
+	if c.inMessage || repeats {
+		return fmt.Errorf("%s may appear only once, after ISA; ask the sender for a corrected copy", s.Tag)
+	}
+	c.extensions = append(c.extensions, c.raw(s.clone()))
+	return nil
+}
+
 func (c *converter) headers() (all []segments.Raw) {
 	for _, e := range c.reader.open {
 		all = append(all, c.raw(e.first))
@@ -93,7 +122,7 @@ func (c *converter) headers() (all []segments.Raw) {
 	if c.reader.dialect == X12 {
 		all[interchange].Elements = c.isaValues(c.reader.open[interchange].first)
 	}
-	return all
+	return slices.Insert(all, group, c.extensions...)
 }
 
 // isaValues returns ISA's elements without padding, and without those that declare separators.
@@ -121,16 +150,28 @@ func (c *converter) newSyntax(header Segment) *segments.Syntax {
 	if p.release != 0 {
 		all[segments.Escape] = string([]byte{p.release})
 	}
-	isKnown := c.reader.dialect == X12 || declaredCharset(header.Value(Field{element: 1, component: 1})) != nil
+	declaration := x12Declaration
+	if c.reader.dialect == EDIFACT {
+		declaration = edifactDeclaration(header.Value(Field{element: 1, component: 1}))
+	}
+	for _, name := range all.Names() {
+		separator := []byte(all[name])
+		c.encoder.Charsets.Observe(declaration, separator, declared.Decode(separator, nil))
+	}
+	isKnown := c.reader.dialect == X12 || declaration.Charset != nil
 	decode := func(raw []byte) (string, error) {
 		b := p.unescape(raw)
 		switch {
-		case c.isUTF8 && utf8.Valid(b):
+		case c.options.IsUTF8 && utf8.Valid(b):
 			return string(b), nil
 		case !isKnown && !declared.IsPlainUTF8(b):
 			return "", declared.ErrCharset
 		}
-		return declared.DecodeStrictly(b, header.charset)
+		decoded, err := declared.DecodeStrictly(b, header.charset)
+		if !segments.IsASCII(b) {
+			c.encoder.Charsets.Observe(declaration, b, decoded)
+		}
+		return decoded, err
 	}
 	return &segments.Syntax{Separators: all, Index: p.index, Text: decode}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/window"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 )
 
 // Message is one message, or an X12 interchange acknowledgment (TA1).
@@ -33,6 +34,8 @@ type Reader struct {
 	// Lenient continues after a group or interchange with a wrong trailer. The caller must get the
 	// verdict on their messages from a [Checker].
 	Lenient bool
+	// Trailers may accept wrong numbers in trailers. A message then gets a corrected one in its Trailer.
+	Trailers *trailers.Policy
 
 	onMessage func(header Segment)
 	onTrailer func(level int, count string, problem error)
@@ -88,7 +91,8 @@ func (r *Reader) advance() (*Message, error) {
 	levels, inner, inGroup := &r.dialect.levels, &r.open[len(r.open)-1], len(r.open) > 1
 	switch {
 	case s.Tag == inner.trailer:
-		return nil, r.closeEnvelope(s.element(1), checkTrailer(s, inner.level, inner.contents, inner.control))
+		_, problem := r.checkTrailer(s, inner.level, inner.contents, inner.control)
+		return nil, r.closeEnvelope(s.element(1), problem)
 	case inGroup && (s.Tag == inner.header || s.Tag == levels[interchange].trailer):
 		r.unread(s)
 		return nil, r.closeEnvelope("", inner.errNoTrailer())
@@ -158,14 +162,15 @@ func (r *Reader) openInterchange() error {
 	return nil
 }
 
+func (l level) trailerFor(header Segment, count int) []byte {
+	pieces := [][]byte{[]byte(l.trailer), []byte(strconv.Itoa(count)), header.rawElement(l.control)}
+	return append(bytes.Join(pieces, []byte(header.separators.element)), header.ending()...)
+}
+
 func newEnvelope(l level, header Segment, una []byte) envelope {
-	trailer := func(count string) []byte {
-		pieces := [][]byte{[]byte(l.trailer), []byte(count), header.rawElement(l.control)}
-		return append(bytes.Join(pieces, []byte(header.separators.element)), header.ending()...)
-	}
 	e := envelope{
 		level: l, first: header.clone(), control: header.element(l.control), properties: map[string]string{},
-		opening: append(una, header.raw...), closing: trailer("1"), closingEmpty: trailer("0"),
+		opening: append(una, header.raw...), closing: l.trailerFor(header, 1), closingEmpty: l.trailerFor(header, 0),
 	}
 	l.addProperties(e.properties, header)
 	return e
@@ -200,6 +205,7 @@ func (r *Reader) readMessage(header Segment) (*Message, error) {
 	if r.onMessage != nil {
 		r.onMessage(header)
 	}
+	header = header.clone()
 	for segments := 2; ; segments++ {
 		s, err := r.read()
 		if err != nil {
@@ -211,7 +217,13 @@ func (r *Reader) readMessage(header Segment) (*Message, error) {
 			return m, nil
 		}
 		if m.End = r.offset; s.Tag == l.trailer {
-			m.Problem = checkTrailer(s, l, segments, control)
+			var mismatch string
+			mismatch, m.Problem = r.checkTrailer(s, l, segments, control)
+			if mismatch != "" && m.Problem == nil {
+				m.End -= int64(len(s.raw))
+				m.Trailer = append(l.trailerFor(header, segments), m.Trailer...)
+				m.Properties[trailers.Property] = mismatch
+			}
 			return m, nil
 		}
 	}
@@ -226,12 +238,21 @@ func (d *Dialect) isEnvelope(tag string) bool {
 	return false
 }
 
-func checkTrailer(s Segment, l level, count int, control string) error {
-	if stated, err := strconv.Atoi(s.element(1)); err != nil || stated != count {
-		return faultError{fmt.Errorf("%s has the count %.20q, but the actual count is %d; ask the sender for a corrected copy", l.trailer, s.element(1), count), wrongCount}
+// checkTrailer describes a wrong number in a trailer. The error is nil if r.Trailers accepts it.
+func (r *Reader) checkTrailer(s Segment, l level, count int, control string) (mismatch string, _ error) {
+	var f fault
+	switch stated, err := strconv.Atoi(s.element(1)); {
+	case err != nil || stated != count:
+		f = wrongCount
+		mismatch = fmt.Sprintf("%s has the count %.20q, but the actual count is %d", l.trailer, s.element(1), count)
+	case strings.TrimLeft(s.element(2), "0") != strings.TrimLeft(control, "0"):
+		f = wrongControl
+		mismatch = fmt.Sprintf("%s has the control number %.20q, but %s has %.20q", l.trailer, s.element(2), l.header, control)
+	default:
+		return "", nil
 	}
-	if stated := s.element(2); strings.TrimLeft(stated, "0") != strings.TrimLeft(control, "0") {
-		return faultError{fmt.Errorf("%s has the control number %.20q, but %s has %.20q; ask the sender for a corrected copy", l.trailer, stated, l.header, control), wrongControl}
+	if err := r.Trailers.Check(mismatch); err != nil {
+		return mismatch, faultError{err, f}
 	}
-	return nil
+	return mismatch, nil
 }

@@ -93,6 +93,7 @@ func checkParts(t *testing.T, input []byte, d *Dialect) {
 func FuzzReader(f *testing.F) {
 	f.Add([]byte(x12Sample))
 	f.Add([]byte(strings.ReplaceAll(x12Sample, "~", "\r\n")))
+	f.Add([]byte(strings.Replace(x12Sample, "~SE*", "~BIN*3*a~b~SE*", 1)))
 	f.Add([]byte(edifactSample))
 	f.Add([]byte("UNB+A+B+C+D+1'UNH+1'UNT+2+1'UNH+2'UNZ+2+1'"))
 	f.Fuzz(func(t *testing.T, input []byte) {

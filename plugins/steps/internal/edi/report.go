@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"math"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 )
 
 const (
@@ -69,11 +71,12 @@ type Checker struct {
 }
 
 // NewChecker returns a checker for interchanges in the dialect d.
-func NewChecker(in io.Reader, d *Dialect) (*Checker, error) {
+func NewChecker(in io.Reader, d *Dialect, policy *trailers.Policy) (*Checker, error) {
 	r, err := NewReader(in, d)
 	if err != nil {
 		return nil, err
 	}
+	r.Trailers = policy
 	c := &Checker{reader: r}
 	r.Lenient, r.onMessage, r.onTrailer = true, c.noteMessage, c.noteTrailer
 	return c, nil

@@ -150,14 +150,22 @@ func edifactSeparators(b []byte) (_ *separators, size int, _ error) {
 // next reads a segment inside an interchange.
 func (s *scanner) next() (Segment, error) {
 	s.number++
+	binaryEnd, err := s.binaryEnd()
+	if err != nil {
+		return Segment{}, err
+	}
 	for atEOF := false; ; {
 		b := s.in.Bytes()
-		end, size := s.findEnd(b)
+		end, size := s.findEnd(b, binaryEnd)
 		switch {
 		case size > MaxSegmentBytes:
 			return Segment{}, s.errorf("the segment exceeds the limit of %d MiB; check the segment terminator", MaxSegmentBytes>>20)
 		case size < len(b), atEOF && end >= 0:
-			return s.take(b[:size], end)
+			segment, err := s.take(b[:size], end)
+			if binaryEnd > 0 {
+				segment.body = b[:end] // its line breaks are data
+			}
+			return segment, err
 		case atEOF:
 			// Editors remove a final line break, which may be the terminator.
 			last, err := s.take(b, len(bytes.TrimRight(b, padding)))
@@ -173,11 +181,12 @@ func (s *scanner) next() (Segment, error) {
 	}
 }
 
-// findEnd returns the offset of the first terminator or -1, and the segment's size so far.
-func (s *scanner) findEnd(b []byte) (end, size int) {
-	if end = s.separators.index(b, s.separators.terminator); end < 0 {
+// findEnd returns the offset of the first terminator in b[from:] or -1, and the segment's size so far.
+func (s *scanner) findEnd(b []byte, from int) (end, size int) {
+	if end = s.separators.index(b[from:], s.separators.terminator); end < 0 {
 		return end, len(b)
 	}
+	end += from
 	for size = end + len(s.separators.terminator); size < len(b) && isLineBreak(b[size]); {
 		size++
 	}

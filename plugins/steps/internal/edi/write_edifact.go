@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/declared"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 )
@@ -20,14 +19,16 @@ var EDIFACTStandard = &segments.Standard{
 		segments.Element: "+", segments.Component: ":", segments.Repetition: "*",
 		segments.Escape: "?", segments.Decimal: ".", segments.Terminator: "'",
 	},
-	Read:    EDIFACT.convert,
-	Prepare: prepareEDIFACT,
+	HasSeveral: EDIFACT.hasSeveral,
+	Read:       EDIFACT.convert,
+	Prepare:    prepareEDIFACT,
 }
 
 var edifactControl = controlRule{regexp.MustCompile(`^.{0,14}$`), "14 characters"}
 
-func declaredCharset(identifier string) *text.Charset {
-	return declared.Charset(charsets[identifier], otherCharsets[identifier])
+func edifactDeclaration(identifier string) segments.Declaration {
+	charset := declared.Charset(charsets[identifier], otherCharsets[identifier])
+	return segments.Declaration{Standard: "edifact", Value: identifier, Charset: charset}
 }
 
 func secondComponent(element int) segments.Position {
@@ -52,7 +53,7 @@ func prepareEDIFACT(m *segments.Message, now time.Time) (style segments.Style, _
 			h.Default(at(5), unb.Value(at(5)))
 		}
 	}
-	style.Charset = declaredCharset(unb.Value(at(1)))
+	style.Declaration = edifactDeclaration(unb.Value(at(1)))
 	style.Escape = releaseSeparators(all)
 	style.Prefix = "UNA" + all[segments.Component] + all[segments.Element] + all[segments.Decimal] +
 		all[segments.Escape] + cmp.Or(all[segments.Repetition], " ") + all[segments.Terminator]

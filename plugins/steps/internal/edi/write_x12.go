@@ -9,7 +9,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 )
 
@@ -20,9 +19,15 @@ var X12Standard = &segments.Standard{
 	Type:       segments.Text,
 	Levels:     X12.standardLevels([3]int{9, 1, 4}),
 	Separators: segments.Separators{segments.Element: "*", segments.Component: ">", segments.Repetition: "^", segments.Terminator: "~"},
+	Extensions: []string{"ISB", "ISE"},
+	Binary:     binaryElements,
+	HasSeveral: X12.hasSeveral,
 	Read:       X12.convert,
 	Prepare:    prepareX12,
 }
+
+// x12Declaration has no value, because ISA names no character set.
+var x12Declaration = segments.Declaration{Standard: "x12"}
 
 // Elements of ISA.
 const (
@@ -75,7 +80,7 @@ func prepareX12(m *segments.Message, now time.Time) (style segments.Style, _ err
 	if err := completeISA(m, now); err != nil {
 		return style, err
 	}
-	return segments.Style{Charset: text.UTF8, Escape: refuseSeparators(m.Separators)}, nil
+	return segments.Style{Declaration: x12Declaration, Escape: refuseSeparators(m.Separators)}, nil
 }
 
 // isTA1 reports whether m is an interchange acknowledgment, which is outside any group.

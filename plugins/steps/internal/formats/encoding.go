@@ -3,6 +3,7 @@ package formats
 import (
 	"cmp"
 	"io"
+	"slices"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
@@ -13,6 +14,8 @@ import (
 // step's own setting. It returns "" if the content has to determine that. See also [Charset].
 func Encoding(in *sdk.StepInput, setting string) string {
 	switch known := in.Format.Encoding; {
+	case isWrittenEDI(in.Format):
+		return known
 	case isUTF8(setting), isUTF8(known): // decoding fails if this is wrong
 		return text.UTF8.Name()
 	case known != "" && !in.Format.Assumed:
@@ -23,6 +26,12 @@ func Encoding(in *sdk.StepInput, setting string) string {
 		return text.UTF8.Name()
 	}
 	return name
+}
+
+// isWrittenEDI reports whether an earlier step has written X12, EDIFACT or HL7. That step chooses the
+// character set for each message, so no setting can name it.
+func isWrittenEDI(f sdk.Format) bool {
+	return slices.Contains([]string{"x12", "edifact", "hl7"}, f.Type) && f.Encoding != "" && !f.Assumed
 }
 
 func isUTF8(name string) bool {

@@ -2,6 +2,7 @@ package hl7file
 
 import (
 	"bytes"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/declared"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -28,11 +30,25 @@ var delimiterNames = []string{
 	subcomponent: segments.Subcomponent, truncation: segments.Truncation,
 }
 
-func convert(content io.Reader, isUTF8 bool, e *segments.Encoder) error {
+func hasSeveral(content io.Reader) bool {
+	r, err := NewReader(content)
+	if err != nil {
+		return false
+	}
+	r.Trailers = &trailers.Policy{Accept: true}
+	if _, err := r.Next(); err != nil {
+		return false
+	}
+	_, err = r.Next()
+	return err == nil
+}
+
+func convert(content io.Reader, o segments.ReadOptions, e *segments.Encoder) error {
 	r, err := NewReader(content)
 	if err != nil {
 		return err
 	}
+	r.Trailers = o.Trailers
 	for n := 1; ; n++ {
 		m, err := r.Next()
 		if errors.Is(err, io.EOF) {
@@ -40,7 +56,7 @@ func convert(content io.Reader, isUTF8 bool, e *segments.Encoder) error {
 		} else if err != nil {
 			return err
 		}
-		if segment, err := m.convert(r.envelope, isUTF8, e); err != nil {
+		if segment, err := m.convert(r.envelope, o.IsUTF8, e); err != nil {
 			return sdk.At(fmt.Sprintf("message %d, segment %d", n, segment), err)
 		}
 	}
@@ -56,13 +72,14 @@ func (m *Message) convert(batch envelope, isUTF8 bool, e *segments.Encoder) (num
 		// A batch header declares its own separators as MSH does, but no character set.
 		h := newMessage("", append([]byte("MSH"), line[3:]...))
 		h.charset = m.charset
-		header, _, err := h.decode(string(line[:3]), isUTF8)
+		h.charsetName = m.charsetName
+		header, _, err := h.decode(string(line[:3]), isUTF8, e.Charsets)
 		if err != nil {
 			return 1, fmt.Errorf("read %s: %w", line[:3], err)
 		}
 		headers = append(headers, header)
 	}
-	msh, body, err := m.decode("MSH", isUTF8)
+	msh, body, err := m.decode("MSH", isUTF8, e.Charsets)
 	if err != nil {
 		return 1, err
 	}
@@ -102,15 +119,17 @@ func hasSegmentAfterLF(line, separator string) bool {
 }
 
 // decode returns the first segment without the fields that declare separators, and the others.
-func (m *Message) decode(tag string, isUTF8 bool) (header segments.Raw, body string, err error) {
+func (m *Message) decode(tag string, isUTF8 bool, found segments.Charsets) (header segments.Raw, body string, err error) {
 	if m.Problem != nil {
 		return header, "", m.Problem
 	}
+	// With alternate character sets, the field as a whole is unknown.
+	field := declarationOf(m.header.Field(charsetField))
 	var content string
 	switch {
 	case isUTF8:
 		content = string(m.Content)
-	case declaredCharset(m.header.Field(charsetField)) == nil && !declared.IsPlainUTF8(m.Content):
+	case field.IsUnknown() && !declared.IsPlainUTF8(m.Content):
 		err = declared.ErrCharset
 	default:
 		content, err = declared.DecodeStrictly(m.Content, m.charset)
@@ -118,20 +137,31 @@ func (m *Message) decode(tag string, isUTF8 bool) (header segments.Raw, body str
 	if err != nil {
 		return header, "", fmt.Errorf("the message %w", err)
 	}
+	found.Observe(declarationOf(m.charsetName), m.Content, content)
 	first, body, _ := strings.Cut(content, "\r")
 	fields := m.header[1] + strings.TrimPrefix(first, "MSH"+m.header[1]+m.header[2])
-	return segments.Raw{Tag: tag, Elements: []byte(fields), Syntax: m.syntax()}, body, nil
+	return segments.Raw{Tag: tag, Elements: []byte(fields), Syntax: m.syntax(found)}, body, nil
 }
 
-func (m *Message) syntax() *segments.Syntax {
+func (m *Message) syntax(found segments.Charsets) *segments.Syntax {
 	all := segments.Separators{segments.Element: m.header[1]}
 	for i, name := range delimiterNames {
 		all[name] = m.delimiter(i)
 	}
+	// Hexadecimal escapes are written back as text, so they may be the only sign of the character set.
+	isUndetermined := m.charsetName == "" && segments.IsASCII(m.Content)
+	resolve := func(code string) string {
+		resolved := m.resolveOrMark(code)
+		if digits, ok := strings.CutPrefix(code, "X"); ok && isUndetermined && resolved != "" {
+			raw, _ := hex.DecodeString(digits) // it was resolved
+			found.Observe(declarationOf(""), raw, resolved)
+		}
+		return resolved
+	}
 	return &segments.Syntax{
 		Separators: all,
 		Index:      func(b []byte, separator string) int { return bytes.IndexByte(b, separator[0]) },
-		Text:       func(b []byte) (string, error) { return m.unescape(string(b), m.resolveOrMark), nil },
+		Text:       func(b []byte) (string, error) { return m.unescape(string(b), resolve), nil },
 	}
 }
 

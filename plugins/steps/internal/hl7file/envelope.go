@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 )
 
 // envelope tracks the file and batch segments. Both levels are optional, but a header requires its
@@ -17,7 +19,7 @@ type envelope struct {
 }
 
 // add handles a segment that is outside a message or starts one.
-func (e *envelope) add(tag string, segment []byte) (err error) {
+func (e *envelope) add(tag string, segment []byte, policy *trailers.Policy) (err error) {
 	switch tag {
 	case "MSH":
 		if e.messages++; e.messages == 1 && !e.inBatch {
@@ -31,11 +33,11 @@ func (e *envelope) add(tag string, segment []byte) (err error) {
 		e.inBatch, e.batches, e.messages = true, e.batches+1, 0
 		e.batchHeader = bytes.Clone(segment)
 	case "BTS":
-		err = checkCount(segment, e.messages, "messages")
+		err = checkCount(segment, e.messages, "messages", policy)
 		e.inBatch, e.messages = false, 0
 		e.batchHeader = nil
 	case "FTS":
-		err = cmp.Or(e.checkBatchClosed(), checkCount(segment, e.batches, "batches"))
+		err = cmp.Or(e.checkBatchClosed(), checkCount(segment, e.batches, "batches", policy))
 		*e = envelope{}
 	default:
 		err = errors.New("expected MSH, which starts an HL7 v2 message; check the format")
@@ -58,14 +60,14 @@ func (e *envelope) checkClosed() error {
 }
 
 // checkCount checks a trailer's first field, which is optional.
-func checkCount(trailer []byte, count int, what string) error {
+func checkCount(trailer []byte, count int, what string, policy *trailers.Policy) error {
 	if len(trailer) < len("BTS|") {
 		return nil
 	}
 	stated, _, _ := bytes.Cut(trailer[4:], trailer[3:4])
 	stated = bytes.TrimSpace(stated)
 	if n, err := strconv.Atoi(string(stated)); len(stated) > 0 && (err != nil || n != count) {
-		return fmt.Errorf("%s has the count %.20q, but the number of %s is %d; ask the sender for a corrected copy", trailer[:3], stated, what, count)
+		return policy.Check(fmt.Sprintf("%s has the count %.20q, but the number of %s is %d", trailer[:3], stated, what, count))
 	}
 	return nil
 }

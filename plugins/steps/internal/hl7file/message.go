@@ -32,9 +32,10 @@ type Message struct {
 	// Problem is set if the message cannot be used.
 	Problem error
 
-	header  hl7.Header
-	charset encoding.Encoding
-	decoded string // Content in UTF-8, once it is needed
+	header      hl7.Header
+	charset     encoding.Encoding
+	charsetName string // the first repetition of MSH-18
+	decoded     string // Content in UTF-8, once it is needed
 }
 
 func newMessage(position string, content []byte) *Message {
@@ -42,7 +43,8 @@ func newMessage(position string, content []byte) *Message {
 	if m.header, m.Problem = hl7.ParseHeader(m.Content); m.Problem != nil {
 		return m
 	}
-	m.charset = charsets[strings.TrimSpace(piece(m.header.Field(charsetField), m.delimiter(repetition), 1))]
+	m.charsetName = strings.TrimSpace(piece(m.header.Field(charsetField), m.delimiter(repetition), 1))
+	m.charset = charsets[m.charsetName]
 	if bytes.Contains(m.Content[1:], []byte("MSH"+m.header[1]+m.header[2]+m.header[1])) {
 		m.Problem = errors.New("another MSH starts in the middle of a segment; the message is truncated, or files were joined without a line break")
 	}

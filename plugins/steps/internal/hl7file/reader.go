@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/internal/hl7"
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/window"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -28,6 +29,9 @@ var errTooLarge = fmt.Errorf("the HL7 message exceeds the limit of %d MiB; ask t
 
 // Reader reads messages, and checks the batch segments around them.
 type Reader struct {
+	// Trailers may accept wrong counts in BTS and FTS.
+	Trailers *trailers.Policy
+
 	lines     *bufio.Scanner
 	pending   bool // the current line has not been handled
 	number    int  // of the current segment
@@ -67,7 +71,7 @@ func (r *Reader) Next() (*Message, error) {
 		if tag != "" && len(line) > len(tag) {
 			r.separator = line[len(tag)]
 		}
-		if err := r.envelope.add(tag, line); err != nil {
+		if err := r.envelope.add(tag, line, r.Trailers); err != nil {
 			return nil, sdk.At(r.position(), err)
 		}
 		if tag == "MSH" {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/hl7"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/declared"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 )
@@ -43,18 +42,19 @@ var Standard = &segments.Standard{
 		segments.Element: "|", segments.Component: "^", segments.Repetition: "~", segments.Escape: `\`,
 		segments.Subcomponent: "&", segments.Truncation: "", segments.Terminator: "\r",
 	},
-	Read:    convert,
-	Prepare: prepare,
+	HasSeveral: hasSeveral,
+	Read:       convert,
+	Prepare:    prepare,
 }
 
 // otherCharsets has the values of MSH-18 that charsets lacks, because reading detects them.
 var otherCharsets = map[string]string{
-	"": "utf-8", "UNICODE UTF-8": "utf-8", "UNICODE": "utf-8", "UTF-8": "utf-8", "ASCII": "ascii", "8859/1": "latin1",
+	"UNICODE UTF-8": "utf-8", "UNICODE": "utf-8", "UTF-8": "utf-8", "ASCII": "ascii", "8859/1": "latin1",
 }
 
-func declaredCharset(name string) *text.Charset {
+func declarationOf(name string) segments.Declaration {
 	name = strings.TrimSpace(name)
-	return declared.Charset(charsets[name], otherCharsets[name])
+	return segments.Declaration{Standard: "hl7", Value: name, Charset: declared.Charset(charsets[name], otherCharsets[name])}
 }
 
 func prepare(m *segments.Message, now time.Time) (style segments.Style, _ error) {
@@ -83,7 +83,7 @@ func prepare(m *segments.Message, now time.Time) (style segments.Style, _ error)
 	}
 	msh := m.Headers[messageLevel]
 	msh.Default(segments.At(timeField), now.Format("20060102150405-0700"))
-	return segments.Style{Charset: declaredCharset(msh.Value(segments.At(charsetField))), Escape: newEscaper(m.Separators).escape}, nil
+	return segments.Style{Declaration: declarationOf(msh.Value(segments.At(charsetField))), Escape: newEscaper(m.Separators).escape}, nil
 }
 
 // escaper writes text with escape sequences.

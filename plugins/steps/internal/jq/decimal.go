@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,26 +13,26 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/decimal"
 )
 
-func decimalFunctions() []gojq.CompilerOption {
+func (p *Program) decimalFunctions() []gojq.CompilerOption {
 	return []gojq.CompilerOption{
-		decimalFunction("decimal", 0, 0, func(c *calculation, v any, _ []any) any { return c.number(v) }),
-		decimalFunction("decimal_add", 2, 2, func(c *calculation, _ any, a []any) any { return c.number(a[0]).Add(c.number(a[1])) }),
-		decimalFunction("decimal_sub", 2, 2, func(c *calculation, _ any, a []any) any { return c.number(a[0]).Sub(c.number(a[1])) }),
-		decimalFunction("decimal_mul", 2, 2, func(c *calculation, _ any, a []any) any { return c.number(a[0]).Mul(c.number(a[1])) }),
-		decimalFunction("decimal_cmp", 2, 2, func(c *calculation, _ any, a []any) any { return c.number(a[0]).Compare(c.number(a[1])) }),
-		decimalFunction("decimal_div", 3, 4, func(c *calculation, _ any, a []any) any {
+		p.decimalFunction("decimal", 0, 0, func(c *calculation, v any, _ []any) any { return c.number(v) }),
+		p.decimalFunction("decimal_add", 2, 2, func(c *calculation, _ any, a []any) any { return c.number(a[0]).Add(c.number(a[1])) }),
+		p.decimalFunction("decimal_sub", 2, 2, func(c *calculation, _ any, a []any) any { return c.number(a[0]).Sub(c.number(a[1])) }),
+		p.decimalFunction("decimal_mul", 2, 2, func(c *calculation, _ any, a []any) any { return c.number(a[0]).Mul(c.number(a[1])) }),
+		p.decimalFunction("decimal_cmp", 2, 2, func(c *calculation, _ any, a []any) any { return c.number(a[0]).Compare(c.number(a[1])) }),
+		p.decimalFunction("decimal_div", 3, 4, func(c *calculation, _ any, a []any) any {
 			return c.check(c.number(a[0]).Div(c.number(a[1]), c.places(a[2]), roundingMode(a[3:])))
 		}),
-		decimalFunction("decimal_round", 1, 2, func(c *calculation, v any, a []any) any {
+		p.decimalFunction("decimal_round", 1, 2, func(c *calculation, v any, a []any) any {
 			return c.check(c.number(v).Round(c.places(a[0]), roundingMode(a[1:])))
 		}),
-		decimalFunction("decimal_sum", 0, 0, (*calculation).sum),
+		p.decimalFunction("decimal_sum", 0, 0, (*calculation).sum),
 	}
 }
 
-func decimalFunction(name string, minArgs, maxArgs int, f func(c *calculation, input any, args []any) any) gojq.CompilerOption {
+func (p *Program) decimalFunction(name string, minArgs, maxArgs int, f func(c *calculation, input any, args []any) any) gojq.CompilerOption {
 	return gojq.WithFunction(name, minArgs, maxArgs, func(input any, args []any) any {
-		var c calculation
+		c := calculation{allowsComma: p.decimalComma}
 		result := f(&c, input, args)
 		if c.err != nil {
 			return fmt.Errorf("%s: %w", name, c.err)
@@ -42,8 +43,24 @@ func decimalFunction(name string, minArgs, maxArgs int, f func(c *calculation, i
 	})
 }
 
+// hasDecimalComma reports whether a record is an EDIFACT message, or an array of them, whose numbers
+// may have a decimal comma. Anywhere else, a comma could separate thousands.
+func hasDecimalComma(record any) bool {
+	if messages, ok := record.([]any); ok {
+		return len(messages) > 0 && !slices.ContainsFunc(messages, func(m any) bool { return !hasDecimalComma(m) })
+	}
+	message, _ := record.(map[string]any)
+	unb, isEDIFACT := message["UNB"].(map[string]any)
+	separators, _ := message["separators"].(map[string]any)
+	// Syntax version 4 allows both marks, whichever UNA declares.
+	return isEDIFACT && (separators["decimal"] != "." || unb["UNB1_2"] == "4")
+}
+
 // calculation keeps the first error of one call.
-type calculation struct{ err error }
+type calculation struct {
+	allowsComma bool
+	err         error
+}
 
 func (c *calculation) check(n decimal.Number, err error) decimal.Number {
 	if c.err == nil {
@@ -67,6 +84,9 @@ func (c *calculation) number(v any) decimal.Number {
 		if rounded, _ := strconv.ParseFloat(text, 64); rounded != v {
 			return c.fail(v, "is an inexact floating-point result; use the decimal functions instead of +, -, *, / and tonumber")
 		}
+	}
+	if c.allowsComma {
+		text = strings.Replace(text, ",", ".", 1)
 	}
 	n, ok := decimal.Parse(text)
 	if !ok {

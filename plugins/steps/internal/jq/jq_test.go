@@ -165,3 +165,21 @@ func TestDates(t *testing.T) {
 		check(t, c[1], `"`+c[0]+`"`, c[2])
 	}
 }
+
+func TestDecimalCommaNeedsAnEDIFACTMessage(t *testing.T) {
+	const comma = `{"UNB":{},"separators":{"decimal":","}}`
+	const refused = "error: is not a number"
+	for input, want := range map[string]string{
+		comma:             "10.05",
+		"[" + comma + "]": "10.05",
+		`{"UNB":{}}`:      "10.05",
+		`{"UNB":{"UNB1_2":"4"},"separators":{"decimal":"."}}`: "10.05",
+		`{"UNB":{"UNB1_2":"3"},"separators":{"decimal":"."}}`: refused,
+		"[" + comma + ",{}]": refused,
+		"{}":                 refused,
+		"[]":                 refused,
+	} {
+		check(t, `decimal_add("9,95"; "0.1")`, input, want)
+	}
+	check(t, `"1.234,5" | decimal`, comma, refused)
+}

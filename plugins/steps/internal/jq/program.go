@@ -58,6 +58,8 @@ type Program struct {
 	valueOrder valueOrder
 	// refusal fails the current record. Unlike an error in the program, try and ? cannot hide it.
 	refusal error
+	// decimalComma means that numbers in the current record may have a decimal comma.
+	decimalComma bool
 
 	tables, context map[string]any
 	filename        string
@@ -143,6 +145,7 @@ func (p *Program) receivedAt(any, []any) any {
 func (p *Program) Run(record any, number int) iter.Seq2[any, error] {
 	return func(yield func(any, error) bool) {
 		p.refusal = nil
+		p.decimalComma = hasDecimalComma(record)
 		results := p.code.Run(record, p.context, p.filename, number, p.tables, p.request.value, p.request.text)
 		for v, ok := results.Next(); ok && p.refusal == nil; v, ok = results.Next() {
 			if err, failed := v.(error); failed {

@@ -40,6 +40,7 @@ func (e *Encoder) elements(s Raw) error {
 			continue
 		}
 		name := e.standard.elementName(s.Tag, i+1)
+		e.noteComposite(name, raw, s.Syntax)
 		if err := e.element(name, raw, s.Syntax, slices.Contains(arrays, name)); err != nil {
 			return fmt.Errorf("%s %w", name, err)
 		}
@@ -64,7 +65,7 @@ func (e *Encoder) element(name string, raw []byte, x *Syntax, isArray bool) erro
 	case len(repetitions) == 1:
 		return e.values(name, repetitions[0], x)
 	case !e.shape.KeepRepeats:
-		return fmt.Errorf("repeats; list it in arrays, or set other_repeats: array to put further repetitions in %s", name+moreSuffix)
+		return fmt.Errorf("repeats; list it in arrays, or remove other_repeats: fail to put further repetitions in %s", name+moreSuffix)
 	}
 	if err := e.values(name, repetitions[0], x); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package segments
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,6 +17,8 @@ type Raw struct {
 	// Elements is what follows the tag and its separator.
 	Elements []byte
 	Syntax   *Syntax
+	// Binary is the data of a binary segment, which Elements then excludes.
+	Binary []byte
 }
 
 // Syntax takes raw segments apart.
@@ -32,13 +35,16 @@ type Syntax struct {
 type Encoder struct {
 	// Messages is the number of messages so far.
 	Messages int64
+	// Charsets is filled by the parser.
+	Charsets Charsets
 
-	standard *Standard
-	shape    Shape
-	loops    loop
-	arrays   map[string][]string // by tag
-	out      Output
-	open     []scope // the message, and the loops in it
+	standard   *Standard
+	shape      Shape
+	loops      loop
+	arrays     map[string][]string // by tag
+	composites map[string]bool     // see CompositesProperty
+	out        Output
+	open       []scope // the message, and the loops in it
 }
 
 // scope is a message or a pass through a loop.
@@ -52,6 +58,8 @@ type scope struct {
 // NewEncoder returns an encoder for a shape that has been checked.
 func NewEncoder(s *Standard, shape Shape, out Output) *Encoder {
 	e := &Encoder{standard: s, shape: shape, loops: newLoop(shape.Loops), arrays: map[string][]string{}, out: out}
+	e.Charsets = Charsets{}
+	e.composites = map[string]bool{}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(shape.Arrays))) {
 		tag, _ := s.parseElement(name)
 		e.arrays[tag] = append(e.arrays[tag], name)
@@ -107,6 +115,9 @@ func (e *Encoder) Segment(s Raw) error {
 	}
 	if err := e.elements(s); err != nil {
 		return err
+	}
+	if s.Binary != nil {
+		e.out.text(e.standard.binaryKey(s.Tag), base64.StdEncoding.EncodeToString(s.Binary))
 	}
 	if leads == nil {
 		e.out.end()

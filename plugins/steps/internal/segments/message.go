@@ -16,22 +16,34 @@ type Message struct {
 	// Headers has the header of each level, or nil.
 	Headers [3]*Segment
 	Body    []*Segment
+
+	extensions []*Segment // of the outermost header
+	// ownComponent is the component separator that the document itself names, or "".
+	ownComponent string
+	composites   string // see CompositesProperty
 }
 
 // Segment is a segment that is being written.
 type Segment struct {
 	Tag    string
 	values []value
+	binary []byte
 }
 
 type value struct {
 	Position
 	text                 string
 	isNumber, isVerbatim bool
+	// isComponent means that the value is not a whole element.
+	isComponent bool
 }
 
 func (p Position) compare(q Position) int {
 	return cmp.Or(p.Element-q.Element, p.Repetition-q.Repetition, p.Component-q.Component, p.Subcomponent-q.Subcomponent)
+}
+
+func (p Position) sharesRepetition(q Position) bool {
+	return p.Element == q.Element && p.Repetition == q.Repetition
 }
 
 // At returns the position of an element's first value.
@@ -110,6 +122,10 @@ func (s *Standard) newMessage(nodes []node, order Order) (*Message, error) {
 		case n.isNull:
 		case n.name == separatorsKey:
 			err = m.addSeparators(n)
+		case slices.Contains(s.Extensions, n.name):
+			extension := &Segment{Tag: n.name}
+			m.extensions = append(m.extensions, extension)
+			err = m.fill(extension, n)
 		case level < 0:
 			err = m.addSegment(n)
 		case m.Headers[level] != nil:
@@ -122,6 +138,9 @@ func (s *Standard) newMessage(nodes []node, order Order) (*Message, error) {
 			return nil, err
 		}
 	}
+	slices.SortStableFunc(m.extensions, func(a, b *Segment) int {
+		return slices.Index(s.Extensions, a.Tag) - slices.Index(s.Extensions, b.Tag)
+	})
 	return m, nil
 }
 
@@ -135,6 +154,7 @@ func (m *Message) addSeparators(n node) error {
 	}
 	parsed, err := m.Standard.ParseSeparators(written)
 	maps.Copy(m.Separators, parsed)
+	m.ownComponent = parsed[Component]
 	return err
 }
 
@@ -156,7 +176,7 @@ func (m *Message) addSegment(n node) error {
 		return fmt.Errorf("%.40q is not a segment's tag; map the message to segments first, for example with a transform step", n.name)
 	case m.Standard.isTrailer(n.name):
 		return fmt.Errorf("%s is written automatically; remove it from the message", n.name)
-	case m.Standard.level(n.name) >= 0:
+	case !m.Standard.isBodyTag(n.name):
 		return fmt.Errorf("%s is a header; move it to the top level of the message", n.name)
 	}
 	s := &Segment{Tag: n.name}
@@ -173,6 +193,8 @@ func (m *Message) fill(s *Segment, n node) error {
 		var err error
 		switch {
 		case c.name == tagKey && c.text == s.Tag: // copied from a list
+		case m.Standard.isBinaryKey(s.Tag, c.name):
+			err = m.addBinary(s, c)
 		case c.name == listKey, m.Standard.isTag(c.name):
 			err = m.addSegment(c)
 		default:
@@ -184,7 +206,7 @@ func (m *Message) fill(s *Segment, n node) error {
 		}
 	}
 	// A segment without keys is deliberate, or was read that way.
-	lacksValues := len(seen) > 0 && len(s.values) == 0
+	lacksValues := len(seen) > 0 && len(s.values) == 0 && s.binary == nil
 	if lacksValues && m.Standard.isBodyTag(s.Tag) && !m.Standard.AllowsEmptySegments {
 		return fmt.Errorf("all values of %s are null or empty, which receivers reject; supply a value, or leave out the segment by making it null", s.Tag)
 	}
@@ -203,7 +225,8 @@ func (m *Message) addValue(s *Segment, n node, repetition int) error {
 	}
 	p.Repetition = repetition
 	if n.text != "" {
-		s.values = append(s.values, value{Position: p, text: n.text, isNumber: n.isNumber})
+		isComponent := strings.Contains(name[len(s.Tag)+1:], "_")
+		s.values = append(s.values, value{Position: p, text: n.text, isNumber: n.isNumber, isComponent: isComponent})
 	}
 	for _, c := range n.children {
 		if !strings.HasPrefix(c.name, name+"_") {
@@ -216,6 +239,22 @@ func (m *Message) addValue(s *Segment, n node, repetition int) error {
 	return nil
 }
 
+// formatHeader is like format, but includes the segments that belong to the outermost header.
+func (m *Message) formatHeader(level int, style Style) ([]byte, error) {
+	if level > 0 {
+		return m.format(m.Headers[level], style)
+	}
+	header := []byte(style.Prefix)
+	for _, s := range slices.Concat(m.Headers[:1], m.extensions) {
+		b, err := m.format(s, style)
+		if err != nil {
+			return nil, err
+		}
+		header = append(header, b...)
+	}
+	return header, nil
+}
+
 // format returns a segment's text with its terminator.
 func (m *Message) format(s *Segment, style Style) (b []byte, err error) {
 	slices.SortFunc(s.values, func(a, b value) int { return a.compare(b.Position) })
@@ -225,11 +264,14 @@ func (m *Message) format(s *Segment, style Style) (b []byte, err error) {
 	}
 	at := At(implicit)
 	b = []byte(s.Tag)
-	for _, v := range s.values {
+	for i, v := range s.values {
 		if v.Element <= implicit {
 			continue
 		}
-		if b, err = m.appendValue(b, at, v, style); err != nil {
+		if i+1 < len(s.values) && s.values[i+1].sharesRepetition(v.Position) {
+			v.isComponent = true
+		}
+		if b, err = m.appendValue(b, s, at, v, style); err != nil {
 			return nil, fmt.Errorf("%s %w", m.Standard.Name(s.Tag, v.Position), err)
 		}
 		if len(b) > maxMessageBytes {
@@ -241,7 +283,7 @@ func (m *Message) format(s *Segment, style Style) (b []byte, err error) {
 }
 
 // appendValue appends the separators that lead from the previous value to v, and then v.
-func (m *Message) appendValue(b []byte, previous Position, v value, style Style) ([]byte, error) {
+func (m *Message) appendValue(b []byte, s *Segment, previous Position, v value, style Style) ([]byte, error) {
 	if v.Position == previous {
 		return nil, errors.New("is set twice; remove one of its keys")
 	}
@@ -257,12 +299,6 @@ func (m *Message) appendValue(b []byte, previous Position, v value, style Style)
 		b = append(b, strings.Repeat(m.Separators[name], to[i]-from[i])...)
 		clear(from[i+1:])
 	}
-	if v.isVerbatim {
-		return append(b, v.text...), nil
-	}
-	if v.isNumber {
-		v.text = strings.Replace(v.text, ".", cmp.Or(m.Separators[Decimal], "."), 1)
-	}
-	escaped, err := style.Escape(v.text)
+	escaped, err := m.escape(s, v, style)
 	return append(b, escaped...), err
 }

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 )
 
 // maxPosition is the highest number of an element, component or subcomponent.
@@ -33,10 +33,23 @@ type Standard struct {
 	Levels [3]Level
 	// Separators has the default of every separator that the standard knows.
 	Separators Separators
-	// Read passes every message to e. isUTF8 overrides the character set that a header declares.
-	Read func(r io.Reader, isUTF8 bool, e *Encoder) error
+	// Extensions are optional segments that follow the outermost header, in their order.
+	Extensions []string
+	// Binary has the element that holds binary data, by tag. The element before it is the length.
+	Binary map[string]int
+	// HasSeveral reports whether r has more than one message. It leaves errors to Read.
+	HasSeveral func(r io.Reader) bool
+	// Read passes every message to e.
+	Read func(r io.Reader, o ReadOptions, e *Encoder) error
 	// Prepare completes and checks the headers and separators of a message that is to be written.
 	Prepare func(m *Message, now time.Time) (Style, error)
+}
+
+// ReadOptions apply to one input.
+type ReadOptions struct {
+	// IsUTF8 overrides the character set that a header declares.
+	IsUTF8   bool
+	Trailers *trailers.Policy
 }
 
 // Level is a header segment and its trailer, which has a count.
@@ -55,9 +68,8 @@ type Level struct {
 // Style is what a message's headers imply for writing it.
 type Style struct {
 	// Prefix precedes the outermost header.
-	Prefix string
-	// Charset is nil if the header declares an unknown one.
-	Charset *text.Charset
+	Prefix      string
+	Declaration Declaration
 	// Escape protects separators in text. Its error continues a sentence that starts with a name.
 	Escape func(text string) (string, error)
 }
@@ -124,7 +136,7 @@ func (s *Standard) isTag(name string) bool {
 
 // isBodyTag reports whether a name is a tag other than a header's or trailer's.
 func (s *Standard) isBodyTag(name string) bool {
-	return s.isTag(name) && s.level(name) < 0 && !s.isTrailer(name)
+	return s.isTag(name) && s.level(name) < 0 && !s.isTrailer(name) && !slices.Contains(s.Extensions, name)
 }
 
 // level returns the level of a header's tag, or -1.

@@ -1,7 +1,6 @@
 package segments
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -28,6 +27,8 @@ type Options struct {
 	Controls [3]string
 	// Now is the time for headers that have none.
 	Now time.Time
+	// Properties may describe how the messages were read; see CharsetsProperty and CompositesProperty.
+	Properties map[string]string
 }
 
 // Writer writes messages and their envelopes. Consecutive messages with equal headers share one.
@@ -98,6 +99,7 @@ func (w *Writer) writeMessage(m *Message) error {
 
 func (w *Writer) prepare(m *Message) (Style, error) {
 	maps.Copy(m.Separators, w.options.Separators)
+	m.composites = w.options.Properties[CompositesProperty]
 	for level, control := range w.options.Controls {
 		if control != "" && m.Headers[level] != nil {
 			m.Headers[level].Set(At(w.standard.Levels[level].Control), control)
@@ -107,17 +109,20 @@ func (w *Writer) prepare(m *Message) (Style, error) {
 	if err != nil {
 		return style, err
 	}
-	charset := cmp.Or(w.options.Charset, style.Charset)
+	charset, asRead := w.options.Charset, false
+	if charset == nil {
+		charset, asRead, err = style.Declaration.outputCharset(w.options.Properties[CharsetsProperty])
+	}
 	switch {
-	case charset == nil:
-		return style, errors.New("the header declares an unknown character set; correct it, or set output_encoding")
+	case err != nil:
+		return style, err
 	case w.out == nil:
 		w.Charset = charset
-		w.out = text.NewWriter(w.target, charset, false)
+		w.out = text.NewWriter(w.target, charset, asRead && isWide(charset))
 	case charset != w.Charset:
 		return style, errors.New("the messages declare different character sets; declare the same in all, or convert them separately")
 	}
-	return style, m.Separators.check(charset.IsUnicode())
+	return style, m.Separators.check(charset.IsUnicode() && !asRead)
 }
 
 // enter opens the message's envelope at a level, unless it is already open.
@@ -139,10 +144,7 @@ func (w *Writer) enter(level int, m *Message, style Style) error {
 	}
 	control := fmt.Sprintf("%0*s", l.Digits, h.Value(At(l.Control)))
 	h.Set(At(l.Control), control)
-	header, err := m.format(h, style)
-	if level == 0 {
-		header = append([]byte(style.Prefix), header...)
-	}
+	header, err := m.formatHeader(level, style)
 	if err != nil || string(header) == w.open[level].header {
 		return err
 	}
@@ -209,6 +211,9 @@ func (w *Writer) closeFrom(level int) error {
 }
 
 func (w *Writer) writeSegment(m *Message, s *Segment, style Style) error {
+	if s.binary != nil {
+		return w.writeBinary(m, s, style)
+	}
 	b, err := m.format(s, style)
 	if err != nil {
 		return err

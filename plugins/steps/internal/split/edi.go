@@ -25,6 +25,7 @@ func (p *step) splitEDI(in *sdk.StepInput, w *parts, d *edi.Dialect) error {
 	if err != nil {
 		return err
 	}
+	r.Trailers = &p.policy
 	decoded, err := edi.Decode(io.NewSectionReader(in.Content, 0, in.Content.Size()))
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ func ackOptions(in *sdk.StepInput, controlNumbers string) edi.AckOptions {
 // splitAndAcknowledge checks each interchange to its end first, because a trailer can reject the
 // messages before it. It returns io.EOF after the last one.
 func (s *ediSplitter) splitAndAcknowledge(in *sdk.StepInput, options edi.AckOptions) error {
-	checker, err := edi.NewChecker(io.NewSectionReader(in.Content, 0, in.Content.Size()), s.dialect)
+	checker, err := edi.NewChecker(io.NewSectionReader(in.Content, 0, in.Content.Size()), s.dialect, s.reader.Trailers)
 	if err != nil {
 		return err
 	}

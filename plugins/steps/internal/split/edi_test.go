@@ -3,7 +3,9 @@ package split
 import (
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/tooltest"
 	"github.com/fairlead-io/fairlead/sdk/steptest"
 )
 
@@ -20,10 +22,14 @@ func wrapX12(set string) string { return isa + gs + set + x12End }
 
 func TestX12(t *testing.T) {
 	first, second := wrapX12(order1), wrapX12(order2)
+	binary := wrapX12("ST*275*1~BIN*200000*" + strings.Repeat("~\n", 100000) + "~SE*3*1~")
+	wrongLength := wrapX12("ST*275*1~BIN*999*a~SE*3*1~")
 	crlf := strings.NewReplacer("~", "~\r\n").Replace
 	bars := strings.NewReplacer("*", "|", "~", "\n").Replace
 	check(t, "x12", map[string]example{
 		"counts are corrected":  {input: x12Batch, parts: []string{first, second}},
+		"binary data":           {input: binary, parts: []string{binary}},
+		"wrong binary length":   {input: wrongLength, parts: []string{wrongLength}},
 		"line breaks":           {input: "\uFEFF" + crlf(x12Batch) + "\x1a", parts: []string{crlf(first), crlf(second)}},
 		"UTF-16":                {input: utf16LE(x12Batch), parts: []string{first, second}},
 		"several interchanges":  {input: first + "\n" + strings.TrimSpace(bars(second)), parts: []string{first, bars(second)}},
@@ -77,6 +83,32 @@ func TestEachPartHasItsOwnEnvelopeValues(t *testing.T) {
 		c := parts[i].Context
 		if got := strings.Join([]string{c["edi.isa06"], c["edi.gs01"], c["edi.st02"], c["edi.st03"], c["fairlead.position"]}, " "); got != want {
 			t.Errorf("part %d: got %q, want %q", i+1, got, want)
+		}
+	}
+}
+
+func TestAcceptedTrailersAreCorrectedAndReported(t *testing.T) {
+	const message = "MSH|^~\\&|A\r"
+	wrong := strings.NewReplacer("SE*3*0001", "SE*9*0001", "GE*2", "GE*3").Replace(x12Batch)
+	for _, c := range []struct {
+		settings with
+		input    string
+		want     []string
+	}{
+		{with{"format": "x12"}, wrong, []string{wrapX12(order1), wrapX12(order2)}},
+		{with{"format": "x12", "acknowledge": true}, wrong, []string{wrapX12(order1), wrapX12(order2), "AK9*A*3*2*2~"}},
+		{with{"format": "hl7"}, "BHS|^~\\&|\r" + message + "BTS|2", []string{message}},
+	} {
+		c.settings["accept_wrong_trailers"] = true
+		s, warner := tooltest.OpenWarner(t, Step().Info(), openStep, c.settings)
+		parts, err := s.Run(t.Context(), steptest.Input{Content: []byte(c.input)})
+		if err != nil || len(parts) != len(c.want) || len(warner.Warnings(time.Now())) != 1 {
+			t.Fatalf("%v: got %d parts, %v and the warnings %q", c.settings, len(parts), err, warner.Warnings(time.Now()))
+		}
+		for i, want := range c.want {
+			if !strings.Contains(string(parts[i].Content), want) {
+				t.Errorf("%v: got %q, want %q", c.settings, parts[i].Content, want)
+			}
 		}
 	}
 }

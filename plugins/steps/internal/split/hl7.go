@@ -9,11 +9,12 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func splitHL7(in *sdk.StepInput, w *parts) error {
+func (p *step) splitHL7(in *sdk.StepInput, w *parts) error {
 	r, err := hl7file.NewReader(in.Content)
 	if err != nil {
 		return err
 	}
+	r.Trailers = &p.policy
 	passEncoding(in, w, "hl7")
 	for w.err() == nil {
 		m, err := r.Next()

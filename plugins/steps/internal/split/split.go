@@ -17,6 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/flatfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/hl7file"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -27,16 +28,17 @@ type (
 )
 
 type settings struct {
-	Format         string            `json:"format" jsonschema:"required,enum=xml,enum=json,enum=csv,enum=lines,enum=flat,enum=x12,enum=edifact,enum=hl7,enum=zip,enum=tar" jsonschema_description:"Format of the message."`
-	Path           string            `json:"path,omitempty" jsonschema_description:"For XML: the elements that become parts, such as /Orders/Order. Default: the root's children. For JSON: the array whose items become parts, such as data.orders. Default: the whole document. For flat: the record or group that becomes a part."`
-	Namespaces     map[string]string `json:"namespaces,omitempty" jsonschema_description:"For XML: namespace URIs, by the prefix that path uses."`
-	Size           int               `json:"size" jsonschema:"minimum=1,default=1" jsonschema_description:"For CSV and lines: maximum number of records in each part."`
-	RepeatHeader   bool              `json:"repeat_header" jsonschema:"default=true" jsonschema_description:"For CSV: whether each part starts with the header. If false, the header is not forwarded."`
-	OnEmpty        string            `json:"on_empty" jsonschema:"enum=fail,enum=drop,default=fail" jsonschema_description:"Whether a message without records fails, or is dropped with a reason in its history."`
-	IgnoreElements []string          `json:"ignore_elements,omitempty" jsonschema_description:"For XML: elements outside path that are not records, such as Header. Any other element beside the records then fails the message. By default, only one that may be a missed record does. For JSON: the same, for keys outside path. For flat: records outside path to discard."`
-	Acknowledge    bool              `json:"acknowledge,omitempty" jsonschema_description:"For X12 and EDIFACT: add a part with a 997 or CONTRL for each interchange. Route it by the property edi.acknowledgment. Negative acknowledgments require on_bad_part: fail_part."`
-	ControlNumbers string            `json:"control_numbers" jsonschema:"enum=derived,enum=received,default=derived" jsonschema_description:"With acknowledge: whether an acknowledgment's own control numbers are derived from the message ID, or repeat the received ones."`
-	KeepName       bool              `json:"keep_name,omitempty" jsonschema_description:"Give each part the message's file name, without a number. Not for archives."`
+	Format              string            `json:"format" jsonschema:"required,enum=xml,enum=json,enum=csv,enum=lines,enum=flat,enum=x12,enum=edifact,enum=hl7,enum=zip,enum=tar" jsonschema_description:"Format of the message."`
+	Path                string            `json:"path,omitempty" jsonschema_description:"For XML: the elements that become parts, such as /Orders/Order. Default: the root's children. For JSON: the array whose items become parts, such as data.orders. Default: the whole document. For flat: the record or group that becomes a part."`
+	Namespaces          map[string]string `json:"namespaces,omitempty" jsonschema_description:"For XML: namespace URIs, by the prefix that path uses."`
+	Size                int               `json:"size" jsonschema:"minimum=1,default=1" jsonschema_description:"For CSV and lines: maximum number of records in each part."`
+	RepeatHeader        bool              `json:"repeat_header" jsonschema:"default=true" jsonschema_description:"For CSV: whether each part starts with the header. If false, the header is not forwarded."`
+	OnEmpty             string            `json:"on_empty" jsonschema:"enum=fail,enum=drop,default=fail" jsonschema_description:"Whether a message without records fails, or is dropped with a reason in its history."`
+	IgnoreElements      []string          `json:"ignore_elements,omitempty" jsonschema_description:"For XML: elements outside path that are not records, such as Header. Any other element beside the records then fails the message. By default, only one that may be a missed record does. For JSON: the same, for keys outside path. For flat: records outside path to discard."`
+	Acknowledge         bool              `json:"acknowledge,omitempty" jsonschema_description:"For X12 and EDIFACT: add a part with a 997 or CONTRL for each interchange. Route it by the property edi.acknowledgment. Negative acknowledgments require on_bad_part: fail_part."`
+	ControlNumbers      string            `json:"control_numbers" jsonschema:"enum=derived,enum=received,default=derived" jsonschema_description:"With acknowledge: whether an acknowledgment's own control numbers are derived from the message ID, or repeat the received ones."`
+	AcceptWrongTrailers bool              `json:"accept_wrong_trailers,omitempty" jsonschema_description:"For X12, EDIFACT and HL7: accept wrong counts and control numbers in trailers, with a warning. Parts get correct trailers. A missing trailer still fails."`
+	KeepName            bool              `json:"keep_name,omitempty" jsonschema_description:"Give each part the message's file name, without a number. Not for archives."`
 	csvSettings
 	archiveSettings
 	flatSettings
@@ -47,15 +49,18 @@ func Step() sdk.StepType {
 	return sdk.NewStep(sdk.StepInfo{
 		Name:    "split",
 		Summary: "Splits XML, JSON, CSV, lines, flat files, EDI interchanges, HL7 files or archives into one message per record.",
-		Context: slices.Concat([]string{"custom.", "xml.message_type", messagetypes.SourceEncoding, edi.AckProperty, flatfile.BlanksProperty}, edi.X12.PropertyNames(), edi.EDIFACT.PropertyNames(), hl7file.PropertyNames(), archive.Properties),
+		Context: slices.Concat([]string{"custom.", "xml.message_type", messagetypes.SourceEncoding, edi.AckProperty, trailers.Property, flatfile.BlanksProperty}, edi.X12.PropertyNames(), edi.EDIFACT.PropertyNames(), hl7file.PropertyNames(), archive.Properties),
 		Splits:  true,
-	}, func(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
-		p, err := newStep(s)
-		if err == nil {
-			p.flat, err = s.newFlatSplitter(env.Files)
-		}
-		return p, err
-	})
+	}, openStep)
+}
+
+func openStep(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
+	p, err := newStep(s)
+	if err == nil {
+		p.Notices = &trailers.Notices{Log: env.Log}
+		p.flat, err = s.newFlatSplitter(env.Files)
+	}
+	return p, err
 }
 
 // Validate checks the settings.
@@ -69,6 +74,7 @@ func (s settings) Validate() error {
 		formats.Only("size", s.Size != 1, "csv", "lines"),
 		formats.Only("repeat_header", !s.RepeatHeader, "csv"),
 		formats.Only("acknowledge", s.Acknowledge, "x12", "edifact"),
+		formats.Only("accept_wrong_trailers", s.AcceptWrongTrailers, "x12", "edifact", "hl7"),
 		formats.Only("keep_name", s.KeepName, "xml", "json", "csv", "lines", "flat", "x12", "edifact", "hl7"),
 		formats.Only("pattern", s.Pattern != "", "zip", "tar"))
 	if err == nil && s.ControlNumbers == "received" && !s.Acknowledge {
@@ -82,6 +88,8 @@ func (s settings) Validate() error {
 
 type step struct {
 	settings
+	*trailers.Notices
+	policy   trailers.Policy // for the current message
 	charset  *text.Charset
 	xmlPath  xmlscan.Path
 	ignored  formats.IgnoredElements
@@ -118,6 +126,7 @@ func (e noRecords) Error() string { return string(e) }
 // forInput returns a copy of the step with the settings for one message.
 func (p *step) forInput(in *sdk.StepInput) (_ *step, err error) {
 	own := *p
+	own.policy = trailers.Policy{Accept: p.AcceptWrongTrailers}
 	own.csvSettings = formats.Resolve(in, p.Format, p.csvSettings)
 	own.charset, err = formats.Charset(own.Encoding)
 	return &own, err
@@ -132,11 +141,15 @@ func (p *step) Process(_ context.Context, in *sdk.StepInput, out *sdk.StepOutput
 	out.Count(sdk.RecordCounts{}) // even if there are none
 	var empty noRecords
 	switch err := p.split(in, out); {
+	case err == nil:
+		p.Add(in.ID, &p.policy)
+		return nil
 	case !errors.As(err, &empty):
 		return err
 	case p.OnEmpty != "drop":
 		return fmt.Errorf("%w; if that is expected, set on_empty: drop", err)
 	}
+	p.Add(in.ID, &p.policy)
 	out.Drop(string(empty))
 	return nil
 }
@@ -165,7 +178,7 @@ func (p *step) split(in *sdk.StepInput, out *sdk.StepOutput) error {
 	case "lines":
 		return w.finish(p.splitLines(in, w))
 	case "hl7":
-		return w.finish(splitHL7(in, w))
+		return w.finish(p.splitHL7(in, w))
 	case "x12":
 		return w.finish(p.splitEDI(in, w, edi.X12))
 	}
