@@ -464,6 +464,11 @@ func (r *run) kill(e event) error {
 		return fmt.Errorf("%s still runs %v after SIGKILL", n.Name, commandWithin)
 	}
 	defer r.noteCrash(time.Time{})
+	if e.LosesContent {
+		if err := os.RemoveAll(filepath.Join(n.Dir, "data", "kept")); err != nil {
+			return err
+		}
+	}
 	if e.Failover && e.Part == "" && len(r.cluster.Nodes) > 1 && get[tree](render(r.deployment(), r.world.address, nil), hosts, e.At) != nil {
 		ctx, cancel := context.WithTimeout(r.ctx, commandWithin)
 		defer cancel()

@@ -55,9 +55,6 @@ var excluded = map[string][]string{
 	"it runs at most once a minute, and its moves are those that scenarios already request": {
 		`hosts\.\*\.drill(\..*)?`,
 	},
-	"scenarios get both of its values, as the defaults of their sources": {
-		`receive_locations\.\*\.settle_after`,
-	},
 	"it changes only the properties of a result, not where or how often it arrives": {
 		`send_ports\.\*\.response_keeps`,
 	},
@@ -92,7 +89,7 @@ var excluded = map[string][]string{
 	},
 	"it adapts to a peer's dialect of HTTP or HL7; the test's peers use the defaults": {
 		`http\.receive\.(methods|idempotency\.header|accepted_status|reply_headers)`,
-		`http\.send\.(headers|idempotency_header|on_status(\..*)?|soap|soap_action)`,
+		`http\.send\.(headers|idempotency_header|on_status(\..*)?|soap|soap_action|retry_faults)`,
 		`mllp\.\w+\.(ack|on_error|on_reject|on_close|application_ack|error_wait)`,
 		`http\.receive\.(challenge|verify_token|token_in|cors|replies|compress_replies|decompress|multipart|idempotency\.field)(\..*)?`,
 		`http\.send\.(body|compress|form|expect|signature|health_path|raw_placeholders)(\..*)?`,
@@ -109,7 +106,8 @@ var excluded = map[string][]string{
 		`ftp\.\w+\.(server_time_zone|encoding|transfer|commands_before|commands_after)`,
 	},
 	"it is for an external broker; the seeds that this test counts use the embedded queue": {
-		`queue\.\w+\.(stream|topic|virtual_host|user|password|token|credentials_file|ca_file|timeout|allow_loss|create|subject)`,
+		`queue\.\w+\.(topic|virtual_host|user|password|token|credentials_file|ca_file|timeout|allow_loss|create)`,
+		`queue\.receive\.(stream|subject)`,
 		`queue\.\w+\.(sasl_\w+(\..*)?|client_\w+|token_(file|command|url)|scope|compression)`,
 		`queue\.receive\.(ack_wait|dead_letter_subject|dead_letter_queue|partitions|batch(\..*)?|sessions|session_idle|message_id_header)`,
 		`queue\.send\.(exchange|routing_key|group_id|keep_message_id|duplicate_window|split(\..*)?)`,
@@ -252,7 +250,7 @@ func generatedKeys() map[string]bool {
 		}
 	}
 	var seeds []uint64
-	for first, count := range map[uint64]uint64{basicSeeds: coverageSeeds, batchSeeds: 50, objectSeeds: 1000, counterSeeds: 20, versionSeeds: 20} {
+	for first, count := range map[uint64]uint64{basicSeeds: coverageSeeds, batchSeeds: 50, objectSeeds: 1000, counterSeeds: 20, versionSeeds: 20, lookupSeeds: 3} {
 		for i := range count {
 			seeds = append(seeds, first+i)
 		}

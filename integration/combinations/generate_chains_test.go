@@ -62,8 +62,72 @@ func (g *callGenerator) chainPorts() {
 	}
 }
 
-// chainedTargets returns the destinations that an input reaches through the responses of a port.
-func chainedTargets(d tree, call target) (targets []target) {
+// generateLookups has no keep setting. Its cluster has queue servers only if a call follows the lookups.
+func generateLookups(seed uint64) scenario {
+	source := []string{"file", "http", "ftp"}[(seed-lookupSeeds)%3]
+	g := &callGenerator{
+		generator: &generator{rng: rand.New(rand.NewPCG(seed, 0)), d: tree{}, hosts: []string{mainHost}},
+		f:         &flow{adapter: source},
+	}
+	g.s = scenario{Nodes: 3, LowCPU: true}
+	lookups := pick(g.generator, 1, 1, 2)
+	for range lookups + pick(g.generator, 0, 0, 1) {
+		g.addPort("http", "lookup")
+	}
+	g.addPort("http", "out")
+	g.chainPorts()
+	for _, id := range g.f.ports[:lookups] {
+		p := get[tree](g.d, ports, id)
+		p["endpoint"] = tree{"method": "GET"}
+		p["response_steps"] = []any{tree{"step": "transform", "with": tree{"input": "document", "output": "text", "program": `$request_text | rtrimstr("\n")`}}}
+	}
+	last := g.f.ports[len(g.f.ports)-1]
+	g.addPort("http", "out") // it has the result already when the lookup is asked again
+	first := get[tree](g.d, ports, g.f.ports[0])
+	first["response_to"] = list(append(texts(first, "response_to"), g.f.ports[len(g.f.ports)-1])...)
+
+	id, l := g.add(locations, source, "in")
+	g.f.sources = []string{id}
+	g.source = text(l, "at")
+	l["to"] = list(g.f.ports[0])
+	if hasListener(source) {
+		l["settle_after"] = "chain"
+		g.maybe(60, l, "reply_from", last)
+		set(l, "endpoint.timeout", "3s")
+	} else if !g.maybe(25, l, "ordered", true) {
+		g.maybe(40, l, "max_in_flight", 1, 4)
+	}
+	g.s.Deployment = clone(g.d)
+
+	put := event{Do: "put", At: g.source, Count: 8}
+	place := text(g.d, ports, last, "at")
+	g.emit(put)
+	g.awaitOutcomes()
+	g.emit(event{Do: "down", At: place}, put, event{Do: "settle"})
+	g.emit(pick(g.generator, event{Do: "drain", At: mainHost}, event{Do: "kill", At: mainHost, Failover: true, LosesContent: true}))
+	g.emit(event{Do: "up", At: place})
+	g.awaitOutcomes()
+	g.emit(put, put, event{Do: "kill", At: mainHost, Failover: true, LosesContent: true, After: 1 + g.rng.IntN(12)})
+	g.awaitOutcomes()
+	return g.s
+}
+
+func isLookup(port tree) bool { return text(port, "endpoint", "method") == "GET" }
+
+// hasCalls reports whether a port's responses have to be stored.
+func hasCalls(d tree) bool {
+	return slices.ContainsFunc(keys(get[tree](d, ports)), func(id string) bool {
+		p := get[tree](d, ports, id)
+		return p["response_steps"] != nil && !isLookup(p)
+	})
+}
+
+// chainFrom returns the destinations that a location's input reaches through a port and its responses.
+func chainFrom(d, location tree, call target) (targets []target) {
+	if !isLookup(call.port) {
+		targets = append(targets, call)
+	}
+	settlesEarly := isSender(text(location, "at")) && location["settle_after"] != "chain"
 	to := texts(call.port, "response_to")
 	for _, route := range get[[]any](call.port, "response_routes") {
 		to = append(to, texts(route.(tree), "to")...)
@@ -71,9 +135,9 @@ func chainedTargets(d tree, call target) (targets []target) {
 	for _, id := range to {
 		t := call
 		t.port = get[tree](d, ports, id)
-		t.queued = true // the input leaves its source once the first response is stored
+		t.queued = t.queued || settlesEarly
 		t.names = slices.Concat(call.names, []string{nameOf(d, ports, id), ""})
-		targets = append(append(targets, t), chainedTargets(d, t)...)
+		targets = append(targets, chainFrom(d, location, t)...)
 	}
 	return targets
 }

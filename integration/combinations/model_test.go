@@ -110,8 +110,7 @@ func targetsOf(d tree, id string, in *input, way target) (targets []target) {
 		if adapterOf(text(t.port, "at")) != "queue" {
 			t.refused = in.size == badSize && refuses(text(t.port, "at")) && t.backup == nil
 			t.refused = t.refused || crashesSource(in)
-			targets = append(targets, t)
-			targets = append(targets, chainedTargets(d, t)...)
+			targets = append(targets, chainFrom(d, l, t)...)
 			continue
 		}
 		t.queued, t.form = true, t.form.after(t.port, in)
@@ -199,7 +198,7 @@ func anyLocation(d tree, is func(l tree) bool) bool {
 }
 
 func usesQueueServer(d tree) bool {
-	return hasBatches(d) || anyLocation(d, func(l tree) bool { return adapterOf(text(l, "at")) == "queue" || l["keep"] == "cluster" })
+	return hasBatches(d) || hasCalls(d) || anyLocation(d, func(l tree) bool { return adapterOf(text(l, "at")) == "queue" || l["keep"] == "cluster" })
 }
 
 // hasTwoReaders reports whether two locations take the same files. The oracle cannot judge that,

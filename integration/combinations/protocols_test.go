@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"regexp"
 	"strconv"
+	"time"
 )
 
 // wireProtocol has both sides of one exchange. It shares no code with the adapters.
@@ -53,7 +54,7 @@ func answerOf(response *http.Response, q *request) answer {
 	return answer{err: fmt.Errorf("%s %s", response.Status, body)}
 }
 
-// serveHTTP responds with the number of the input.
+// serveHTTP responds with the number of the input, or with another answer for each lookup.
 func serveHTTP(r *bufio.Reader, w io.Writer, store func(string, []byte) int) error {
 	q, err := http.ReadRequest(r)
 	if err != nil {
@@ -61,6 +62,10 @@ func serveHTTP(r *bufio.Reader, w io.Writer, store func(string, []byte) int) err
 	}
 	data, err := io.ReadAll(q.Body)
 	if err != nil {
+		return err
+	}
+	if q.Method == http.MethodGet {
+		_, err = fmt.Fprintf(w, "HTTP/1.1 200 OK\r\nContent-Length: 19\r\n\r\n%19d", time.Now().UnixNano())
 		return err
 	}
 	status, body := store(q.Header.Get("Idempotency-Key"), data), strconv.Itoa(numberOf(lineOf(data)))

@@ -27,6 +27,7 @@ const (
 	pushSeeds        = 32000
 	accountSeeds     = 34000
 	versionSeeds     = 36000
+	lookupSeeds      = 38000
 )
 
 const (
@@ -100,7 +101,7 @@ var seedRanges = []seedRange{
 	},
 	{
 		name:     "chains",
-		about:    "HTTP requests, files or HL7 messages pass through one or two lookups during failovers; senders get the last answer",
+		about:    "HTTP requests, files or HL7 messages pass through one or two calls during failovers; senders get the last answer",
 		first:    chainSeeds,
 		generate: generateChains,
 		sample:   []uint64{0},
@@ -138,6 +139,13 @@ var seedRanges = []seedRange{
 		about:    "files are overwritten during an outage and a restart, deployment or failover; their versions must arrive in order",
 		first:    versionSeeds,
 		generate: generateVersions,
+		sample:   []uint64{0, 1},
+	},
+	{
+		name:     "lookups",
+		about:    "files or requests pass through lookups whose answers change, during drains and the loss of a node's stored content",
+		first:    lookupSeeds,
+		generate: generateLookups,
 		sample:   []uint64{0, 1},
 	},
 }

@@ -73,6 +73,8 @@ type event struct {
 	Step string `yaml:"step,omitempty"`
 	// Failover keeps a killed node down until another one owns the host.
 	Failover bool `yaml:"failover,omitempty"`
+	// LosesContent deletes the content that the killed node has stored.
+	LosesContent bool `yaml:"loses_content,omitempty"`
 }
 
 func (e event) String() string {
