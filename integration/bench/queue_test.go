@@ -51,6 +51,7 @@ func BenchmarkQueueToQueue(b *testing.B) {
 			})
 		}
 		run("defaults", queueDefaults)
+		run("untuned-at-least-once", queueSettings{location: ", delivery: at-least-once"})
 		run("exactly-once", queueTuning("delivery: exactly-once"))
 		run("at-least-once", queueTuning("delivery: at-least-once"))
 	}
