@@ -19,7 +19,7 @@ func (e *endpointCheck) multipart(location string, s *schema, values map[string]
 		if !slices.Contains(those, any(value)) {
 			continue
 		}
-		ports := slices.DeleteFunc(slices.Clone(e.reach(location)), func(port string) bool { return !e.takesOnePart(port) })
+		ports := slices.DeleteFunc(e.afterLookups(e.reach(location)), func(port string) bool { return !e.takesOnePart(port) })
 		if len(ports) == 0 {
 			continue
 		}
@@ -34,6 +34,24 @@ func (e *endpointCheck) multipart(location string, s *schema, values map[string]
 			fmt.Sprintf("%s produces multipart messages, but %s accepts only one part: emails with attachments will be suspended", value, strings.Join(ports, ", ")),
 			"set split: attachments to get one message per attachment, or remove "+property)
 	}
+}
+
+// afterLookups replaces the ports that have response steps, and so may pass attachments on, with those
+// that get their results.
+func (e *endpointCheck) afterLookups(first []string) (last []string) {
+	seen := map[string]bool{}
+	for next := slices.Clone(first); len(next) > 0; next = next[1:] {
+		port := next[0]
+		switch {
+		case seen[port]:
+		case len(e.responseSteps(port)) > 0:
+			next = append(next, e.responsePorts(port)...)
+		default:
+			last = append(last, port)
+		}
+		seen[port] = true
+	}
+	return last
 }
 
 // takesOnePart reports whether a port rejects multipart messages.

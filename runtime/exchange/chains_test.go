@@ -278,3 +278,20 @@ func TestAResultKeepsPropertiesButItsReplyDoesNot(t *testing.T) {
 		}
 	})
 }
+
+func TestRewiringAChainRepeatsNoCall(t *testing.T) {
+	for _, first := range [][2]string{{"out", "erp"}, {"erp", "out"}} {
+		race.Synctest(t, func(t *testing.T) {
+			w := newWorld(t)
+			w.useChains()
+			ports := portPolicies{"out": w.calling(appending("!"), "erp"), "erp": w.calling(appending("?"), "next"), "next": stoppedPort}
+			for _, port := range first {
+				w.location = func(l *Location) { l.Ports = []string{port} }
+				w.term(0, ports)
+				ports["next"] = PortPolicy{}
+			}
+			w.wantSends("erp", 1)
+			w.wantLeft("after the deployment", 0)
+		})
+	}
+}

@@ -3,14 +3,23 @@ package exchange
 import (
 	"context"
 	"sync"
+	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
+)
+
+const (
+	storeOpenTimeout  = 3 * time.Second
+	storeOpenInterval = 20 * time.Millisecond
 )
 
 // responseStore has the responses that a location's unfinished chains need. It uses the queue servers from
 // the first response on, so that other locations never depend on them. Safe for concurrent use.
 type responseStore struct {
+	ctx context.Context // the location's lifetime
+
 	mu    sync.Mutex
 	store items.Store
 	open  func() ContentStore // nil once it has succeeded
@@ -26,6 +35,11 @@ func (r *responseStore) get() items.Store {
 	if shared := r.open(); shared != nil {
 		r.store.Contents = shared
 		r.open = nil
+		// A store that is not ready would leave the first responses on this node's disk.
+		opening, cancel := context.WithTimeout(r.ctx, storeOpenTimeout)
+		defer cancel()
+		for r.store.Unavailable() != "" && pause.For(opening, storeOpenInterval) {
+		}
 	}
 	return r.store
 }

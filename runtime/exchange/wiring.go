@@ -38,7 +38,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		r.idle.addHistory = cfg.Tell
 	}
 	r.kept = &keptItems{ctx: e.ctx, store: store, node: cfg.Node, hasReplies: l.ReplyFrom != "", intake: in, idle: r.idle, log: log}
-	r.kept.responses = &responseStore{store: store, open: l.OpenResponseStore}
+	r.kept.responses = &responseStore{ctx: r.tasks.ctx, store: store, open: l.OpenResponseStore}
 	r.recaller = &recaller{location: l.Name, record: record, suspended: cfg.Suspended, intake: in, handler: r.handler}
 	r.releaser = &releaser{record: record, newID: cfg.NewID, intake: in, handler: r.handler, idle: r.idle, log: log}
 	r.checkpoint = &checkpointStore{

@@ -35,6 +35,7 @@ func itemKey(m *api.Message) string {
 // addParts adds the ports and the progress of an unfinished item's parts to its message.
 func addParts(m *api.Message, f *pb.Fate) {
 	m.Pending = f.AwaitedPorts()
+	m.Delivered = append(m.Delivered, servedByChain(f)...)
 	parts := f.GetParts()
 	if m.Reason == "" && parts.GetCount() > 0 {
 		m.Reason = fmt.Sprintf("%d of %d parts are finished", parts.Finished(), parts.GetCount())

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -95,4 +96,17 @@ func isOneChain(item *pb.Fate) bool {
 		}
 	}
 	return true
+}
+
+// servedByChain returns the ports of an unfinished chain that have completed a call or have a result.
+func servedByChain(f *pb.Fate) (ports []string) {
+	for _, port := range f.GetPending() {
+		p := f.ProgressAt(port)
+		if p.GetState() == pb.Progress_ANSWERED {
+			ports = append(ports, port)
+		}
+		result := p.GetResult().GetFate()
+		ports = slices.Concat(ports, result.GetDelivered(), servedByChain(result))
+	}
+	return ports
 }

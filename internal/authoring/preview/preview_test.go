@@ -65,6 +65,8 @@ func TestEachSettingIsListedOnce(t *testing.T) {
 		{"endpoint.wait", "30s", []string{"location plain", "port out"}},
 		{"implicit_overwrite", "refuse", []string{"port out"}},
 		{"keep", "suspended", []string{"location plain"}},
+		{"response_keeps", "all", []string{"port out"}},
+		{"settle_after", "chain", []string{"location plain", "location tuned"}},
 		{"sort.wait", "30s", []string{"location plain"}},
 	}
 	if got, err := Settings(flow, adapters, "0.6"); err != nil || !reflect.DeepEqual(got, want) {

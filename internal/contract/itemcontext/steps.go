@@ -2,6 +2,7 @@ package itemcontext
 
 import (
 	"maps"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -71,9 +72,13 @@ func Inherited(message, own map[string]string) map[string]string {
 	inherited := map[string]string{}
 	for name, value := range message {
 		_, replaced := own[name]
-		if !replaced && !IsAlwaysKept(name) && !staysBehind(name, value) {
-			inherited[name] = value
+		if replaced || IsAlwaysKept(name) || staysBehind(name, value) {
+			continue
 		}
+		if _, rest, _ := strings.Cut(name, "."); rest == "query" {
+			value = strings.Join(slices.DeleteFunc(strings.Split(value, "&"), isCredentialPair), "&")
+		}
+		inherited[name] = value
 	}
 	return inherited
 }
@@ -81,7 +86,7 @@ func Inherited(message, own map[string]string) map[string]string {
 // staysBehind reports whether a property is a caller's credential, or is true only of the message itself.
 func staysBehind(name, value string) bool {
 	namespace, rest, _ := strings.Cut(name, ".")
-	kind, _, _ := strings.Cut(rest, ".")
+	kind, parameter, _ := strings.Cut(rest, ".")
 	switch {
 	case name == Part, name == Parts, name == Position:
 		return false
@@ -89,10 +94,20 @@ func staysBehind(name, value string) bool {
 		return true
 	case rest == "decoded", strings.HasPrefix(rest, "header.content-"):
 		return true
-	case kind == "header", kind == "query", kind == "form":
+	case kind == "query", kind == "form": // a name such as "code" is masked in the history, but may well be data
+		return credential.Declared().Includes(parameter)
+	case kind == "header":
 		return credential.Declared().Property(name, value) != value
 	}
 	return false
+}
+
+func isCredentialPair(pair string) bool {
+	name, _, _ := strings.Cut(pair, "=")
+	if decoded, err := url.QueryUnescape(name); err == nil {
+		name = decoded
+	}
+	return credential.Declared().Includes(name)
 }
 
 // NextCall returns the ResponseCall of the response to a message.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -182,6 +183,9 @@ func (f *fanOut) endChain(ctx context.Context, d *Delivery, o *result, err error
 	d.responses.free()
 	if o.finished {
 		o.discard(ctx)
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.chained = slices.Concat(f.chained, []string{o.send.port}, d.fate.current().GetDelivered(), d.sends.chained)
 		return err
 	}
 	if f.responses.resultAt(o.send.port) == nil && ctx.Err() == nil { // or the lookup would stay in doubt
@@ -193,6 +197,9 @@ func (f *fanOut) endChain(ctx context.Context, d *Delivery, o *result, err error
 	if reason == "" {
 		return cmp.Or(err, errEnded)
 	}
+	if o.state == pb.Progress_ANSWERED {
+		reason += fmt.Sprintf("; send port %q has the message already, and resubmitting it or resuming it with --to %[1]s repeats that call", o.send.port)
+	}
 	f.journal.addAttempts(d.journal.failedAttempts()...)
 	if d.responses.unavailable.Load() {
 		f.responses.unavailable.Store(true)
@@ -201,6 +208,12 @@ func (f *fanOut) endChain(ctx context.Context, d *Delivery, o *result, err error
 		f.responses.reply.Store(refusal)
 	}
 	return &suspension{reason: reason, final: true}
+}
+
+// isServedByChain reports whether sending the message to a port would repeat some of a finished chain, as
+// after a deployment has added or removed a lookup at its start. All sends must have ended.
+func (f *fanOut) isServedByChain(port string) bool {
+	return slices.ContainsFunc(f.chained, func(served string) bool { return served == port || f.ports.ResponsesReach(port, served) })
 }
 
 // useNewAnswer follows the steps of a lookup's result, whose content may differ from that of earlier deliveries.

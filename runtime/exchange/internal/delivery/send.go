@@ -134,6 +134,8 @@ type fanOut struct {
 	// contents tracks the sends through ports that store claim content; see send_claim.go.
 	contents map[string]*contentSend
 	released []string // receipts
+	// chained has the ports of the chains that this delivery has finished.
+	chained []string
 }
 
 // begin starts a pass over the message's ports.

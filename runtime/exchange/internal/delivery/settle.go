@@ -167,7 +167,7 @@ func (d *Delivery) suspendIfUndelivered(ctx context.Context) (held bool, err err
 	reason := reasonUnclearSource
 	reached := deliveredPorts(fate)
 	if !fate.GetUnclear() {
-		missing = slices.DeleteFunc(slices.Clone(today), func(port string) bool { return d.cfg.Ports.HasMessage(fate, port) })
+		missing = slices.DeleteFunc(slices.Clone(today), func(port string) bool { return d.cfg.Ports.HasMessage(fate, port) || d.sends.isServedByChain(port) })
 		reason = fmt.Sprintf("delivered to %s under an earlier deployment, but not to %s in the current one; resume the message to send it there, or discard it to remove it from its source",
 			strings.Join(reached, ", "), strings.Join(missing, ", "))
 		if slices.ContainsFunc(missing, func(port string) bool { return slices.Contains(reached, port) }) {
