@@ -20,7 +20,6 @@ func (jetStream) openSource(ctx context.Context, p receiveProperties, env sdk.En
 	cfg := p.streamConfig()
 	n := newNotes(env.Warn)
 	cfg.Warn = func(text string) { n.set("stream", text) }
-	cfg.WarnSkipped = func(text string) { n.set("subject", text) }
 	broker := natsjs.New(ctx, cfg, env)
 	return mq.NewSource(broker, p.streamSourceConfig(env), env), nil
 }

@@ -45,8 +45,6 @@ type Config struct {
 	// The remaining fields apply to receive locations.
 	Consumer, DeadLetterSubject string
 	AckWait, RetryDelay         time.Duration
-	// WarnSkipped sets the location's alert about messages that a changed subject leaves behind.
-	WarnSkipped func(text string)
 	// OneAtATime creates a consumer that allows one message in flight across all nodes.
 	OneAtATime bool
 }

@@ -42,7 +42,7 @@ func (b *Broker) ExamineSource(ctx context.Context, x *sdk.Examination) error {
 	info := consumer.CachedInfo()
 	if b.mayChangeFilter(info) {
 		x.Step("subject", fmt.Sprintf("the consumer's filter will change from %q to %q if this location created it", info.Config.FilterSubject, b.cfg.Subject))
-		if info.Config, err = b.withNewFilter(stream.CachedInfo().Config, info); err != nil {
+		if info.Config, err = b.withNewFilter(info); err != nil {
 			return fmt.Errorf("consumer %q %w", b.cfg.Consumer, err)
 		}
 	}

@@ -21,7 +21,6 @@ func (s *server) location(t *testing.T, name string) *Broker {
 	b := s.broker(t)
 	b.env.Endpoint = name
 	b.env.Epoch = 2
-	b.cfg.WarnSkipped = func(text string) { t.Errorf("alert: %s", text) }
 	return b
 }
 
@@ -152,7 +151,7 @@ func TestChangedSubjectIsRefused(t *testing.T) {
 	for name, c := range map[string]struct{ creator, want string }{
 		"foreign consumer":       {"", "change one of them"},
 		"another location's":     {"other", "change one of them"},
-		"it would lose messages": {"in", "would delete"},
+		"it would lose messages": {"in", "would be skipped"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newServer(t, jetstream.InterestPolicy)
@@ -174,15 +173,14 @@ func TestChangedSubjectIsRefused(t *testing.T) {
 	}
 }
 
-func TestChangedSubjectReportsTheBacklogThatItSkips(t *testing.T) {
+func TestAMistypedSubjectSkipsNothing(t *testing.T) {
 	s := newServer(t, jetstream.LimitsPolicy)
-	b := s.location(t, "in")
-	s.create(t, b.consumerConfig())
-	s.putAll(t, "1", "2")
-	var alert string
-	b.cfg.Subject = "orders.us"
-	b.cfg.WarnSkipped = func(text string) { alert = text }
-	if startReceiver(t, b); !strings.Contains(alert, `2 messages for "orders.in"`) {
-		t.Errorf("alert is %q", alert)
+	s.create(t, s.location(t, "in").consumerConfig())
+	mistyped := s.location(t, "in")
+	mistyped.cfg.Subject, mistyped.cfg.DeadLetterSubject = "orders.ni", "orders.dead"
+	if _, err := mistyped.Receive(t.Context(), 1, false); err == nil || !strings.Contains(err.Error(), "allow_loss") {
+		t.Fatalf("got %v, want a refusal", err)
 	}
+	s.putAll(t, "meanwhile")
+	wantBodies(t, startReceiver(t, s.location(t, "in")), "meanwhile")
 }

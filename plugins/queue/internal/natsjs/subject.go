@@ -29,13 +29,11 @@ func (b *Broker) belongsToOthers(info *jetstream.ConsumerInfo) bool {
 	return !isOwnedBy(info.Config, b.env)
 }
 
-// withNewFilter returns the consumer's settings with the location's subject, unless that could delete messages.
-func (b *Broker) withNewFilter(stream jetstream.StreamConfig, info *jetstream.ConsumerInfo) (jetstream.ConsumerConfig, error) {
+// withNewFilter returns the consumer's settings with the location's subject, unless that could skip messages.
+func (b *Broker) withNewFilter(info *jetstream.ConsumerInfo) (jetstream.ConsumerConfig, error) {
 	cfg := info.Config
-	undelivered := info.NumPending > 0 || info.NumAckPending > 0
-	deletes := stream.Retention == jetstream.InterestPolicy && !filterCovers(b.cfg.Subject, cfg.FilterSubject)
-	if undelivered && deletes && !b.cfg.AllowLoss {
-		return cfg, fmt.Errorf("has undelivered messages for %q, and the stream would delete those outside the new subject %q; restore the subject until they are delivered, or set allow_loss: true",
+	if !filterCovers(b.cfg.Subject, cfg.FilterSubject) && !b.cfg.AllowLoss {
+		return cfg, fmt.Errorf("reads %q, so its messages outside the new subject %q would be skipped for good; restore the subject, or deploy it once with allow_loss: true",
 			cmp.Or(cfg.FilterSubject, ">"), b.cfg.Subject)
 	}
 	cfg.FilterSubject = b.cfg.Subject
@@ -50,7 +48,7 @@ func (b *Broker) syncSubject(ctx context.Context, stream jetstream.Stream, consu
 	if !b.mayChangeFilter(before) || b.belongsToOthers(before) {
 		return consumer, nil
 	}
-	cfg, err := b.withNewFilter(stream.CachedInfo().Config, before)
+	cfg, err := b.withNewFilter(before)
 	if err != nil {
 		return nil, err
 	}
@@ -59,10 +57,6 @@ func (b *Broker) syncSubject(ctx context.Context, stream jetstream.Stream, consu
 		return nil, fmt.Errorf("change subject filter from %q to %q: %w", former, b.cfg.Subject, err)
 	}
 	b.env.Log.Info("changed the consumer's subject filter", "consumer", b.cfg.Consumer, "from", former, "to", b.cfg.Subject)
-	if before.NumPending > 0 && !filterCovers(b.cfg.Subject, former) && !b.cfg.AllowLoss {
-		b.cfg.WarnSkipped(fmt.Sprintf("the subject changed while %d messages for %q were undelivered; those outside %q stay in stream %q, after sequence %d; read them with another consumer if you need them, then stop and start the host to clear this alert",
-			before.NumPending, former, b.cfg.Subject, b.cfg.Stream, before.Delivered.Stream))
-	}
 	return consumer, nil
 }
 
