@@ -246,3 +246,35 @@ func TestCorrectionOfASplitFileWaitsForItsLastPart(t *testing.T) {
 		w.wantArrivals("a1", "last", "a2", "a2")
 	})
 }
+
+func TestAPortThatIsDownHoldsNoVersionAtAnother(t *testing.T) {
+	for name, add := range map[string]func(*recordWorld, string){
+		"files": func(w *recordWorld, key string) { w.write(key) },
+		"broker": func(w *recordWorld, key string) {
+			w.put(key, key)
+			offer := offerOf(key, 2)
+			offer.GetOffer().Item.Record = key[:1]
+			offer.GetOffer().Content = &adapterpb.Content{Parts: []*adapterpb.Part{resultWith(0, key).GetContent()}}
+			w.e.Handle(w.s, offer)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRecords(t, func(l *Location) { l.Ports = []string{"out", "down"} }, func(w *recordWorld) {
+				w.e.SetPorts(portPolicies{"out": {}, "down": stoppedPort})
+				versions := []string{"a1", "a2", "a3", "a4"}
+				for _, key := range versions {
+					add(w, key)
+				}
+				time.Sleep(10 * time.Minute)
+				w.wantArrivals(versions...)
+				w.e.SetPorts(portPolicies{"out": {}, "down": {}})
+				time.Sleep(time.Minute)
+				w.wantArrivals(versions...)
+				if got := w.contents("down"); !slices.Equal(got, versions) || w.probes != 0 {
+					w.t.Errorf("the other port got %v after %d probes", got, w.probes)
+				}
+				w.wantLeft("in the end", 0)
+			})
+		})
+	}
+}

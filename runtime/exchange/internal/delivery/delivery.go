@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -128,7 +129,7 @@ func (d *Delivery) Run(ctx context.Context) items.Outcome {
 	d.end(ctx, err)
 	return items.Outcome{
 		Delivered: d.fate.isDelivered(), Attempts: d.activity.attempts, Smooth: smooth, Confirmed: err == nil,
-		RepeatNoticed: d.repeatNoticed,
+		RepeatNoticed: d.repeatNoticed, Behind: errors.Is(err, errBehind),
 	}
 }
 
@@ -205,8 +206,10 @@ func (d *Delivery) prepare(ctx context.Context) error {
 	if key, alike := d.deliveredBefore(); alike {
 		return d.suspendFor(ctx, "this item was already delivered under the key "+key+" (a mailbox may have been restored, or files touched); resume the message to send it again, or discard it")
 	}
-	if d.job.SaveOnly {
-		return d.saveForTurn(ctx)
+	if d.job.BeforeTurn {
+		if err := d.saveForTurn(ctx); err != nil || len(d.job.FreePorts) == 0 {
+			return cmp.Or(err, errBehind)
+		}
 	}
 	err := d.process(ctx)
 	large := d.steps.parts != nil || ports.SizeOf(d.m) > spool.InlineMax

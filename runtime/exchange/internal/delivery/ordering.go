@@ -2,7 +2,9 @@ package delivery
 
 import (
 	"context"
+	"fmt"
 	"maps"
+	"slices"
 	"sync"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
@@ -267,11 +269,22 @@ func (d *Delivery) orderKey() string {
 	return items.OrderKey(d.job.Lane, d.job.Record)
 }
 
+// errBehind ends a delivery that has to wait for an earlier version of its record.
+var errBehind = fmt.Errorf("waiting for an earlier version: %w", errEnded)
+
+// isBehindAt reports whether an earlier version may still need a port.
+func (d *Delivery) isBehindAt(port string) bool {
+	return d.job.BeforeTurn && !slices.Contains(d.job.FreePorts, port)
+}
+
 // saveForTurn stores a file that waits for an earlier version, so that the next version cannot overwrite
 // it. The intent comes first: if the content is lost after all, the message is suspended.
 func (d *Delivery) saveForTurn(ctx context.Context) error {
-	if d.fate.current() != nil || len(d.predecessors.fates()) > 0 { // an intent would hide what they have sent
+	if len(d.predecessors.fates()) > 0 { // an intent would hide what they have sent
 		return errEnded
+	}
+	if d.fate.current() != nil || d.job.IsOffer() {
+		return nil
 	}
 	if err := d.fate.commit(ctx, d.missingChanges()...); err != nil {
 		return d.intentFailed(err)
@@ -280,5 +293,5 @@ func (d *Delivery) saveForTurn(ctx context.Context) error {
 	if err := d.copy.keep(ctx); err != nil {
 		d.journal.log().Warn("cannot store a version that waits for an earlier one; it stays at its source", "error", err)
 	}
-	return errEnded
+	return nil
 }

@@ -61,6 +61,9 @@ func (s *partSet) state(next uint32, serial uint64) *pb.Parts {
 // sendParts delivers the unfinished parts of an item. If it returns nil, the item is delivered or
 // suspended.
 func (d *Delivery) sendParts(ctx context.Context) error {
+	if d.job.BeforeTurn {
+		return errBehind
+	}
 	if err := d.sends.awaitLane(ctx); err != nil {
 		return err
 	}

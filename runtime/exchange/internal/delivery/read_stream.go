@@ -55,7 +55,7 @@ func (s *portSend) awaitContent(ctx context.Context) error {
 // mayStream reports whether delivery may continue before the message is complete. That requires
 // that no step needs the complete content, and that all ports are up and support streaming.
 func (d *Delivery) mayStream(ctx context.Context, m *Message) bool {
-	if d.sends.turn.isAhead() || d.job.SaveOnly {
+	if d.sends.turn.isAhead() || d.job.BeforeTurn {
 		return false
 	}
 	isNew := d.fate.current() == nil && !d.fate.isInDoubt()

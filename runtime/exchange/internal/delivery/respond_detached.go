@@ -20,7 +20,8 @@ func (c *Config) detachesResponses(item items.Candidate) bool {
 	}
 	// Existing flows may rely on an early answer, or update their own row at the end of the chain.
 	senderWaits := c.ReplyFrom != "" || item.Item.GetRequest() != nil && !c.StoresFirst
-	return senderWaits || item.Item.GetMutable()
+	marksRow := item.Item.GetMutable() && item.Item.GetRecord() == ""
+	return senderWaits || marksRow
 }
 
 // isDetached reports whether the response that a send has just received is detached.

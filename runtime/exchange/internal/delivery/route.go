@@ -30,7 +30,7 @@ func (d *Delivery) route(ctx context.Context, m *Message) error {
 	}
 	unsent := ports
 	early := d.sends.turn.isAhead()
-	if !early {
+	if !early && !d.job.BeforeTurn {
 		unsent = d.sends.deferred(ctx, ports)
 	}
 	changes, recorded, err := d.plan(ctx, ports, unsent, early)

@@ -47,7 +47,10 @@ func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
 	for i, port := range pending {
 		branches[i] = branch{port: port, m: m, stream: d.stream, inDoubt: d.fate.isInDoubt()}
 		tasks = append(tasks, func() {
-			errs[i] = d.sends.deliver(ctx, &branches[i])
+			errs[i] = errBehind
+			if !d.isBehindAt(port) {
+				errs[i] = d.sends.deliver(ctx, &branches[i])
+			}
 			d.sends.leaveUnusedMarker(ctx, fate.ProgressAt(port))
 		})
 	}

@@ -166,10 +166,9 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	}
 	awaited := f.Kind == items.Awaited
 	refused := awaited && k == nil && !m.cfg.Store.Has(key)
-	saved := f.SaveOnly && k != nil
 	if o.Delivered || refused {
 		m.Backlog.remove(key)
-	} else if !saved && !isDecided(k) && m.Removals.byKey[key] == nil {
+	} else if !o.Behind && !isDecided(k) && m.Removals.byKey[key] == nil {
 		m.schedule.poll.failed = true
 	}
 	m.Parking.finished(f, o)
@@ -177,8 +176,11 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 		m.redeliveries.finished(f, o)
 	}
 	m.endTurn(f, o)
-	if saved {
-		m.Enqueuer.Enqueue(items.Candidate{Item: f.Item})
+	if _, reoffered := m.flights.reoffered[key]; o.Behind && !reoffered {
+		waiting := f.Candidate
+		waiting.BeforeTurn = false
+		waiting.FreePorts = nil
+		m.Enqueuer.Enqueue(waiting)
 	}
 	follower := m.ahead.leaveSequence(key, o)
 	if !follower {

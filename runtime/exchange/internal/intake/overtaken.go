@@ -53,7 +53,7 @@ func (o *overtaken) forget(key string) {
 
 // passedBy marks the earlier versions of an item whose delivery starts.
 func (o *overtaken) passedBy(job items.Job) {
-	if job.SaveOnly || !job.Action.Sends() {
+	if job.BeforeTurn || !job.Action.Sends() {
 		return
 	}
 	for _, key := range slices.Clone(o.watched[job.Record]) {

@@ -12,6 +12,7 @@ import (
 
 // The unfinished versions of a record form a line, and only the first may start. The others leave the
 // lanes, and return to them when their turn comes. An item that is alone in its record never waits.
+// So that one port does not delay the others, a waiting version is sent to those that have the one before it.
 //
 // A version keeps its place until it is delivered, suspended or gone, even while it is parked or back at
 // its source. Its fate names its record, so the next owner builds the same line.
@@ -46,6 +47,8 @@ type version struct {
 	id      string // the message ID, if it has one
 	hadTurn bool
 	serial  uint64
+	// freePorts is the number of ports that were free when it last started before its turn.
+	freePorts int
 	// waiting is the candidate to queue at the version's turn. If it is nil, the source has to provide one.
 	waiting *items.Candidate
 	// awaySince is since when a broker has been expected to offer the item again.
@@ -139,8 +142,40 @@ func (r *records) requeue(v *version) {
 	}
 }
 
+// requeueNext lets the version after an item check its ports again.
+func (r *records) requeueNext(key string) {
+	v := r.byKey[key]
+	if v == nil {
+		return
+	}
+	line := r.lines[v.record]
+	if next := slices.Index(line, v) + 1; next < len(line) {
+		r.requeue(line[next])
+	}
+}
+
+// freePorts returns the ports to which a waiting version may go. It must keep its key and its content
+// until its turn.
+func (r *records) freePorts(c items.Candidate, v *version) []string {
+	if r.cfg.Ordered || r.cfg.AtLeastOnce || r.cfg.isShared() {
+		return nil
+	}
+	if c.Kind == items.Pushed && (c.Content == nil || oncekey.Is(v.key)) {
+		return nil
+	}
+	line := r.lines[v.record]
+	previous := line[slices.Index(line, v)-1]
+	if f := r.fates.Of(previous.key); f.GetState() == pb.Fate_INTENDED {
+		return f.GetDelivered()
+	}
+	return nil
+}
+
 // track follows a change of an item's fate.
 func (r *records) track(key string, was, f *pb.Fate) {
+	if f.GetState() == pb.Fate_INTENDED && len(f.GetDelivered()) > len(was.GetDelivered()) {
+		r.requeueNext(key)
+	}
 	unchanged := was.GetState() == f.GetState() && was.GetMessageId() == f.GetMessageId()
 	if r.cfg.IgnoresRecords || unchanged {
 		return
@@ -191,7 +226,7 @@ func (r *records) maySave(c items.Candidate, v *version) bool {
 func (r *records) isRecorded(key string) bool { return r.fates.Of(key) != nil || r.cfg.Store.Has(key) }
 
 // awaitsTurn takes over a candidate that must wait for an earlier version, and reports whether it did.
-// It sets SaveOnly instead if the item should be stored first.
+// It sets BeforeTurn instead if the item should be stored first.
 func (m *Machine) awaitsTurn(c *items.Candidate) bool {
 	r := m.records
 	key := c.Key()
@@ -215,8 +250,14 @@ func (m *Machine) awaitsTurn(c *items.Candidate) bool {
 	if i := m.Backlog.items[key]; i != nil {
 		m.Backlog.setReason(i, reasonEarlierVersion)
 	}
+	if free := r.freePorts(*c, v); len(free) > v.freePorts && !m.Parking.isParked(key) {
+		v.freePorts = len(free)
+		c.BeforeTurn = true
+		c.FreePorts = free
+		return false
+	}
 	if r.maySave(*c, v) {
-		c.SaveOnly = true
+		c.BeforeTurn = true
 		return false
 	}
 	c.Serial = v.serial

@@ -35,8 +35,10 @@ type Candidate struct {
 	Record RecordID
 	// Serial orders the candidates that have waited for an earlier version. It is 0 for all others.
 	Serial uint64
-	// SaveOnly means that the item must wait for an earlier version. It is read and stored, but not sent.
-	SaveOnly bool
+	// BeforeTurn means that the item must wait for an earlier version. It is read and stored, and sent only
+	// to FreePorts, which already have that version.
+	BeforeTurn bool
+	FreePorts  []string
 	// Recalled means that the offer follows a recall, so it may be a copy such as a dead letter.
 	Recalled bool
 	// Fresh means that the broker has never delivered this message before.
@@ -114,6 +116,8 @@ type Outcome struct {
 	Attempts  AttemptsBySend
 	// Smooth means that nothing failed or waited, and that the source had the item until it was settled.
 	Smooth bool
+	// Behind means that the job has done what it can before its turn, and has given its source no verdict.
+	Behind bool
 	// Confirmed means that the job ran to its end, so a broker has confirmed the verdict.
 	Confirmed bool
 	// RepeatNoticed means that the job has reported a repeat in a notice.

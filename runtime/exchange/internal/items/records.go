@@ -53,7 +53,7 @@ func OrderOf(f *pb.Fate) (lane string, record RecordID) {
 	return key[:end], RecordID(id)
 }
 
-// IsOnlySaved reports whether an item has a fate only because of [Candidate].SaveOnly. No port has it.
+// IsOnlySaved reports whether an item has a fate only because of [Candidate].BeforeTurn. No port has it.
 func IsOnlySaved(f *pb.Fate) bool {
 	if f.GetState() != pb.Fate_INTENDED || f.GetSuspensions() > 0 {
 		return false
