@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -57,9 +58,17 @@ type journal struct {
 }
 
 func (j *journal) key() string       { return j.item.GetKey() }
-func (j *journal) name() string      { return items.Name(j.item) }
 func (j *journal) log() *slog.Logger { return j.to.Log.With("item", j.name(), "message", j.id) }
 func (j *journal) countFailed()      { j.to.Traffic.LocationFailed(j.to.Record) }
+
+// name returns the name by which users know the message. A result without a file name has that of its item.
+func (j *journal) name() string {
+	isResult := j.sourceID != "" && j.partOf == ""
+	if isResult && j.item.GetContext()[itemcontext.Filename] == "" {
+		return items.Name(j.sourceItem)
+	}
+	return items.Name(j.item)
+}
 
 // itemID returns the message ID by which the ledger and operators know the item.
 func (j *journal) itemID() string { return cmp.Or(j.sourceID, j.id) }
