@@ -210,6 +210,9 @@ func (f *itemFate) progress(port string, state pb.Progress_State, receipt string
 // report adds an event to the cluster's event log and to the message's history, even if the
 // location keeps no history or delivers at least once.
 func (f *itemFate) report(ctx context.Context, kind, port, text string) error {
+	if j := f.journal; j.sourceID != j.partOf {
+		text += "; it is a result of message " + j.sourceID
+	}
 	f.journal.log().Warn(text, "event", kind, "port", port)
 	if add := f.journal.to.AddHistory; add != nil {
 		add(f.journal.event(Event{Kind: kind, Port: port, Text: text}))
