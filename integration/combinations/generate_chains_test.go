@@ -145,7 +145,8 @@ func chainFrom(d, location tree, call target) (targets []target) {
 // checkLastAnswer requires that every final answer of a chain is the response of its last port.
 func (h *history) checkLastAnswer(in *input) *violation {
 	isChain := h.anyTarget(in, func(t target) bool { return t.port["response_steps"] != nil })
-	if isChain && h.replyPlace(in) != "" && slices.ContainsFunc(in.answers, func(a answer) bool { return !a.relayed }) {
+	mayBeLost := h.currentPlan(in).location["keep"] != "cluster" && h.faultSince(in.put, isCrash)
+	if isChain && !mayBeLost && h.replyPlace(in) != "" && slices.ContainsFunc(in.answers, func(a answer) bool { return !a.relayed }) {
 		return &violation{untrue, in.String() + " got an answer other than the response of " + h.replyPlace(in)}
 	}
 	return nil

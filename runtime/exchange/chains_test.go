@@ -295,3 +295,23 @@ func TestRewiringAChainRepeatsNoCall(t *testing.T) {
 		})
 	}
 }
+
+func TestARepeatGetsTheOutcomeOfAChainWhoseAnswerIsLost(t *testing.T) {
+	t.Parallel()
+	for refusing, want := range map[string]adapterpb.Verdict{"": accepted, "erp": rejected} {
+		atEveryStep(t, func(w *world, cutAt int) bool {
+			w.useCalls("erp")
+			w.servers = nil
+			w.settleAfter("chain")
+			w.lookUp("found")
+			w.fail = refusingAt(refusing, "")
+			ports := portPolicies{"out": w.calling(appending("!"), "erp", "copy"), "erp": {FailedTo: "errors"}, "copy": {}, "errors": {}}
+			_, cut := w.requestTerm(cutAt, ports)
+			w.node = "node-b"
+			answer, _ := w.requestTerm(0, ports)
+			wantVerdict(w.t, "the repeat", answer, want)
+			w.want("the repeat", "copy", "a&found!")
+			return cut
+		})
+	}
+}

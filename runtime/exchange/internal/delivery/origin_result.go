@@ -60,6 +60,9 @@ func (o *result) Describe(i *pb.Intend, m *Message) {
 	if i.Output == nil && len(i.Ports) > 0 {
 		i.Output = outputOf(m)
 	}
+	if o.hasSender() {
+		i.Request = &pb.RequestKey{} // so that the fate records the outcome
+	}
 }
 
 func (o *result) Settle(ctx context.Context) error {
@@ -94,10 +97,11 @@ func (o *result) Reject(ctx context.Context, r rejection) error {
 	return nil
 }
 
+func (o *result) hasSender() bool { return o.call != nil && o.call.responses.sender != nil }
+
 // put finishes the port together with a delivered result, unless Settle still has work to do.
 func (o *result) put(ctx context.Context, fate *pb.Fate) error {
-	hasSender := o.call != nil && o.call.responses.sender != nil
-	if fate.GetState() == pb.Fate_DELIVERED && !items.HasReceipts(fate) && !hasSender {
+	if fate.GetState() == pb.Fate_DELIVERED && !items.HasReceipts(fate) && !o.hasSender() {
 		return o.finish(ctx)
 	}
 	was := o.fate
@@ -134,8 +138,11 @@ func (o *result) finish(ctx context.Context) error {
 	if o.finished {
 		return nil
 	}
-	p := o.sends.responses
-	err := o.sends.commitFinished(ctx, o.send.port, p.outcomeOf(o.send, p.passesSenderOn(o.send.port)))
+	reply := o.sends.responses.outcomeOf(o.send, false)
+	if o.hasSender() {
+		reply = chainedReply(o.call.outcome(o.fate))
+	}
+	err := o.sends.commitFinished(ctx, o.send.port, reply)
 	o.finished = err == nil
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -27,8 +28,12 @@ const (
 	senderProperty = "fairlead.sender"
 	// inheritedProperty likewise has the names of the properties that are not the response's own, one per line.
 	inheritedProperty = "fairlead.inherited"
-	// chainedSummary marks the Reply in the fate of a request whose answer follows.
+	// chainedSummary marks the Reply in the fate of a request whose answer comes from a chain. Its value is
+	// the outcome, which is all that a node without the stored answer can tell a repeat.
 	chainedSummary = "fairlead.chained"
+	chainDetached  = "true" // the outcome is still open
+	chainAccepted  = "accepted"
+	chainRejected  = "rejected"
 
 	// Properties of a stored lastAnswer.
 	answerPrefix     = "fairlead.answer."
@@ -95,7 +100,25 @@ func (p *responses) hasPassedSenderOn() bool {
 	})
 }
 
-func isChained(f *pb.Fate) bool { return f.GetRequest().GetReply().GetSummary()[chainedSummary] != "" }
+func chainOutcome(f *pb.Fate) string { return f.GetRequest().GetReply().GetSummary()[chainedSummary] }
+func isChained(f *pb.Fate) bool      { return chainOutcome(f) != "" }
+
+func chainedReply(outcome string) *pb.Reply {
+	return &pb.Reply{Summary: map[string]string{chainedSummary: outcome}}
+}
+
+// outcome returns how the chain of a delivered call has ended for its sender.
+func (o *call) outcome(fate *pb.Fate) string {
+	switch {
+	case isChained(fate):
+		return chainOutcome(fate)
+	case o.responses.sender.Last:
+		return chainAccepted
+	case items.HasNegativeReply(fate), len(fate.GetFailures()) > 0:
+		return chainRejected
+	}
+	return chainAccepted
+}
 
 // lastAnswer is the outcome of a chain.
 type lastAnswer struct {
@@ -161,6 +184,14 @@ func (p *responses) storedAnswer(ctx context.Context) lastAnswer {
 	key := items.ReplyKeyPrefix + p.journal.key()
 	if !p.store.Has(key) {
 		a.reason = "the request was accepted, but the answer of send port " + p.replyFrom + " is not available"
+		switch chainOutcome(p.fate.current()) {
+		case chainAccepted:
+			a.verdict = adapterpb.Verdict_VERDICT_DELIVERED
+			a.response = ports.LostResponse(nil, a.reason)
+		case chainRejected:
+			a.verdict = adapterpb.Verdict_VERDICT_REJECTED
+			a.reason = "the request has failed; to send it again, use a new key"
+		}
 		return a
 	}
 	r := &adapterpb.Response{}
@@ -235,7 +266,7 @@ func (p *responses) awaitChain() {
 	}
 	key := p.journal.key()
 	p.senders.wait(key, p.deadline, p.relayAnswer)
-	if p.store.Has(items.ReplyKeyPrefix + key) {
+	if p.store.Has(items.ReplyKeyPrefix+key) || chainOutcome(p.fate.current()) != chainDetached {
 		p.senders.wake(key)
 	}
 }

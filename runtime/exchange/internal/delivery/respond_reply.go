@@ -35,7 +35,7 @@ func (p *responses) canRecord() bool { return p.fate.store.Version() >= ledger.V
 // a step has dropped the message, so that there was no response to lose.
 func (p *responses) outcomeOf(s *portSend, chained bool) *pb.Reply {
 	if chained {
-		return &pb.Reply{Summary: map[string]string{chainedSummary: "true"}}
+		return chainedReply(chainDetached)
 	}
 	if !p.repliesFrom(s.port) || !p.canRecord() {
 		return nil

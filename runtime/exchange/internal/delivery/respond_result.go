@@ -141,6 +141,13 @@ func (f *fanOut) continueChain(ctx context.Context, s *portSend) error {
 	if err != nil {
 		return err
 	}
+	onlyReplies := f.responses.repliesFrom(s.port) && len(f.ports.Policy(s.port).ResponseTo) == 0 && len(o.fate.GetPending()) == 0
+	if onlyReplies && !store.Has(response.Item.GetKey()) { // every port has the message
+		if err := f.responses.lost(ctx, s.port, "the node that stored it is gone", false); err != nil {
+			return err
+		}
+		return f.commitFinished(ctx, s.port, chainedReply(chainAccepted))
+	}
 	if err := o.load(ctx, store); err != nil {
 		return err
 	}
