@@ -143,7 +143,7 @@ func (f *fanOut) continueChain(ctx context.Context, s *portSend) error {
 	}
 	onlyReplies := f.responses.repliesFrom(s.port) && len(f.ports.Policy(s.port).ResponseTo) == 0 && len(o.fate.GetPending()) == 0
 	if onlyReplies && !store.Has(response.Item.GetKey()) { // every port has the message
-		if err := f.responses.lost(ctx, s.port, "the node that stored it is gone", false); err != nil {
+		if err := f.responses.lost(ctx, s.port, "it was stored only on another node", false); err != nil {
 			return err
 		}
 		return f.commitFinished(ctx, s.port, chainedReply(chainAccepted))

@@ -12,7 +12,7 @@ import (
 
 // The unfinished versions of a record form a line, and only the first may start. The others leave the
 // lanes, and return to them when their turn comes. An item that is alone in its record never waits.
-// So that one port does not delay the others, a waiting version is sent to those that have the one before it.
+// A waiting version is sent to each port that has the previous version, so that no port delays another.
 //
 // A version keeps its place until it is delivered, suspended or gone, even while it is parked or back at
 // its source. Its fate names its record, so the next owner builds the same line.
