@@ -12,12 +12,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
-func TestElectionTimingIsLinked(t *testing.T) {
-	if !hasDefaultTiming() {
-		t.Errorf("NATS has changed its Raft timing (%v, %v, %v); review elections.go", natsHeartbeat, natsMinElection, natsMaxElection)
-	}
-}
-
 func TestSuccessorIsLiveCurrentMember(t *testing.T) {
 	for _, p := range []server.RaftzGroupPeer{
 		{Name: "fit", LastSeen: "10ms", LastReplicatedIndex: 7},

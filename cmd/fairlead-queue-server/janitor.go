@@ -17,6 +17,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
@@ -388,12 +389,12 @@ func departed(peers []peer, members []string, goneSince map[string]time.Time, no
 
 // serverName resolves the name of a server that JetStream reports only by ID; see queueserver.PeerID.
 func serverName(reported string, members []string) string {
-	_, id, unnamed := strings.Cut(reported, "(peerID: ")
+	id, unnamed := natsstore.UnnamedPeer(reported)
 	if !unnamed {
 		return reported
 	}
 	for _, name := range members {
-		if queueserver.PeerID(name) == strings.TrimSuffix(id, ")") {
+		if queueserver.PeerID(name) == id {
 			return name
 		}
 	}

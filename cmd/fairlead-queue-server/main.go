@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/product"
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
@@ -57,7 +58,7 @@ func run(in io.Reader, out io.Writer, log *slog.Logger) error {
 		return err
 	}
 	defer lock.Close()
-	if first.FastElections && !shortenElections(slices.Contains(first.Witnesses, first.Name)) {
+	if first.FastElections && !natsstore.ShortenElections(slices.Contains(first.Witnesses, first.Name)) {
 		log.Warn("cannot shorten the election timeouts in this build; queues will fail over more slowly")
 	}
 	s, err := serve(first, log)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
@@ -62,7 +63,7 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 	q.catchUp = startCatchUp(q.janitor)
 	q.apps = newApplications(q)
 	q.importer = startImporter(q.janitor.js, s, log)
-	if err := servePending(q.janitor.user, queueserver.Storage(s.Dir)); err != nil {
+	if err := servePending(q.janitor.user, natsstore.Dir(s.Dir)); err != nil {
 		q.close()
 		return nil, err
 	}

@@ -3,22 +3,14 @@ package main
 import (
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"sync"
 
-	"github.com/minio/highwayhash"
-	"github.com/nats-io/nats-server/v2/server"
-
-	"github.com/fairlead-io/fairlead/internal/lib/durable"
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
@@ -32,7 +24,7 @@ func dumpReplicas(ctx context.Context, from queueserver.Storage, to queuedump.Di
 	}
 	for _, name := range names {
 		// A replica without a configuration was still being created. The node reports it as lost.
-		if err := makeStandalone(from.StreamDir(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := natsstore.Dir(from).MakeStandalone(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("open the replica in %s: %w", from.StreamDir(name), err)
 		}
 	}
@@ -65,31 +57,4 @@ func exportAll(ctx context.Context, q *queues, w io.Writer) error {
 		return fmt.Errorf("read the replicas in %s: %v", q.settings.Dir, manifest.Unavailable)
 	}
 	return manifest.Write(w)
-}
-
-// makeStandalone sets a stored stream's replica count to 1. A standalone server skips any other.
-func makeStandalone(dir string) error {
-	file := filepath.Join(dir, server.JetStreamMetaFile)
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	var stream server.FileStreamInfo
-	if err := json.Unmarshal(data, &stream); err != nil {
-		return err
-	}
-	stream.Replicas = 1
-	if data, err = json.Marshal(stream); err != nil {
-		return err
-	}
-	key := sha256.Sum256([]byte(filepath.Base(dir)))
-	sum, err := highwayhash.New64(key[:])
-	if err != nil {
-		return err
-	}
-	sum.Write(data)
-	if err := durable.Replace(file, data); err != nil {
-		return err
-	}
-	return durable.Replace(filepath.Join(dir, server.JetStreamMetaFileSum), hex.AppendEncode(nil, sum.Sum(nil)))
 }

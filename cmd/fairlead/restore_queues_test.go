@@ -11,6 +11,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -25,7 +26,7 @@ func withSurvivingQueue(t *testing.T) map[string]string {
 		err = os.MkdirAll(queueserver.StorageIn(cfg.Node.DataDir).StreamDir("orders"), 0o700)
 	}
 	if err == nil {
-		err = os.MkdirAll(filepath.Join(cfg.Node.DataDir, "queue/jetstream/$SYS/_js_/_meta_"), 0o700)
+		err = os.MkdirAll(natsstore.Dir(queueserver.StorageIn(cfg.Node.DataDir)).ClusterDir(), 0o700)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -44,7 +44,7 @@ func DiskID(dir, ledgerDisk string) (string, error) {
 	}
 	id := ledgerDisk
 	switch {
-	case !hasQueueData(dir):
+	case !Storage(dir).WasUsed():
 		made := make([]byte, 6)
 		_, _ = rand.Read(made) // never fails
 		id = hex.EncodeToString(made)
@@ -58,10 +58,4 @@ func DiskID(dir, ledgerDisk string) (string, error) {
 		return "", fmt.Errorf("write queue disk ID: %w", err)
 	}
 	return id, nil
-}
-
-// hasQueueData reports whether a server has stored queues in dir.
-func hasQueueData(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, standaloneQueues))
-	return err == nil || wasClustered(dir)
 }

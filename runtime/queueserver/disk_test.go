@@ -4,11 +4,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 )
 
 func TestDiskIDSurvivesLedgerDiskChange(t *testing.T) {
 	const before, after = "0123456789ab", "ba9876543210"
-	for name, queues := range map[string]string{"clustered": clusteredMeta, "standalone": filepath.Join(standaloneQueues, "orders")} {
+	for name, queues := range map[string]string{"clustered": natsstore.Dir("").ClusterDir(), "standalone": natsstore.Dir("").StreamDir("orders")} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir() // from a server that used the ledger's disk ID
 			if err := os.MkdirAll(filepath.Join(dir, queues), 0o700); err != nil {

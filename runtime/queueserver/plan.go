@@ -1,12 +1,10 @@
 package queueserver
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
+
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 )
 
 // Peer is a node that runs a queue server, including this node.
@@ -29,35 +27,21 @@ func replicas(servers int) int {
 	return FullReplicas
 }
 
-// These directories reveal whether the data was written by a standalone or a clustered server.
-const (
-	standaloneQueues = "jetstream/$G/streams"
-	clusteredMeta    = "jetstream/$SYS/_js_/_meta_"
-)
-
-// wasClustered reports whether dir has been used by a clustered server.
-func wasClustered(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, clusteredMeta))
-	return err == nil
-}
-
 // checkDir rejects a directory whose queues would be lost. A clustered server deletes queues
 // that its peers do not know, and a standalone server cannot open replicated queues.
 func checkDir(dir string, servers int) error {
+	store := natsstore.Dir(dir)
 	switch {
-	case servers == 1 && wasClustered(dir):
+	case servers == 1 && store.WasClustered():
 		return fmt.Errorf("%s contains replicated queues, but queue_server.servers is 1; restore the previous value", dir)
-	case servers == 1 || wasClustered(dir):
+	case servers == 1 || store.WasClustered():
 		return nil
 	}
-	queues, err := os.ReadDir(filepath.Join(dir, standaloneQueues))
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(queues) == 0 {
-		return nil
-	}
-	if err != nil {
+	queues, err := store.Streams()
+	if err != nil || len(queues) == 0 {
 		return err
 	}
-	return fmt.Errorf("%s contains queues from a standalone server, such as %s; set queue_server.servers: 1 until they are empty, then remove the directory and set it to %d", dir, queues[0].Name(), max(servers, FullReplicas))
+	return fmt.Errorf("%s contains queues from a standalone server, such as %s; set queue_server.servers: 1 until they are empty, then remove the directory and set it to %d", dir, queues[0], max(servers, FullReplicas))
 }
 
 // routes returns the addresses of all servers, or the reason why this server cannot start yet.

@@ -2,10 +2,11 @@ package queueserver
 
 import (
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 )
 
 func TestServerWaitsForEnoughPeers(t *testing.T) {
@@ -36,7 +37,7 @@ func TestServerWaitsForEnoughPeers(t *testing.T) {
 // With a different server count, the queues would be deleted or could not be opened.
 func TestChangedServerCountIsRejected(t *testing.T) {
 	lone, shared := t.TempDir(), t.TempDir()
-	for _, dir := range []string{filepath.Join(lone, standaloneQueues, "orders"), filepath.Join(shared, clusteredMeta)} {
+	for _, dir := range []string{natsstore.Dir(lone).StreamDir("orders"), natsstore.Dir(shared).ClusterDir()} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			t.Fatal(err)
 		}

@@ -1,12 +1,10 @@
 package queueserver
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
+
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 )
 
 // Decision is what becomes of the queue servers' stores after a recovery.
@@ -53,34 +51,5 @@ func (i Import) awaitError() error {
 		needed, len(i.Awaited), len(i.Awaited)-needed+1, i.Node)
 }
 
-// formerServers returns the peer IDs of the store's cluster, or nil if they cannot be read. NATS
-// stores the cluster's size and the number of IDs in four bytes each, and then the IDs.
-func (s Storage) formerServers() (ids []string) {
-	const countAt, idsAt = 4, 8
-	data, err := os.ReadFile(filepath.Join(s.path(clusteredMeta), "peers.idx"))
-	if err != nil || len(data) < idsAt {
-		return nil
-	}
-	end := idsAt + peerIDLength*int64(binary.LittleEndian.Uint32(data[countAt:]))
-	if end > int64(len(data)) {
-		return nil
-	}
-	for id := range slices.Chunk(data[idsAt:end], peerIDLength) {
-		ids = append(ids, string(id))
-	}
-	return ids
-}
-
-const peerIDLength = 8
-
-// PeerID computes JetStream's ID for a server name. JetStream reports no name for a server that
-// has been offline since the leader started.
-func PeerID(name string) string {
-	const digits = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-	sum := sha256.Sum256([]byte(name))
-	id := make([]byte, peerIDLength)
-	for i := range id {
-		id[i] = digits[int(sum[i])%len(digits)]
-	}
-	return string(id)
-}
+// PeerID returns JetStream's ID for a server name.
+func PeerID(name string) string { return natsstore.PeerID(name) }

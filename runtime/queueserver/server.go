@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -301,7 +302,7 @@ func (s *Server) refreshed(old Settings) Settings {
 }
 
 func (s *Server) settings() (Settings, error) {
-	all, err := routes(s.cfg.Peers(), s.cfg.Servers, wasClustered(s.cfg.Dir))
+	all, err := routes(s.cfg.Peers(), s.cfg.Servers, natsstore.Dir(s.cfg.Dir).WasClustered())
 	if err != nil {
 		return Settings{}, &notReadyError{err}
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
 )
 
@@ -28,15 +29,14 @@ import (
 // The import directory exists until the import is complete, and every step can be repeated.
 type Storage string
 
-const (
-	storeDir       = "jetstream"
-	generationFile = "generation"
-)
+const generationFile = "generation"
 
 // StorageIn returns the storage in a node's data directory.
 func StorageIn(dataDir string) Storage { return Storage(filepath.Join(dataDir, "queue")) }
 
 func (s Storage) path(name string) string { return filepath.Join(string(s), name) }
+
+func (s Storage) store() natsstore.Dir { return natsstore.Dir(s) }
 
 func (s Storage) positionsFile() string { return filepath.Clean(string(s)) + "-positions.json" }
 
@@ -47,24 +47,13 @@ func (s Storage) Source() Storage { return Storage(s.path("import")) }
 func (s Storage) Dump() queuedump.Dir { return queuedump.Dir(s.Source().path("dump")) }
 
 // StreamDir returns the directory of a stream in the store.
-func (s Storage) StreamDir(name string) string { return filepath.Join(s.path(standaloneQueues), name) }
+func (s Storage) StreamDir(name string) string { return s.store().StreamDir(name) }
 
 // Streams returns the names of the streams in the store.
-func (s Storage) Streams() (names []string, err error) {
-	entries, err := os.ReadDir(s.path(standaloneQueues))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	for _, e := range entries {
-		if e.IsDir() && e.Name()[0] != '.' { // NATS hides a stream while it deletes it
-			names = append(names, e.Name())
-		}
-	}
-	return names, err
-}
+func (s Storage) Streams() (names []string, err error) { return s.store().Streams() }
 
 // WasUsed reports whether a server has stored queues here, or has been part of a cluster.
-func (s Storage) WasUsed() bool { return hasQueueData(string(s)) }
+func (s Storage) WasUsed() bool { return s.store().WasUsed() }
 
 // Survivors describes the streams on a stopped node.
 type Survivors struct {
@@ -92,8 +81,8 @@ func (s Storage) Survivors() (found Survivors, err error) {
 		found.Importing = true
 		found.Streams, err = s.Source().Streams()
 	case errors.Is(err, fs.ErrNotExist):
-		found.Standalone = !wasClustered(string(s))
-		found.Servers = s.formerServers()
+		found.Standalone = !s.store().WasClustered()
+		found.Servers = s.store().Peers()
 		found.Streams, err = s.Streams()
 	default:
 		found.Importing = true
@@ -146,7 +135,7 @@ func (s Storage) generation() (string, error) {
 // Stage unpacks a backup's dump for the next import.
 func (s Storage) Stage(dump io.Reader) error {
 	// If this fails halfway, the store of an unfinished import must not pass for a survivor.
-	if err := s.setAside(s.path(storeDir)); err != nil {
+	if err := s.setAside(s.store().Root()); err != nil {
 		return err
 	}
 	if err := s.Dump().Unpack(dump); err != nil {
@@ -173,9 +162,9 @@ func (s Storage) enter(i Import) error {
 	_, err = s.Dump().Manifest()
 	lacksSource := errors.Is(err, fs.ErrNotExist) && !s.Source().WasUsed()
 	if i.Local && lacksSource {
-		err = moveInto(string(s.Source()), s.path(storeDir))
+		err = moveInto(string(s.Source()), s.store().Root())
 	} else {
-		err = s.setAside(s.path(storeDir))
+		err = s.setAside(s.store().Root())
 	}
 	if err != nil {
 		return fmt.Errorf("set aside the queues from before the restore or recovery: %w", err)

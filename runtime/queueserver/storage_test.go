@@ -11,7 +11,7 @@ import (
 func TestRepeatedRecoveryKeepsTheOriginalReplicas(t *testing.T) {
 	s := StorageIn(t.TempDir())
 	store := func(stream string) error {
-		return errors.Join(os.MkdirAll(s.StreamDir(stream), 0o700), os.MkdirAll(s.path(clusteredMeta), 0o700))
+		return errors.Join(os.MkdirAll(s.StreamDir(stream), 0o700), os.MkdirAll(s.store().ClusterDir(), 0o700))
 	}
 	expect := func(when string, err error, want ...string) {
 		t.Helper()

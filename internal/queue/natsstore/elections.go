@@ -1,4 +1,4 @@
-package main
+package natsstore
 
 import (
 	"time"
@@ -22,12 +22,12 @@ func hasDefaultTiming() bool {
 	return natsHeartbeat == time.Second && natsMinElection == 4*time.Second && natsMaxElection == 9*time.Second
 }
 
-// shortenElections must be called before the process starts a server.
+// ShortenElections must be called before the process starts a server.
 //
 // A leader skips the heartbeat that follows an entry. One with the default timing, as in an older
 // release, can therefore be silent for two seconds, which is the floor for the timeout. A witness
 // waits longer than the members, so that it does not win or split the vote.
-func shortenElections(witness bool) (ok bool) {
+func ShortenElections(witness bool) (ok bool) {
 	if !hasDefaultTiming() {
 		return false
 	}
