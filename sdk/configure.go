@@ -127,6 +127,9 @@ func readyOf(all ...*opening) *adapterpb.Ready {
 		if o.port != nil && o.port.stagesAhead {
 			r.AheadStagers = append(r.AheadStagers, name)
 		}
+		if o.port != nil && o.port.checksConnection() {
+			r.ConnectionCheckers = append(r.ConnectionCheckers, name)
+		}
 	}
 	slices.Sort(r.Interfaces)
 	r.Interfaces = slices.Compact(r.Interfaces)

@@ -30,7 +30,8 @@ type ConnectionChecker interface {
 	// for lack of a permission that sending does not need. Return [errors.ErrUnsupported] if the
 	// endpoint cannot be tested. The timeout is 30 seconds.
 	//
-	// It is also called, without a lease, to examine a sink that is not an [Examiner].
+	// It is also called while the port is down and has no message to try, and, without a lease, to
+	// examine a sink that is not an [Examiner].
 	CheckConnection(ctx context.Context) error
 }
 
@@ -118,6 +119,24 @@ func (p *port) checkConnection() error {
 	return p.connection.check(func() error {
 		return p.callUnlessThrottled(p.s.accepting, "check the connection", connectionCheckTimeout, checker.CheckConnection)
 	})
+}
+
+func (p *port) checksConnection() bool {
+	_, ok := p.sink.(ConnectionChecker)
+	return ok
+}
+
+// probeConnection answers the runtime's request for a connection check.
+func (p *port) probeConnection(call uint64) {
+	switch err := p.inSlot(p.s.accepting, p.checkConnection); {
+	case err == nil:
+		p.reportResult(nil)
+		p.emit(probed(call, Arrived, nil))
+	case errors.Is(err, errors.ErrUnsupported):
+		p.emit(probed(call, Unknown, nil))
+	default:
+		p.emit(probed(call, Unknown, err))
+	}
 }
 
 // requireConnection repeats the connection check if the last one failed. Testing the destination

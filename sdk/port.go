@@ -109,6 +109,10 @@ func (p *port) send(m *adapterpb.Send) {
 }
 
 func (p *port) probe(m *adapterpb.Probe) {
+	if m.GetConnectionOnly() {
+		p.s.op(func() { p.probeConnection(m.GetCall()) })
+		return
+	}
 	p.s.op(func() {
 		answer := Unknown
 		written := ""

@@ -2908,9 +2908,11 @@ type Ready struct {
 	AheadStagers []string `protobuf:"bytes,6,rep,name=ahead_stagers,json=aheadStagers,proto3" json:"ahead_stagers,omitempty"`
 	// Optional, and only shown to the adapter's author: the SDK interfaces that any of these endpoints
 	// implements, such as Sink and Prober.
-	Interfaces    []string `protobuf:"bytes,7,rep,name=interfaces,proto3" json:"interfaces,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Interfaces []string `protobuf:"bytes,7,rep,name=interfaces,proto3" json:"interfaces,omitempty"`
+	// Send ports that honor Probe.connection_only.
+	ConnectionCheckers []string `protobuf:"bytes,12,rep,name=connection_checkers,json=connectionCheckers,proto3" json:"connection_checkers,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Ready) Reset() {
@@ -2988,6 +2990,13 @@ func (x *Ready) GetAheadStagers() []string {
 func (x *Ready) GetInterfaces() []string {
 	if x != nil {
 		return x.Interfaces
+	}
+	return nil
+}
+
+func (x *Ready) GetConnectionCheckers() []string {
+	if x != nil {
+		return x.ConnectionCheckers
 	}
 	return nil
 }
@@ -6117,12 +6126,15 @@ func (x *Sent) GetWritten() string {
 // produced other bytes since the attempt in question, the parts have that attempt's sizes and
 // checksums, but no content.
 type Probe struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
-	Port          string                 `protobuf:"bytes,2,opt,name=port,proto3" json:"port,omitempty"`
-	Message       *Message               `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Call    uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
+	Port    string                 `protobuf:"bytes,2,opt,name=port,proto3" json:"port,omitempty"`
+	Message *Message               `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// There is no message: run the port's connection check. Answer ARRIVED if it passes, UNKNOWN if the
+	// endpoint cannot be tested, or an error. Only for ports in Ready.connection_checkers.
+	ConnectionOnly bool `protobuf:"varint,4,opt,name=connection_only,json=connectionOnly,proto3" json:"connection_only,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Probe) Reset() {
@@ -6174,6 +6186,13 @@ func (x *Probe) GetMessage() *Message {
 		return x.Message
 	}
 	return nil
+}
+
+func (x *Probe) GetConnectionOnly() bool {
+	if x != nil {
+		return x.ConnectionOnly
+	}
+	return false
 }
 
 type Probed struct {
@@ -7223,7 +7242,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x13granted_directories\x18\n" +
 	" \x03(\tR\x12grantedDirectories\x12%\n" +
 	"\x0econfined_paths\x18\v \x03(\tR\rconfinedPaths\x12!\n" +
-	"\fholds_claims\x18\f \x01(\bR\vholdsClaims\"\x91\x02\n" +
+	"\fholds_claims\x18\f \x01(\bR\vholdsClaims\"\xc2\x02\n" +
 	"\x05Ready\x12>\n" +
 	"\brejected\x18\x01 \x03(\v2\".fairlead.adapter.v1.EndpointStateR\brejected\x12\x1c\n" +
 	"\tfollowers\x18\x02 \x03(\tR\tfollowers\x12\x18\n" +
@@ -7233,7 +7252,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\rahead_stagers\x18\x06 \x03(\tR\faheadStagers\x12\x1e\n" +
 	"\n" +
 	"interfaces\x18\a \x03(\tR\n" +
-	"interfaces\"A\n" +
+	"interfaces\x12/\n" +
+	"\x13connection_checkers\x18\f \x03(\tR\x12connectionCheckers\"A\n" +
 	"\x04Open\x129\n" +
 	"\bendpoint\x18\x01 \x01(\v2\x1d.fairlead.adapter.v1.EndpointR\bendpoint\"p\n" +
 	"\x06Opened\x12\x1a\n" +
@@ -7498,11 +7518,12 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\breplaced\x18\x04 \x01(\tR\breplaced\x126\n" +
 	"\adropped\x18\x05 \x03(\v2\x1c.fairlead.adapter.v1.DroppedR\adropped\x129\n" +
 	"\bresponse\x18\x06 \x01(\v2\x1d.fairlead.adapter.v1.ResponseR\bresponse\x12\x18\n" +
-	"\awritten\x18\a \x01(\tR\awritten\"g\n" +
+	"\awritten\x18\a \x01(\tR\awritten\"\x90\x01\n" +
 	"\x05Probe\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\tR\x04port\x126\n" +
-	"\amessage\x18\x03 \x01(\v2\x1c.fairlead.adapter.v1.MessageR\amessage\"\xa0\x01\n" +
+	"\amessage\x18\x03 \x01(\v2\x1c.fairlead.adapter.v1.MessageR\amessage\x12'\n" +
+	"\x0fconnection_only\x18\x04 \x01(\bR\x0econnectionOnly\"\xa0\x01\n" +
 	"\x06Probed\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x126\n" +
 	"\aarrival\x18\x02 \x01(\x0e2\x1c.fairlead.adapter.v1.ArrivalR\aarrival\x120\n" +

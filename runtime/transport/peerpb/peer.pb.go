@@ -1640,14 +1640,15 @@ func (x *FollowsRequest) GetPort() string {
 }
 
 type FollowsReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Follows       bool                   `protobuf:"varint,1,opt,name=follows,proto3" json:"follows,omitempty"`
-	Running       bool                   `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`
-	Stages        bool                   `protobuf:"varint,3,opt,name=stages,proto3" json:"stages,omitempty"`
-	SharesMarkers bool                   `protobuf:"varint,4,opt,name=shares_markers,json=sharesMarkers,proto3" json:"shares_markers,omitempty"`
-	StagesAhead   bool                   `protobuf:"varint,5,opt,name=stages_ahead,json=stagesAhead,proto3" json:"stages_ahead,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Follows          bool                   `protobuf:"varint,1,opt,name=follows,proto3" json:"follows,omitempty"`
+	Running          bool                   `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`
+	Stages           bool                   `protobuf:"varint,3,opt,name=stages,proto3" json:"stages,omitempty"`
+	SharesMarkers    bool                   `protobuf:"varint,4,opt,name=shares_markers,json=sharesMarkers,proto3" json:"shares_markers,omitempty"`
+	StagesAhead      bool                   `protobuf:"varint,5,opt,name=stages_ahead,json=stagesAhead,proto3" json:"stages_ahead,omitempty"`
+	ChecksConnection bool                   `protobuf:"varint,6,opt,name=checks_connection,json=checksConnection,proto3" json:"checks_connection,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *FollowsReply) Reset() {
@@ -1711,6 +1712,13 @@ func (x *FollowsReply) GetSharesMarkers() bool {
 func (x *FollowsReply) GetStagesAhead() bool {
 	if x != nil {
 		return x.StagesAhead
+	}
+	return false
+}
+
+func (x *FollowsReply) GetChecksConnection() bool {
+	if x != nil {
+		return x.ChecksConnection
 	}
 	return false
 }
@@ -2370,13 +2378,14 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x06broken\x18\x04 \x01(\tR\x06brokenB\x06\n" +
 	"\x04kind\"$\n" +
 	"\x0eFollowsRequest\x12\x12\n" +
-	"\x04port\x18\x01 \x01(\tR\x04port\"\xa4\x01\n" +
+	"\x04port\x18\x01 \x01(\tR\x04port\"\xd1\x01\n" +
 	"\fFollowsReply\x12\x18\n" +
 	"\afollows\x18\x01 \x01(\bR\afollows\x12\x18\n" +
 	"\arunning\x18\x02 \x01(\bR\arunning\x12\x16\n" +
 	"\x06stages\x18\x03 \x01(\bR\x06stages\x12%\n" +
 	"\x0eshares_markers\x18\x04 \x01(\bR\rsharesMarkers\x12!\n" +
-	"\fstages_ahead\x18\x05 \x01(\bR\vstagesAhead\"?\n" +
+	"\fstages_ahead\x18\x05 \x01(\bR\vstagesAhead\x12+\n" +
+	"\x11checks_connection\x18\x06 \x01(\bR\x10checksConnection\"?\n" +
 	"\x0fWithdrawRequest\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"\x0f\n" +

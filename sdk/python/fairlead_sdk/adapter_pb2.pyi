@@ -663,14 +663,16 @@ class PositionSet(_message.Message):
     def __init__(self, location: _Optional[str] = ..., id: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
 
 class Probe(_message.Message):
-    __slots__ = ["call", "message", "port"]
+    __slots__ = ["call", "connection_only", "message", "port"]
     CALL_FIELD_NUMBER: _ClassVar[int]
+    CONNECTION_ONLY_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     PORT_FIELD_NUMBER: _ClassVar[int]
     call: int
+    connection_only: bool
     message: Message
     port: str
-    def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., message: _Optional[_Union[Message, _Mapping]] = ...) -> None: ...
+    def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., message: _Optional[_Union[Message, _Mapping]] = ..., connection_only: bool = ...) -> None: ...
 
 class Probed(_message.Message):
     __slots__ = ["arrival", "call", "error", "written"]
@@ -754,9 +756,10 @@ class Reading(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., part: _Optional[_Union[Part, _Mapping]] = ..., available: _Optional[int] = ...) -> None: ...
 
 class Ready(_message.Message):
-    __slots__ = ["ahead_stagers", "batch_stagers", "followers", "interfaces", "reconfigurable", "rejected", "stagers"]
+    __slots__ = ["ahead_stagers", "batch_stagers", "connection_checkers", "followers", "interfaces", "reconfigurable", "rejected", "stagers"]
     AHEAD_STAGERS_FIELD_NUMBER: _ClassVar[int]
     BATCH_STAGERS_FIELD_NUMBER: _ClassVar[int]
+    CONNECTION_CHECKERS_FIELD_NUMBER: _ClassVar[int]
     FOLLOWERS_FIELD_NUMBER: _ClassVar[int]
     INTERFACES_FIELD_NUMBER: _ClassVar[int]
     RECONFIGURABLE_FIELD_NUMBER: _ClassVar[int]
@@ -764,12 +767,13 @@ class Ready(_message.Message):
     STAGERS_FIELD_NUMBER: _ClassVar[int]
     ahead_stagers: _containers.RepeatedScalarFieldContainer[str]
     batch_stagers: _containers.RepeatedScalarFieldContainer[str]
+    connection_checkers: _containers.RepeatedScalarFieldContainer[str]
     followers: _containers.RepeatedScalarFieldContainer[str]
     interfaces: _containers.RepeatedScalarFieldContainer[str]
     reconfigurable: bool
     rejected: _containers.RepeatedCompositeFieldContainer[EndpointState]
     stagers: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ..., stagers: _Optional[_Iterable[str]] = ..., reconfigurable: bool = ..., batch_stagers: _Optional[_Iterable[str]] = ..., ahead_stagers: _Optional[_Iterable[str]] = ..., interfaces: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ..., stagers: _Optional[_Iterable[str]] = ..., reconfigurable: bool = ..., batch_stagers: _Optional[_Iterable[str]] = ..., ahead_stagers: _Optional[_Iterable[str]] = ..., interfaces: _Optional[_Iterable[str]] = ..., connection_checkers: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Recall(_message.Message):
     __slots__ = ["key", "location"]

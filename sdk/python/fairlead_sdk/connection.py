@@ -32,7 +32,7 @@ class Connection:
     def require(self) -> None:
         """Repeats a check that has failed. Sending instead would put a message in doubt."""
         if self._failure is not None:
-            _, failure = self._run()
+            _, failure = self.run()
             if failure is not None:
                 raise _StillFailing(failure)
 
@@ -43,7 +43,7 @@ class Connection:
             error.check = pb.Error.CHECK_FAILED
             error.unreached, error.throttled = is_unanswered(err.failure), isinstance(err.failure, Throttled)
         elif error.kind == pb.Error.RETRYABLE:
-            passed, failure = self._run()
+            passed, failure = self.run()
             if failure is not None:
                 both = AdapterError(f"{error.text}; the connection check failed too: {error_text(failure)}")
                 error.check, error.text = pb.Error.CHECK_FAILED, error_text(both)
@@ -51,7 +51,7 @@ class Connection:
                 error.check = pb.Error.CHECK_PASSED
         return error
 
-    def _run(self) -> tuple[bool, Optional[Exception]]:
+    def run(self) -> tuple[bool, Optional[Exception]]:
         """Runs a check, or shares the result of one in progress, because sends tend to fail together."""
         before = self._finished
         with self._lock:

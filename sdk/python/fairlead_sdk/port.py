@@ -42,6 +42,7 @@ class Port(Endpoint):
         super().__init__(session, config)
         self._sink = sink
         self._connection = Connection(self._check_connection)
+        self.checks_connection = isinstance(sink, ConnectionChecker)
         self.stager = sink if isinstance(sink, StagingSink) and sink.stages() else None
 
     def send(self, m: pb.Send) -> None:
@@ -164,7 +165,12 @@ class Port(Endpoint):
     def _probe(self, m: pb.Probe) -> None:
         answer = Arrival.UNKNOWN
         err: Optional[Exception] = None
-        if isinstance(self._sink, Prober):
+        if m.connection_only:
+            passed, err = self._connection.run()
+            if passed:
+                answer = Arrival.ARRIVED
+                self.report(IDLE)
+        elif isinstance(self._sink, Prober):
             sink = self._sink
             try:
                 message = sdk_message(m.message)

@@ -155,6 +155,7 @@ class Session(Scope):
         for thread in threads:
             thread.join()
         ready.stagers.extend(name for name, port in self._ports.items() if port.stager is not None)
+        ready.connection_checkers.extend(name for name, port in self._ports.items() if port.checks_connection)
         ready.interfaces.extend(sorted(self._interfaces))
         self.out.urgent(pb.FromAdapter(ready=ready))
         for location in list(self._locations.values()):

@@ -54,6 +54,19 @@ class Connections(unittest.TestCase):
             sent.error.text = ""
             self.assertEqual((got, sink.calls), (want, calls.split()), f"send {number}")
 
+    def test_runtime_can_ask_for_the_check(self) -> None:
+        sink = CheckedSink()
+        r = start(sink)
+        for error, want in (
+            (OSError(), (pb.ARRIVAL_UNKNOWN, True)),
+            (NotImplementedError(), (pb.ARRIVAL_UNKNOWN, False)),
+            (None, (pb.ARRIVAL_ARRIVED, False)),
+        ):
+            sink.check_error = error
+            r.send(probe=pb.Probe(call=1, port="out", connection_only=True))
+            probed = r.expect("probed")
+            self.assertEqual((probed.arrival, probed.HasField("error")), want)
+
     def test_failed_publish_carries_the_check(self) -> None:
         sink = CheckedSink()
         sink.error, sink.check_error = OSError("no rename"), OSError("no login")
