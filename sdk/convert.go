@@ -82,9 +82,14 @@ func wireContext(context map[string]string) map[string]string {
 }
 
 func wireItem(key string, it Item) *adapterpb.Item {
+	var arrived int64
+	if !it.Arrived.IsZero() {
+		arrived = it.Arrived.UnixNano()
+	}
 	return &adapterpb.Item{
 		Key: key, Record: wireKey(it.Record), Context: wireContext(it.Context), Size: it.Size,
 		Kept: it.Kept, Unopened: it.Unopened, Recurring: it.Recurring, Mutable: it.Mutable,
+		ArrivedNs: arrived, StableId: it.StableID && arrived > 0, Restored: it.Restored,
 	}
 }
 

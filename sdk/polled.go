@@ -269,9 +269,13 @@ func (l *polled) listOnce() pollResult {
 	l.mu.Unlock()
 
 	var items []Item
+	more := false
 	err := l.inGate(l.s.accepting, func(ctx context.Context) error {
 		return l.callUnlessThrottled(ctx, "list", listTimeout, func(ctx context.Context) (err error) {
 			items, err = l.src.List(ctx)
+			if paged, ok := l.src.(PagedSource); ok {
+				more = paged.HasMore()
+			}
 			return err
 		})
 	})
@@ -293,6 +297,7 @@ func (l *polled) listOnce() pollResult {
 	l.mu.Lock()
 	if err == nil {
 		m = l.mergeLocked(items, started, truncation != nil)
+		m.more = more
 	}
 	l.settled = nil
 	l.mu.Unlock()
@@ -374,6 +379,7 @@ type mergeResult struct {
 	unstable  []string      // keys of the held items that may have a fate
 	complete  bool          // the runtime may treat missing items as removed
 	truncated bool          // see ErrTruncated
+	more      bool          // see PagedSource
 	wake      time.Duration // time until an extra listing is needed, or never
 }
 
@@ -526,7 +532,7 @@ func (l *polled) publish(m mergeResult) {
 	}
 	for first := true; first || len(rest) > 0; first = false {
 		held, n := nextChunk(rest)
-		listing := &adapterpb.Listing{Location: l.name, Final: n == len(rest), Truncated: m.truncated}
+		listing := &adapterpb.Listing{Location: l.name, Final: n == len(rest), Truncated: m.truncated, More: m.more}
 		for _, e := range rest[:held] {
 			listing.HeldBack = append(listing.HeldBack, wireItem(e.key, e.item))
 		}

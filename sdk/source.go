@@ -72,6 +72,16 @@ type Item struct {
 	// [Content].Digest. Settle must atomically compare the item with Digest, and return [Gone] if it
 	// differs. Once Settle has returned nil or Gone, the same key is a new message.
 	Mutable bool
+	// Arrived is when the item reached the source. It is optional, and defaults to the modified or
+	// timestamp property. After a restore, an item that arrived later than the old cluster stopped is
+	// new, and the others are in doubt.
+	Arrived time.Time
+	// StableID derives the message ID from Arrived and Key, so that a restore does not change it.
+	// Neither may ever change, and no other item may have both.
+	StableID bool
+	// Restored means that the item came back with a backup of the cluster, as those on the embedded
+	// queue servers do. It is in doubt, because it may have been delivered since.
+	Restored bool
 	// Digest is set by the SDK for Settle. It identifies the delivered version of a mutable item.
 	Digest Digest
 	// Dropped lists the parts and properties of the item that the message does not contain.
@@ -79,6 +89,13 @@ type Item struct {
 	// Handle is for the adapter's own use. It stays in the process, and is passed to Open and
 	// Settle.
 	Handle any
+}
+
+// PagedSource is a [PolledSource] that lists a backlog over several polls. After a restore, the runtime
+// needs to know where the backlog ends, because the old cluster may have delivered all of it.
+type PagedSource interface {
+	// HasMore reports whether the latest List stopped before the end of the backlog.
+	HasMore() bool
 }
 
 // PolledSource is a source that lists its items.

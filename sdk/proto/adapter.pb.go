@@ -3505,7 +3505,15 @@ type Item struct {
 	// Optional; at most 1,024 bytes. The runtime delivers the versions of one record one at a time, so
 	// the source must list or offer them oldest first. A listed item without a record that is not
 	// mutable is identified by its path or name property.
-	Record        string `protobuf:"bytes,9,opt,name=record,proto3" json:"record,omitempty"`
+	Record string `protobuf:"bytes,9,opt,name=record,proto3" json:"record,omitempty"`
+	// When the item reached its source, in Unix nanoseconds, or 0. After a restore, an item that arrived
+	// later than the old cluster stopped is new. The default is the modified or timestamp property.
+	ArrivedNs int64 `protobuf:"varint,20,opt,name=arrived_ns,json=arrivedNs,proto3" json:"arrived_ns,omitempty"`
+	// With arrived_ns: the message ID is derived from that time and the key, so a restore does not
+	// change it. Neither may ever change, and no other item may have both.
+	StableId bool `protobuf:"varint,21,opt,name=stable_id,json=stableId,proto3" json:"stable_id,omitempty"`
+	// The item came back with a backup of the cluster, so it may have been delivered since.
+	Restored      bool `protobuf:"varint,22,opt,name=restored,proto3" json:"restored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3601,6 +3609,27 @@ func (x *Item) GetRecord() string {
 		return x.Record
 	}
 	return ""
+}
+
+func (x *Item) GetArrivedNs() int64 {
+	if x != nil {
+		return x.ArrivedNs
+	}
+	return 0
+}
+
+func (x *Item) GetStableId() bool {
+	if x != nil {
+		return x.StableId
+	}
+	return false
+}
+
+func (x *Item) GetRestored() bool {
+	if x != nil {
+		return x.Restored
+	}
+	return false
 }
 
 // Request describes an item of a listener. The runtime answers it with a Settle that has an answer.
@@ -3875,7 +3904,9 @@ type Listing struct {
 	Truncated bool `protobuf:"varint,5,opt,name=truncated,proto3" json:"truncated,omitempty"`
 	// Keys of items that are not yet stable, and that a previous owner may have picked up. The runtime
 	// does not take them, and does not treat them as gone. Allowed only with Configure.unstable_keys.
-	UnstableKeys  []string `protobuf:"bytes,6,rep,name=unstable_keys,json=unstableKeys,proto3" json:"unstable_keys,omitempty"`
+	UnstableKeys []string `protobuf:"bytes,6,rep,name=unstable_keys,json=unstableKeys,proto3" json:"unstable_keys,omitempty"`
+	// With final: the source has further items that it has never listed. They follow in later listings.
+	More          bool `protobuf:"varint,20,opt,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3950,6 +3981,13 @@ func (x *Listing) GetUnstableKeys() []string {
 		return x.UnstableKeys
 	}
 	return nil
+}
+
+func (x *Listing) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
 }
 
 // Checkpoint loads or saves a receive location's position in a source that cannot store it. The
@@ -7280,7 +7318,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bRecalled\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x120\n" +
-	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xe2\x02\n" +
+	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xba\x03\n" +
 	"\x04Item\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12@\n" +
 	"\acontext\x18\x02 \x03(\v2&.fairlead.adapter.v1.Item.ContextEntryR\acontext\x12\x12\n" +
@@ -7290,7 +7328,11 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\trecurring\x18\x06 \x01(\bR\trecurring\x126\n" +
 	"\arequest\x18\a \x01(\v2\x1c.fairlead.adapter.v1.RequestR\arequest\x12\x18\n" +
 	"\amutable\x18\b \x01(\bR\amutable\x12\x16\n" +
-	"\x06record\x18\t \x01(\tR\x06record\x1a:\n" +
+	"\x06record\x18\t \x01(\tR\x06record\x12\x1d\n" +
+	"\n" +
+	"arrived_ns\x18\x14 \x01(\x03R\tarrivedNs\x12\x1b\n" +
+	"\tstable_id\x18\x15 \x01(\bR\bstableId\x12\x1a\n" +
+	"\brestored\x18\x16 \x01(\bR\brestored\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbd\x01\n" +
@@ -7320,14 +7362,15 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a:\n" +
 	"\fSummaryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe7\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfb\x01\n" +
 	"\aListing\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12/\n" +
 	"\x05items\x18\x02 \x03(\v2\x19.fairlead.adapter.v1.ItemR\x05items\x12\x14\n" +
 	"\x05final\x18\x03 \x01(\bR\x05final\x126\n" +
 	"\theld_back\x18\x04 \x03(\v2\x19.fairlead.adapter.v1.ItemR\bheldBack\x12\x1c\n" +
 	"\ttruncated\x18\x05 \x01(\bR\ttruncated\x12#\n" +
-	"\runstable_keys\x18\x06 \x03(\tR\funstableKeys\"|\n" +
+	"\runstable_keys\x18\x06 \x03(\tR\funstableKeys\x12\x12\n" +
+	"\x04more\x18\x14 \x01(\bR\x04more\"|\n" +
 	"\n" +
 	"Checkpoint\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x0e\n" +

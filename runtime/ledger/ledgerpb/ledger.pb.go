@@ -4213,7 +4213,10 @@ type Intend struct {
 	Failure *MessageFailure `protobuf:"bytes,10,opt,name=failure,proto3" json:"failure,omitempty"`
 	Request *RequestKey     `protobuf:"bytes,11,opt,name=request,proto3" json:"request,omitempty"`
 	// Since version 6: see FateDetails.
-	Seeds         *DeliverySeeds `protobuf:"bytes,12,opt,name=seeds,proto3" json:"seeds,omitempty"`
+	Seeds *DeliverySeeds `protobuf:"bytes,12,opt,name=seeds,proto3" json:"seeds,omitempty"`
+	// For a new fate: see FateDetails.
+	Gap           FateDetails_Gap `protobuf:"varint,860,opt,name=gap,proto3,enum=fairlead.ledger.v1.FateDetails_Gap" json:"gap,omitempty"`
+	LostId        bool            `protobuf:"varint,861,opt,name=lost_id,json=lostId,proto3" json:"lost_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4330,6 +4333,20 @@ func (x *Intend) GetSeeds() *DeliverySeeds {
 		return x.Seeds
 	}
 	return nil
+}
+
+func (x *Intend) GetGap() FateDetails_Gap {
+	if x != nil {
+		return x.Gap
+	}
+	return FateDetails_NONE
+}
+
+func (x *Intend) GetLostId() bool {
+	if x != nil {
+		return x.LostId
+	}
+	return false
 }
 
 // RequestKey marks an item whose sender waited for an answer, and whose source has no copy of it.
@@ -5921,7 +5938,11 @@ type ReleaseLocation struct {
 	Delivered bool   `protobuf:"varint,2,opt,name=delivered,proto3" json:"delivered,omitempty"`
 	Record    string `protobuf:"bytes,3,opt,name=record,proto3" json:"record,omitempty"`
 	// Since version 7: describes the items that start: new found but did not skip, for the event.
-	NotSkipped    string `protobuf:"bytes,4,opt,name=not_skipped,json=notSkipped,proto3" json:"not_skipped,omitempty"`
+	NotSkipped string `protobuf:"bytes,4,opt,name=not_skipped,json=notSkipped,proto3" json:"not_skipped,omitempty"`
+	// With location: the new Record.doubt_until_ms.
+	StoppedMs int64 `protobuf:"varint,860,opt,name=stopped_ms,json=stoppedMs,proto3" json:"stopped_ms,omitempty"`
+	// Alone: the owner reports that this record's source has no more unknown items in doubt.
+	CaughtUp      string `protobuf:"bytes,861,opt,name=caught_up,json=caughtUp,proto3" json:"caught_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5980,6 +6001,20 @@ func (x *ReleaseLocation) GetRecord() string {
 func (x *ReleaseLocation) GetNotSkipped() string {
 	if x != nil {
 		return x.NotSkipped
+	}
+	return ""
+}
+
+func (x *ReleaseLocation) GetStoppedMs() int64 {
+	if x != nil {
+		return x.StoppedMs
+	}
+	return 0
+}
+
+func (x *ReleaseLocation) GetCaughtUp() string {
+	if x != nil {
+		return x.CaughtUp
 	}
 	return ""
 }
@@ -7930,6 +7965,11 @@ type Record struct {
 	// added or changed, and the wall time of that deployment.
 	Predecessors  []string `protobuf:"bytes,121,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
 	SucceededAtMs int64    `protobuf:"varint,122,opt,name=succeeded_at_ms,json=succeededAtMs,proto3" json:"succeeded_at_ms,omitempty"`
+	// When the cluster was last restored, or 0. Like FateDetails.gap, this field and the next must not
+	// affect the digest or which changes are legal.
+	RestoredMs int64 `protobuf:"varint,860,opt,name=restored_ms,json=restoredMs,proto3" json:"restored_ms,omitempty"`
+	// If it is not 0, the old cluster may have delivered the unknown items that arrived until this time.
+	DoubtUntilMs  int64 `protobuf:"varint,861,opt,name=doubt_until_ms,json=doubtUntilMs,proto3" json:"doubt_until_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8072,6 +8112,20 @@ func (x *Record) GetPredecessors() []string {
 func (x *Record) GetSucceededAtMs() int64 {
 	if x != nil {
 		return x.SucceededAtMs
+	}
+	return 0
+}
+
+func (x *Record) GetRestoredMs() int64 {
+	if x != nil {
+		return x.RestoredMs
+	}
+	return 0
+}
+
+func (x *Record) GetDoubtUntilMs() int64 {
+	if x != nil {
+		return x.DoubtUntilMs
 	}
 	return 0
 }
@@ -9917,6 +9971,8 @@ type FateDetails struct {
 	// Set by a restore or a recovery, which may have lost changes to the fate. Earlier versions keep
 	// the field and ignore it, so it must not affect the digest or which changes are legal.
 	Gap FateDetails_Gap `protobuf:"varint,33,opt,name=gap,proto3,enum=fairlead.ledger.v1.FateDetails_Gap" json:"gap,omitempty"`
+	// With gap: an earlier delivery would have had another message ID.
+	LostId bool `protobuf:"varint,46,opt,name=lost_id,json=lostId,proto3" json:"lost_id,omitempty"`
 	// Since version 7. They are dropped once every port has the message.
 	Numbers []*Number `protobuf:"bytes,35,rep,name=numbers,proto3" json:"numbers,omitempty"`
 	// Since version 7.
@@ -10081,6 +10137,13 @@ func (x *FateDetails) GetGap() FateDetails_Gap {
 		return x.Gap
 	}
 	return FateDetails_NONE
+}
+
+func (x *FateDetails) GetLostId() bool {
+	if x != nil {
+		return x.LostId
+	}
+	return false
 }
 
 func (x *FateDetails) GetNumbers() []*Number {
@@ -11349,7 +11412,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"unfinished\x18\x01 \x01(\bR\n" +
 	"unfinished\x12\x14\n" +
 	"\x05items\x18\x02 \x01(\x03R\x05items\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"\xbc\x03\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"\x8e\x04\n" +
 	"\x06Intend\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\tR\tmessageId\x12\x14\n" +
@@ -11364,7 +11427,9 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\afailure\x18\n" +
 	" \x01(\v2\".fairlead.ledger.v1.MessageFailureR\afailure\x128\n" +
 	"\arequest\x18\v \x01(\v2\x1e.fairlead.ledger.v1.RequestKeyR\arequest\x127\n" +
-	"\x05seeds\x18\f \x01(\v2!.fairlead.ledger.v1.DeliverySeedsR\x05seeds\"\xd7\x01\n" +
+	"\x05seeds\x18\f \x01(\v2!.fairlead.ledger.v1.DeliverySeedsR\x05seeds\x126\n" +
+	"\x03gap\x18\xdc\x06 \x01(\x0e2#.fairlead.ledger.v1.FateDetails.GapR\x03gap\x12\x18\n" +
+	"\alost_id\x18\xdd\x06 \x01(\bR\x06lostId\"\xd7\x01\n" +
 	"\n" +
 	"RequestKey\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\x06R\vfingerprint\x12\x1f\n" +
@@ -11502,13 +11567,16 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\vSetEndpoint\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x12\x18\n" +
-	"\astopped\x18\x03 \x01(\bR\astopped\"\x84\x01\n" +
+	"\astopped\x18\x03 \x01(\bR\astopped\"\xc2\x01\n" +
 	"\x0fReleaseLocation\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x1c\n" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x16\n" +
 	"\x06record\x18\x03 \x01(\tR\x06record\x12\x1f\n" +
 	"\vnot_skipped\x18\x04 \x01(\tR\n" +
-	"notSkipped\"\x98\x01\n" +
+	"notSkipped\x12\x1e\n" +
+	"\n" +
+	"stopped_ms\x18\xdc\x06 \x01(\x03R\tstoppedMs\x12\x1c\n" +
+	"\tcaught_up\x18\xdd\x06 \x01(\tR\bcaughtUp\"\x98\x01\n" +
 	"\x04Hold\x12\x1b\n" +
 	"\tbackup_ms\x18\x01 \x01(\x03R\bbackupMs\x12\x1c\n" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x1b\n" +
@@ -11755,7 +11823,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\rearlier_count\x18\x05 \x01(\x03R\fearlierCount\"5\n" +
 	"\x05Draft\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\tR\acommand\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"\xc6\x04\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"\x8f\x05\n" +
 	"\x06Record\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\tR\x06source\x12\x1e\n" +
@@ -11776,7 +11844,10 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"checkpoint\x12\x1b\n" +
 	"\titem_keys\x18x \x01(\tR\bitemKeys\x12\"\n" +
 	"\fpredecessors\x18y \x03(\tR\fpredecessors\x12&\n" +
-	"\x0fsucceeded_at_ms\x18z \x01(\x03R\rsucceededAtMs\"\xa0\x01\n" +
+	"\x0fsucceeded_at_ms\x18z \x01(\x03R\rsucceededAtMs\x12 \n" +
+	"\vrestored_ms\x18\xdc\x06 \x01(\x03R\n" +
+	"restoredMs\x12%\n" +
+	"\x0edoubt_until_ms\x18\xdd\x06 \x01(\x03R\fdoubtUntilMs\"\xa0\x01\n" +
 	"\bNameSpan\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x1a\n" +
@@ -11973,7 +12044,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tDELIVERED\x10\x02\x12\r\n" +
 	"\tSUSPENDED\x10\x03\x12\v\n" +
 	"\aSETTLED\x10\x04\x12\r\n" +
-	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xd8\b\n" +
+	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xf1\b\n" +
 	"\vFateDetails\x12\x1b\n" +
 	"\torder_key\x18\b \x01(\tR\borderKey\x12\x12\n" +
 	"\x04name\x18\v \x01(\tR\x04name\x12F\n" +
@@ -11994,7 +12065,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\arequest\x18\x1e \x01(\v2\x1e.fairlead.ledger.v1.RequestKeyR\arequest\x12 \n" +
 	"\voutstanding\x18\x1f \x01(\bR\voutstanding\x127\n" +
 	"\x05seeds\x18  \x01(\v2!.fairlead.ledger.v1.DeliverySeedsR\x05seeds\x125\n" +
-	"\x03gap\x18! \x01(\x0e2#.fairlead.ledger.v1.FateDetails.GapR\x03gap\x124\n" +
+	"\x03gap\x18! \x01(\x0e2#.fairlead.ledger.v1.FateDetails.GapR\x03gap\x12\x17\n" +
+	"\alost_id\x18. \x01(\bR\x06lostId\x124\n" +
 	"\anumbers\x18# \x03(\v2\x1a.fairlead.ledger.v1.NumberR\anumbers\x12>\n" +
 	"\n" +
 	"correction\x18$ \x01(\v2\x1e.fairlead.ledger.v1.CorrectionR\n" +
@@ -12393,142 +12465,143 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	51,  // 89: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
 	48,  // 90: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
 	120, // 91: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	49,  // 92: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
-	146, // 93: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
-	53,  // 94: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	116, // 95: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	52,  // 96: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	2,   // 97: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	50,  // 98: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	56,  // 99: fairlead.ledger.v1.Progress.result:type_name -> fairlead.ledger.v1.Result
-	116, // 100: fairlead.ledger.v1.Result.fate:type_name -> fairlead.ledger.v1.Fate
-	116, // 101: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	51,  // 102: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	49,  // 103: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
-	147, // 104: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	64,  // 105: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	3,   // 106: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	69,  // 107: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	78,  // 108: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	148, // 109: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	149, // 110: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	150, // 111: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	151, // 112: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	84,  // 113: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	152, // 114: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	153, // 115: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	154, // 116: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	155, // 117: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	156, // 118: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	114, // 119: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	157, // 120: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	158, // 121: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	104, // 122: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	104, // 123: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	159, // 124: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	160, // 125: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	161, // 126: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	162, // 127: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	163, // 128: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	164, // 129: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	97,  // 130: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	165, // 131: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	166, // 132: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	167, // 133: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	168, // 134: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	87,  // 135: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	75,  // 136: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
-	169, // 137: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	107, // 138: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
-	170, // 139: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
-	128, // 140: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
-	171, // 141: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	12,  // 142: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	99,  // 143: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
-	172, // 144: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	173, // 145: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	174, // 146: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	175, // 147: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	94,  // 148: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	58,  // 149: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	176, // 150: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	35,  // 151: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	46,  // 152: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	45,  // 153: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 154: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	109, // 155: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	177, // 156: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	178, // 157: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	106, // 158: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
-	109, // 159: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
-	179, // 160: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	107, // 161: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
-	113, // 162: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	180, // 163: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	181, // 164: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	182, // 165: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	183, // 166: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 167: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	184, // 168: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	64,  // 169: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	55,  // 170: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	61,  // 171: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	50,  // 172: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	121, // 173: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	51,  // 174: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	52,  // 175: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	48,  // 176: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	120, // 177: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 178: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	126, // 179: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
-	118, // 180: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
-	69,  // 181: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
-	116, // 182: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
-	185, // 183: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	186, // 184: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	125, // 185: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
-	187, // 186: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
-	126, // 187: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
-	6,   // 188: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
-	25,  // 189: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	25,  // 190: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	32,  // 191: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	30,  // 192: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	30,  // 193: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	125, // 194: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
-	40,  // 195: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	88,  // 196: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	88,  // 197: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	88,  // 198: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	89,  // 199: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	105, // 200: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	110, // 201: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	115, // 202: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	100, // 203: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	101, // 204: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	72,  // 205: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	98,  // 206: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	95,  // 207: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	39,  // 208: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	103, // 209: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	112, // 210: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	86,  // 211: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	124, // 212: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
-	84,  // 213: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	31,  // 214: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	93,  // 215: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	91,  // 216: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	92,  // 217: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	96,  // 218: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	123, // 219: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	25,  // 220: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	116, // 221: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	123, // 222: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	223, // [223:223] is the sub-list for method output_type
-	223, // [223:223] is the sub-list for method input_type
-	223, // [223:223] is the sub-list for extension type_name
-	223, // [223:223] is the sub-list for extension extendee
-	0,   // [0:223] is the sub-list for field type_name
+	5,   // 92: fairlead.ledger.v1.Intend.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	49,  // 93: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
+	146, // 94: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
+	53,  // 95: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	116, // 96: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	52,  // 97: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	2,   // 98: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	50,  // 99: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	56,  // 100: fairlead.ledger.v1.Progress.result:type_name -> fairlead.ledger.v1.Result
+	116, // 101: fairlead.ledger.v1.Result.fate:type_name -> fairlead.ledger.v1.Fate
+	116, // 102: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	51,  // 103: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	49,  // 104: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
+	147, // 105: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	64,  // 106: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	3,   // 107: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	69,  // 108: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	78,  // 109: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	148, // 110: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	149, // 111: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	150, // 112: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	151, // 113: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	84,  // 114: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	152, // 115: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	153, // 116: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	154, // 117: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	155, // 118: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	156, // 119: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	114, // 120: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	157, // 121: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	158, // 122: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	104, // 123: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	104, // 124: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	159, // 125: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	160, // 126: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	161, // 127: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	162, // 128: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	163, // 129: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	164, // 130: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	97,  // 131: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	165, // 132: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	166, // 133: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	167, // 134: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	168, // 135: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	87,  // 136: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	75,  // 137: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
+	169, // 138: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	107, // 139: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
+	170, // 140: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
+	128, // 141: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
+	171, // 142: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	12,  // 143: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	99,  // 144: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
+	172, // 145: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	173, // 146: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	174, // 147: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	175, // 148: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	94,  // 149: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	58,  // 150: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	176, // 151: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	35,  // 152: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	46,  // 153: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	45,  // 154: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 155: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	109, // 156: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	177, // 157: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	178, // 158: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	106, // 159: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
+	109, // 160: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
+	179, // 161: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	107, // 162: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
+	113, // 163: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	180, // 164: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	181, // 165: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	182, // 166: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	183, // 167: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 168: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	184, // 169: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	64,  // 170: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	55,  // 171: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	61,  // 172: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	50,  // 173: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	121, // 174: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	51,  // 175: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	52,  // 176: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	48,  // 177: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	120, // 178: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 179: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	126, // 180: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
+	118, // 181: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
+	69,  // 182: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
+	116, // 183: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
+	185, // 184: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	186, // 185: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	125, // 186: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
+	187, // 187: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
+	126, // 188: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
+	6,   // 189: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
+	25,  // 190: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	25,  // 191: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	32,  // 192: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	30,  // 193: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	30,  // 194: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	125, // 195: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
+	40,  // 196: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	88,  // 197: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	88,  // 198: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	88,  // 199: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	89,  // 200: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	105, // 201: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	110, // 202: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	115, // 203: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	100, // 204: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	101, // 205: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	72,  // 206: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	98,  // 207: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	95,  // 208: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	39,  // 209: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	103, // 210: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	112, // 211: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	86,  // 212: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	124, // 213: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
+	84,  // 214: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	31,  // 215: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	93,  // 216: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	91,  // 217: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	92,  // 218: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	96,  // 219: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	123, // 220: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	25,  // 221: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	116, // 222: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	123, // 223: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	224, // [224:224] is the sub-list for method output_type
+	224, // [224:224] is the sub-list for method input_type
+	224, // [224:224] is the sub-list for extension type_name
+	224, // [224:224] is the sub-list for extension extendee
+	0,   // [0:224] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }

@@ -607,7 +607,9 @@ type PollRequest struct {
 	// List a held location's source, and wait for the result.
 	Preview bool `protobuf:"varint,2,opt,name=preview,proto3" json:"preview,omitempty"`
 	// Set a stopped location's position instead of polling. A failure is in PollReply.error.
-	Position      string `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
+	Position string `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
+	// With preview: when the cluster from before a restore stopped, or 0.
+	StoppedMs     int64 `protobuf:"varint,20,opt,name=stopped_ms,json=stoppedMs,proto3" json:"stopped_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -661,6 +663,13 @@ func (x *PollRequest) GetPosition() string {
 		return x.Position
 	}
 	return ""
+}
+
+func (x *PollRequest) GetStoppedMs() int64 {
+	if x != nil {
+		return x.StoppedMs
+	}
+	return 0
 }
 
 type PollReply struct {
@@ -2271,11 +2280,13 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x05proof\x18\x02 \x01(\fR\x05proof\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\"%\n" +
 	"\tDiedReply\x12\x18\n" +
-	"\aexpired\x18\x01 \x01(\x05R\aexpired\"_\n" +
+	"\aexpired\x18\x01 \x01(\x05R\aexpired\"~\n" +
 	"\vPollRequest\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x18\n" +
 	"\apreview\x18\x02 \x01(\bR\apreview\x12\x1a\n" +
-	"\bposition\x18\x03 \x01(\tR\bposition\"Q\n" +
+	"\bposition\x18\x03 \x01(\tR\bposition\x12\x1d\n" +
+	"\n" +
+	"stopped_ms\x18\x14 \x01(\x03R\tstoppedMs\"Q\n" +
 	"\tPollReply\x12\x14\n" +
 	"\x05asked\x18\x01 \x01(\bR\x05asked\x12\x18\n" +
 	"\apreview\x18\x02 \x01(\fR\apreview\x12\x14\n" +

@@ -423,7 +423,7 @@ class Growth(_message.Message):
     def __init__(self, call: _Optional[int] = ..., available: _Optional[int] = ..., sha256: _Optional[bytes] = ..., broken: _Optional[str] = ...) -> None: ...
 
 class Item(_message.Message):
-    __slots__ = ["context", "kept", "key", "mutable", "record", "recurring", "request", "size", "unopened"]
+    __slots__ = ["arrived_ns", "context", "kept", "key", "mutable", "record", "recurring", "request", "restored", "size", "stable_id", "unopened"]
     class ContextEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -431,6 +431,7 @@ class Item(_message.Message):
         key: str
         value: str
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    ARRIVED_NS_FIELD_NUMBER: _ClassVar[int]
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
     KEPT_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
@@ -438,8 +439,11 @@ class Item(_message.Message):
     RECORD_FIELD_NUMBER: _ClassVar[int]
     RECURRING_FIELD_NUMBER: _ClassVar[int]
     REQUEST_FIELD_NUMBER: _ClassVar[int]
+    RESTORED_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
+    STABLE_ID_FIELD_NUMBER: _ClassVar[int]
     UNOPENED_FIELD_NUMBER: _ClassVar[int]
+    arrived_ns: int
     context: _containers.ScalarMap[str, str]
     kept: bool
     key: str
@@ -447,9 +451,11 @@ class Item(_message.Message):
     record: str
     recurring: bool
     request: Request
+    restored: bool
     size: int
+    stable_id: bool
     unopened: bool
-    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ..., request: _Optional[_Union[Request, _Mapping]] = ..., mutable: bool = ..., record: _Optional[str] = ...) -> None: ...
+    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ..., request: _Optional[_Union[Request, _Mapping]] = ..., mutable: bool = ..., record: _Optional[str] = ..., arrived_ns: _Optional[int] = ..., stable_id: bool = ..., restored: bool = ...) -> None: ...
 
 class Lease(_message.Message):
     __slots__ = ["deadline_ns"]
@@ -493,20 +499,22 @@ class Listeners(_message.Message):
     def __init__(self, deployed: _Optional[_Iterable[_Union[Listener, _Mapping]]] = ...) -> None: ...
 
 class Listing(_message.Message):
-    __slots__ = ["final", "held_back", "items", "location", "truncated", "unstable_keys"]
+    __slots__ = ["final", "held_back", "items", "location", "more", "truncated", "unstable_keys"]
     FINAL_FIELD_NUMBER: _ClassVar[int]
     HELD_BACK_FIELD_NUMBER: _ClassVar[int]
     ITEMS_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
+    MORE_FIELD_NUMBER: _ClassVar[int]
     TRUNCATED_FIELD_NUMBER: _ClassVar[int]
     UNSTABLE_KEYS_FIELD_NUMBER: _ClassVar[int]
     final: bool
     held_back: _containers.RepeatedCompositeFieldContainer[Item]
     items: _containers.RepeatedCompositeFieldContainer[Item]
     location: str
+    more: bool
     truncated: bool
     unstable_keys: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, location: _Optional[str] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., final: bool = ..., held_back: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., truncated: bool = ..., unstable_keys: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, location: _Optional[str] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., final: bool = ..., held_back: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., truncated: bool = ..., unstable_keys: _Optional[_Iterable[str]] = ..., more: bool = ...) -> None: ...
 
 class Mark(_message.Message):
     __slots__ = ["action", "call", "marker", "port", "receipt"]
