@@ -12,8 +12,8 @@ import (
 func alertsOf(s *api.Status) []api.Attention { return alerts.Listed(s) }
 
 // renderAlerts prints the headline and the alerts. Piped output has one line per alert, for grep.
-func renderAlerts(p *page, raised []api.Attention) {
-	raised = alerts.WithoutSymptoms(raised)
+func renderAlerts(p *page, all []api.Attention) {
+	raised := alerts.Actionable(all)
 	switch len(raised) {
 	case 0:
 		p.linef(good, "nothing needs attention")
@@ -29,6 +29,9 @@ func renderAlerts(p *page, raised []api.Attention) {
 			p.linef(plain, "  %s", alerts.Line(&raised[i]))
 		}
 	}
+	for _, a := range alerts.Informational(all) {
+		p.paragraph(dim, "", "note: "+a.Text)
+	}
 }
 
 // renderAlert prints an alert's title, cause, action and command, each starting on a new line. The
@@ -43,6 +46,7 @@ func renderAlert(p *page, a *api.Attention) {
 	p.paragraph(bold, "  ", title)
 	p.paragraph(warn, "    ", capitalize(alerts.MuteText(a.Muted)))
 	p.paragraph(plain, "    ", a.Cause)
+	p.paragraph(dim, "    ", a.Description)
 	if a.Order == "" {
 		p.paragraph(plain, "    ", capitalize(a.Action))
 		return

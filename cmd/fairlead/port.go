@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -68,11 +69,21 @@ func newPortActionCommand(c *cli, action, short, long string) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(portNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			onlyRetries := false
 			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.PortStatus, error) {
+					if action == api.PortStart {
+						before, err := n.Port(ctx, args[0])
+						onlyRetries = err == nil && !before.Stopped
+					}
 					return n.SetPort(ctx, args[0], action)
 				},
-				func(p *page, s *api.PortStatus) { p.linef(stateStyle(s.State), "%s", portLine(s)) })
+				func(p *page, s *api.PortStatus) {
+					p.linef(stateStyle(s.State), "%s", portLine(s))
+					if onlyRetries {
+						p.linef(plain, "The port was not stopped; retrying its destination and any waiting messages now.")
+					}
+				})
 		},
 	}
 }
@@ -86,7 +97,7 @@ func portLine(s *api.PortStatus) string {
 	case s.Down:
 		line += alerts.DownText(s)
 	}
-	return line + withReason(s.LastError)
+	return line + withReason(cmp.Or(s.LastError, s.RetryError))
 }
 
 func renderPorts(p *page, ports []api.PortStatus) {
@@ -114,7 +125,7 @@ func renderPort(p *page, s *api.PortStatus) {
 		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "replaced file"), api.NoticeFileReplaced, s.Name)
 	}
 	if n := s.InferredDeliveries; n != nil {
-		p.linef(warn, "delivery inferred for %s: fairlead message list --notice %s --port %s", plural(n.Messages, "message"), api.NoticeDeliveryInferred, s.Name)
+		p.linef(dim, "delivery inferred for %s: fairlead message list --notice %s --port %s", plural(n.Messages, "message"), api.NoticeDeliveryInferred, s.Name)
 	}
 	if n := s.LostResponses; n != nil {
 		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "lost response"), api.NoticeResponseLost, s.Name)

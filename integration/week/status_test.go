@@ -38,7 +38,8 @@ func statusOf(all *api.Status, application string) (s status) {
 	}
 	for _, alert := range all.Attention {
 		owner, _, _ := strings.Cut(alert.Name, ".")
-		if owner == application || !isFlow(owner) {
+		concerned := owner == application || !isFlow(owner)
+		if concerned && alert.Severity != "info" {
 			s.alerts = append(s.alerts, alert)
 		}
 	}
@@ -128,7 +129,7 @@ func (a *application) checkClean() {
 // duplicates where the guarantees allow them.
 func (a *application) acknowledge(s status) {
 	for _, p := range s.ports {
-		if cmp.Or(p.PossibleDuplicates, p.InferredDeliveries, p.ReplacedFiles, p.LostResponses) == nil {
+		if cmp.Or(p.PossibleDuplicates, p.ReplacedFiles, p.LostResponses) == nil {
 			continue
 		}
 		port := a.port(p.Name)

@@ -3797,7 +3797,7 @@ components:
           format: date-time
         planned:
           type: boolean
-          description: '`planned` is true if an operator caused the condition. Such alerts send no notification.'
+          description: '`planned` is true if an operator caused the condition, and it has not lasted too long. Such alerts send no notification.'
         muted:
           $ref: '#/components/schemas/Mute'
           description: '`muted` is the mute that covers the alert, if any. A muted alert sends no notification.'
@@ -3807,6 +3807,12 @@ components:
         type:
           type: string
           description: '`type` names the condition, such as "node-dead". docs/reference/alerts.md has an entry for each type. `type`, `title`, `cause` and `action` are empty in responses from older nodes: show `text` then.'
+        severity:
+          type: string
+          description: '`severity` is critical, warning or info. An info alert needs no action, and sends no notification. It is empty in responses from older nodes.'
+        description:
+          type: string
+          description: '`description` is the deployment''s note for operators about the location or port.'
         title:
           type: string
           description: '`title` says briefly what is wrong, such as "node node-b is dead".'
@@ -5247,6 +5253,9 @@ components:
           description: '`sent` is the number of messages delivered by any node, under any deployment.'
         retrying: {type: integer}
         last_error: {type: string}
+        retry_error:
+          type: string
+          description: '`retry_error` is the last error of the message that is retried next. Unlike `last_error`, it remains when other messages are delivered.'
         down:
           type: boolean
           description: '`down` is true if the destination as a whole is unavailable. Sends are paused, and messages do not use up their attempts, until a trial send succeeds.'
@@ -5991,7 +6000,7 @@ components:
         attention:
           items: {$ref: '#/components/schemas/Attention'}
           type: array
-          description: '`attention` lists the alerts, broadest impact first. It is absent if there are none, or if the node runs an older version that leaves computing them to the client.'
+          description: '`attention` lists the alerts, the most urgent first. It is absent if there are none, or if the node runs an older version that leaves computing them to the client.'
         alerts_listed:
           type: boolean
           description: '`alerts_listed` is true if `attention` has all of the caller''s alerts, even if it is empty.'

@@ -1,9 +1,11 @@
 package exchange
 
 import (
+	"cmp"
 	"context"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/internal/lib/workers"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
@@ -64,6 +66,7 @@ func New(cfg Config) *Exchange {
 		e.tasks.Go(func() { e.locks.Run(ctx) })
 	}
 	e.tasks.Go(func() { e.leftovers.Run(ctx) })
+	e.tasks.Go(func() { pause.Every(ctx, ports.IdleCheckInterval, e.checkIdlePorts) })
 	for _, l := range cfg.Locations {
 		e.Add(l, fates[l.Name])
 	}
@@ -152,7 +155,9 @@ func (e *Exchange) States() ([]apitypes.LocationStatus, []PortState) {
 	for _, r := range e.receivers.all() {
 		ls = append(ls, ask(r.intake, (*intake.Machine).Status))
 		retrying := ask(r.intake, func(m *intake.Machine) map[string]int { return m.Queues.Retrying() })
+		failures := ask(r.intake, func(m *intake.Machine) map[string]string { return m.Queues.RetryErrors() })
 		for i := range ps {
+			ps[i].RetryError = cmp.Or(ps[i].RetryError, failures[ps[i].Name])
 			ps[i].Retrying += retrying[ps[i].Name]
 		}
 	}

@@ -78,6 +78,7 @@ func (o *openEndpoints) attach(ready *adapterpb.Ready, endpoints ...Endpoint) {
 				MaxInFlight: e.MaxInFlight, Rate: e.Rate, Ordered: e.Ordered, Follows: slices.Contains(ready.GetFollowers(), e.Name),
 				Stages: slices.Contains(ready.GetStagers(), e.Name), Destination: e.Destination,
 				SharesMarkers: slices.Contains(ready.GetBatchStagers(), e.Name), StagesAhead: slices.Contains(ready.GetAheadStagers(), e.Name),
+				ChecksConnection: slices.Contains(ready.GetConnectionCheckers(), e.Name),
 			})
 		case cfg.Exchange != nil:
 			cfg.Exchange.Attach(o.link, []string{e.Name})

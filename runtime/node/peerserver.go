@@ -29,7 +29,10 @@ func (s *peerServer) Deliver(stream peerpb.Peer_DeliverServer) error { return s.
 // Follows implements peerpb.PeerServer.
 func (s *peerServer) Follows(_ context.Context, r *peerpb.FollowsRequest) (*peerpb.FollowsReply, error) {
 	can := s.n.ports.Capabilities(r.GetPort())
-	return &peerpb.FollowsReply{Running: can.Running, Follows: can.Follows, Stages: can.Stages, SharesMarkers: can.SharesMarkers, StagesAhead: can.StagesAhead}, nil
+	return &peerpb.FollowsReply{
+		Running: can.Running, Follows: can.Follows, Stages: can.Stages,
+		SharesMarkers: can.SharesMarkers, StagesAhead: can.StagesAhead, ChecksConnection: can.ChecksConnection,
+	}, nil
 }
 
 // Withdraw implements peerpb.PeerServer.

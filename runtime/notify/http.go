@@ -31,7 +31,7 @@ func (h *HTTP) Send(ctx context.Context, r Report) error {
 	if err != nil {
 		return errors.New("notify.url is not a valid URL")
 	}
-	body, err := render(h.Template, r)
+	body, err := render(h.Template, h.Authorization.Reveal(), r)
 	if err != nil {
 		return fmt.Errorf("notify.template: %w", err)
 	}
@@ -44,8 +44,12 @@ func (h *HTTP) Send(ctx context.Context, r Report) error {
 		kind = "application/json"
 	}
 	request.Header.Set("Content-Type", kind)
-	request.Header.Set("Idempotency-Key", r.ID())
-	if h.Authorization != "" {
+	id := r.ID()
+	if PerAlert(h.Template) { // two alerts can have the same subject and start time
+		id += fields{Report: r}.Alert().ID
+	}
+	request.Header.Set("Idempotency-Key", id)
+	if h.Authorization != "" && !usesAuthorization.MatchString(h.Template) {
 		request.Header.Set("Authorization", h.Authorization.Reveal())
 	}
 	via, err := h.Connection.open(ctx, "") // the transport fills in the host

@@ -131,7 +131,7 @@ func (m *Mail) transmit(c *smtp.Client, r Report) error {
 	return nil
 }
 
-// compose builds the mail. Names and untrusted text appear only in the body, never in headers.
+// compose builds the mail. The subject may contain untrusted text, so it is encoded.
 func (m *Mail) compose(r Report, now time.Time) []byte {
 	var b bytes.Buffer
 	_, domain, _ := strings.Cut(m.From, "@")

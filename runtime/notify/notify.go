@@ -5,6 +5,7 @@
 package notify
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -35,12 +36,45 @@ type Line struct {
 	Revision uint64 `json:"revision,omitempty"`
 	// Update is true if the recipients already have an earlier revision.
 	Update bool `json:"update,omitempty"`
+	// Reminder is positive in an update that only repeats an open alert, and differs for each repeat.
+	Reminder uint32 `json:"reminder,omitempty"`
+
+	// These fields are those of the status API's alert. A resolved alert has only the first four.
+	Key         string `json:"key,omitempty"`
+	Type        string `json:"type,omitempty"`
+	Severity    string `json:"severity,omitempty"`
+	Title       string `json:"title,omitempty"`
+	Cause       string `json:"cause,omitempty"`
+	Action      string `json:"action,omitempty"`
+	Order       string `json:"order,omitempty"`
+	Description string `json:"description,omitempty"`
 }
 
-// NewReport creates a report.
+// maxTitle keeps an encoded subject within the line limit of email. It is in bytes.
+const maxTitle = 200
+
+// NewReport creates a report. Its subject names the first alert.
 func NewReport(cluster, node string, begun, over []Line) Report {
-	r := Report{Cluster: cluster, Node: node, Begun: append([]Line{}, begun...), Over: append([]Line{}, over...)}
+	r := Report{Cluster: cluster, Node: node, Begun: withTitles(begun), Over: withTitles(over)}
 	return r.withTexts(oneLine).For("")
+}
+
+func withTitles(lines []Line) []Line {
+	out := make([]Line, len(lines))
+	for i, l := range lines {
+		l.Title = shorten(cmp.Or(l.Title, l.Text), maxTitle)
+		out[i] = l
+	}
+	return out
+}
+
+// shorten cuts text to at most limit bytes.
+func shorten(text string, limit int) string {
+	const ellipsis = "..."
+	if len(text) <= limit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
 }
 
 // oneLine keeps a file name from adding lines to a report.
@@ -59,33 +93,43 @@ func (r Report) For(application string) Report {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", r.Subject())
 	for _, l := range r.Begun {
-		b.WriteString("\n")
-		if l.Update {
-			b.WriteString("Update: ")
+		fmt.Fprintf(&b, "\n%s%s\n  since %s\n", l.prefix(), l.Text, l.Since.UTC().Format("2006-01-02 15:04 MST"))
+		if l.Description != "" {
+			fmt.Fprintf(&b, "  %s\n", l.Description)
 		}
-		fmt.Fprintf(&b, "%s\n  since %s\n", l.Text, l.Since.UTC().Format("2006-01-02 15:04 MST"))
 	}
 	if len(r.Over) > 0 {
 		b.WriteString("\nResolved:\n")
 	}
 	for _, l := range r.Over {
-		fmt.Fprintf(&b, "\n%s\n", l.Text)
+		fmt.Fprintf(&b, "\n%s\n", l.Title)
 	}
 	r.Text = b.String()
 	return r
 }
 
-// Subject returns a summary of the report in one line.
-func (r Report) Subject() string {
-	what := fmt.Sprintf("%d things need attention", len(r.Begun))
+func (l Line) prefix() string {
 	switch {
+	case l.Reminder > 0:
+		return "Reminder: "
+	case l.Update:
+		return "Update: "
+	}
+	return ""
+}
+
+// Subject returns a summary of the report in one line. Users' mail rules may match its count and "over:".
+func (r Report) Subject() string {
+	what := "nothing needs attention"
+	switch {
+	case len(r.Begun) > 1:
+		what = fmt.Sprintf("%s (%d things need attention)", r.Begun[0].Title, len(r.Begun))
 	case len(r.Begun) == 1:
-		what = "1 thing needs attention"
-	case len(r.Begun) == 0:
-		what = "over: " + fmt.Sprintf("%d things needed attention", len(r.Over))
-		if len(r.Over) == 1 {
-			what = "over: 1 thing needed attention"
-		}
+		what = r.Begun[0].Title + " (1 thing needs attention)"
+	case len(r.Over) > 1:
+		what = fmt.Sprintf("over: %s (%d things needed attention)", r.Over[0].Title, len(r.Over))
+	case len(r.Over) == 1:
+		what = "over: " + r.Over[0].Title + " (1 thing needed attention)"
 	}
 	if r.Application != "" {
 		what = r.Application + ": " + what
@@ -105,6 +149,9 @@ func (r Report) ID() string {
 			fmt.Fprintf(h, "%s|%s|%s|%s|%d\n", part.name, r.Cluster, l.Kind, l.Name, l.Since.UnixMilli())
 			if l.Revision > 0 { // otherwise the ID is the one that earlier releases compute
 				fmt.Fprintf(h, "revision %d\n", l.Revision)
+			}
+			if l.Reminder > 0 {
+				fmt.Fprintf(h, "reminder %d\n", l.Reminder)
 			}
 		}
 	}

@@ -22,7 +22,7 @@ import (
 
 func report() Report {
 	since := time.Date(2026, 12, 1, 6, 30, 0, 0, time.UTC)
-	return NewReport("edi", "node-a", []Line{{Kind: "port", Name: "erp", Text: "port erp is down: Größe\r\nBcc: x@y", Since: since}},
+	return NewReport("edi", "node-a", []Line{{Kind: "port", Name: "erp", Title: "port erp\nis down", Text: "port erp is down: Größe\r\nBcc: x@y", Since: since}},
 		[]Line{{Kind: "node", Name: "node-b", Text: "node node-b is dead", Since: since}})
 }
 
@@ -110,7 +110,7 @@ func TestMailIsEncryptedAndListsAlerts(t *testing.T) {
 	}
 	text := await.Receive(t, "the mail", got)
 	login := base64.StdEncoding.EncodeToString([]byte("\x00edi\x00dummy-password"))
-	for _, want := range []string{"STARTTLS\r\n", login, "RCPT TO:<b@example.com>", "Subject: fairlead edi: 1 thing needs attention\r\n", "port erp is down: Gr=C3=B6=C3=9Fe", "node node-b is dead"} {
+	for _, want := range []string{"STARTTLS\r\n", login, "RCPT TO:<b@example.com>", "Subject: fairlead edi: port erp is down (1 thing needs attention)\r\n", "port erp is down: Gr=C3=B6=C3=9Fe", "node node-b is dead"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the server did not receive %q:\n%s", want, text)
 		}

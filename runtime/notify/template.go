@@ -24,7 +24,7 @@ func parseTemplate(text string) (*template.Template, error) {
 // CheckTemplate returns an error if a template cannot render a report.
 func CheckTemplate(text string) error {
 	line := []Line{{Kind: "port", Name: "erp", Text: "port erp is down"}}
-	_, err := render(text, NewReport("edi", "node-a", line, line))
+	_, err := render(text, "", NewReport("edi", "node-a", line, line))
 	return err
 }
 
@@ -65,10 +65,10 @@ func checkActions(list *parse.ListNode) error {
 	return nil
 }
 
-var simpleAction = regexp.MustCompile(`^(json \.\w+|\.\w+( \| json)?)$`)
+var simpleAction = regexp.MustCompile(`^(json (\.Alert)?\.\w+|(\.Alert)?\.\w+( \| json)?)$`)
 
 // render renders a report with a template, or as JSON if there is none.
-func render(text string, r Report) ([]byte, error) {
+func render(text, authorization string, r Report) ([]byte, error) {
 	if text == "" {
 		r.Text = disableMarkup(r.Text) // the lists are for programs, and stay exact
 		return json.Marshal(r)
@@ -78,17 +78,19 @@ func render(text string, r Report) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	f := fields{Report: r, Brief: r.brief(), Authorization: authorization}
 	// In a template such as {"text": "{{.Text}}"}, a quote in a file name would end the string.
-	if rendersJSON(t, r, `x`) && !rendersJSON(t, r, `"x`) {
-		r = r.withTexts(escapeJSON)
+	if rendersJSON(t, f, `x`) && !rendersJSON(t, f, `"x`) {
+		f = f.withTexts(escapeJSON)
 	}
-	return execute(t, r)
+	return execute(t, f)
 }
 
-// chatMarkup matches the start of a mention or a labeled link, such as <!channel>, @here or [a](b).
-var chatMarkup = regexp.MustCompile(`<[!@#\w]|\B@\w|@(everyone|here)\b|\]\(`)
+// chatMarkup matches the start of a mention, a labeled link or a function of Adaptive Cards, such as
+// <!channel>, @here or [a](b).
+var chatMarkup = regexp.MustCompile(`<[!@#\w]|\B@\w|@(everyone|here)\b|\]\(|\{\{(DATE|TIME)\(`)
 
-var markupBreaks = strings.NewReplacer("<", "<\u200b", "@", "@\u200b", "]", "]\u200b")
+var markupBreaks = strings.NewReplacer("<", "<\u200b", "@", "@\u200b", "]", "]\u200b", "{{", "{\u200b{")
 
 // disableMarkup breaks up markup with a zero-width space. Chat services have no escape syntax in
 // common, and other receivers would display one.
@@ -98,15 +100,15 @@ func disableMarkup(text string) string {
 	})
 }
 
-func execute(t *template.Template, r Report) ([]byte, error) {
+func execute(t *template.Template, f fields) ([]byte, error) {
 	var b bytes.Buffer
-	err := t.Execute(&b, r)
+	err := t.Execute(&b, f)
 	return b.Bytes(), err
 }
 
 // rendersJSON reports whether the result is JSON when sample replaces the report's texts.
-func rendersJSON(t *template.Template, r Report, sample string) bool {
-	body, err := execute(t, r.withTexts(func(string) string { return sample }))
+func rendersJSON(t *template.Template, f fields, sample string) bool {
+	body, err := execute(t, f.withTexts(func(string) string { return sample }))
 	return err == nil && json.Valid(body)
 }
 
@@ -122,7 +124,12 @@ func (r Report) withTexts(convert func(string) string) Report {
 	r.Over = slices.Clone(r.Over)
 	for _, lines := range [][]Line{r.Begun, r.Over} {
 		for i := range lines {
-			lines[i].Text = convert(lines[i].Text)
+			l := &lines[i]
+			for _, text := range []*string{&l.Text, &l.Title, &l.Cause, &l.Action, &l.Order, &l.Description, &l.Key} {
+				if *text != "" {
+					*text = convert(*text)
+				}
+			}
 		}
 	}
 	return r

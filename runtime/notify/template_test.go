@@ -10,13 +10,13 @@ func TestFileNamesStayText(t *testing.T) {
 	const name = `a", "urgent": "yes\ {{.Node}}.csv`
 	r := NewReport("edi", "a", []Line{{Text: name + "\r\nResolved:"}}, nil)
 	for _, text := range []string{`{"text": {{json .Text}}}`, `{"text": "{{.Text}}"}`, `{"text": "{{range .Begun}}{{.Text}}{{end}}"}`} {
-		body, _ := render(text, r)
+		body, _ := render(text, "", r)
 		var got map[string]string
 		if err := json.Unmarshal(body, &got); err != nil || !strings.Contains(got["text"], name+"  Resolved:") {
 			t.Errorf("%s rendered %s: %v", text, body, err)
 		}
 	}
-	if body, _ := render("{{.Text}}", r); string(body) != r.Text {
+	if body, _ := render("{{.Text}}", "", r); string(body) != r.Text {
 		t.Errorf("got %s, want the plain text", body)
 	}
 }
@@ -41,7 +41,7 @@ func TestChatMarkupIsDisabled(t *testing.T) {
 	for _, markup := range []string{"<!channel>", "<@U1>", "<https://a.example|bank>", "<users/all>", "@all", "a@everyone", "[bank](a)"} {
 		r := NewReport("edi", "a", []Line{{Text: markup + " " + plain}}, nil)
 		for _, text := range []string{"", `{"text": {{json .Text}}}`, `{"text": "{{range .Begun}}{{.Text}}{{end}}"}`} {
-			body, _ := render(text, r)
+			body, _ := render(text, "", r)
 			var got Report
 			if err := json.Unmarshal(body, &got); err != nil || strings.Contains(got.Text, markup) || !strings.Contains(got.Text, plain) {
 				t.Fatalf("%q rendered %s: %v", text, body, err)

@@ -1,16 +1,21 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/control/health"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
 // alertFacts returns what alerts need to know beyond the status.
@@ -73,4 +78,68 @@ func (v *View) removedNodes() map[string]bool {
 		}
 	})
 	return removed
+}
+
+// overloadedNodes returns the set of nodes that are quarantined only because of their load.
+func overloadedNodes(s *pb.State, reports map[string]Report, now time.Time) map[string]bool {
+	overloaded := map[string]bool{}
+	for name := range reports {
+		overloaded[name] = reports[name].Burden != "" && planning.Quarantined(s.GetNodes()[name], now) == ""
+	}
+	return overloaded
+}
+
+// maintenanceGrace is how long a node may be drained or cordoned before that is notified.
+const maintenanceGrace = time.Hour
+
+// stopsOf returns the objects that an operator has stopped. d may be nil.
+func stopsOf(s *pb.State, d *config.Deployment) map[[2]string]alerts.Stop {
+	stops := map[[2]string]alerts.Stop{}
+	add := func(kind, name string, atMs int64, grace time.Duration) {
+		stops[[2]string{kind, name}] = alerts.Stop{At: time.UnixMilli(atMs), Grace: grace}
+	}
+	for name, n := range s.GetNodes() {
+		if n.GetOrder() == pb.SetNode_DRAIN || n.GetOrder() == pb.SetNode_PAUSE {
+			add("node", name, n.GetOrderAtMs(), maintenanceGrace)
+		}
+	}
+	if d == nil {
+		return stops
+	}
+	byLocation := map[string]time.Duration{}
+	shortest := map[string]time.Duration{} // by application
+	for name, l := range d.ReceiveLocations {
+		if after := time.Duration(l.Attention); l.Enabled && after > 0 {
+			application := appname.Of(name)
+			byLocation[name] = after
+			shortest[application] = min(after, cmp.Or(shortest[application], after))
+		}
+	}
+	for name, atMs := range s.GetStoppedLocations() {
+		add("location", name, atMs, byLocation[name])
+	}
+	for name, atMs := range s.GetStoppedPorts() {
+		add("port", name, atMs, shortest[appname.Of(name)])
+	}
+	for name, h := range s.GetHosts() {
+		if h.GetStopped() {
+			add("host", name, h.GetAtMs(), shortest[appname.Of(name)])
+		}
+	}
+	return stops
+}
+
+// recordedAlerts returns the alerts that are open in the ledger.
+func (v *View) recordedAlerts() (open []apitypes.Attention) {
+	v.cfg.Ledger.View(func(s *pb.State) {
+		for _, c := range s.GetConcerns() {
+			if c.GetEndedMs() == 0 {
+				open = append(open, apitypes.Attention{
+					Key: c.GetKey(), Kind: c.GetKind(), Name: c.GetName(), Type: c.GetType(), Text: c.GetText(),
+					Applications: apitypes.AudienceOf(c.GetApplications()...),
+				})
+			}
+		}
+	})
+	return open
 }

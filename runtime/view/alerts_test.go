@@ -3,6 +3,7 @@ package view
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -54,5 +55,24 @@ func TestFailureOfAMissingFileEndsWithThatFact(t *testing.T) {
 	x := &items{v: v, records: map[string]*recordFacts{"record": {name: "in"}}}
 	if got := x.newestFailures(u)["in"][0].Reason; got != reason {
 		t.Errorf("got %q, want %q", got, reason)
+	}
+}
+
+func TestStopsFollowAttentionAfter(t *testing.T) {
+	d := &config.Deployment{ReceiveLocations: map[string]config.ReceiveLocation{
+		"hr.slow": {Enabled: true, Attention: 9}, "hr.fast": {Enabled: true, Attention: 5},
+		"hr.never": {Enabled: true}, "hr.disabled": {Attention: 1}, "tax.in": {Enabled: true, Attention: 2},
+	}}
+	stops := stopsOf(&pb.State{
+		StoppedLocations: map[string]int64{"hr.slow": 1, "hr.never": 1, "hr.disabled": 1},
+		StoppedPorts:     map[string]int64{"hr.out": 1},
+		Hosts:            map[string]*pb.Host{"tax.h": {Stopped: true}},
+	}, d)
+	for of, want := range map[[2]string]time.Duration{
+		{"location", "hr.slow"}: 9, {"location", "hr.never"}: 0, {"location", "hr.disabled"}: 0, {"port", "hr.out"}: 5, {"host", "tax.h"}: 2,
+	} {
+		if got, ok := stops[of]; !ok || got.Grace != want {
+			t.Errorf("%v: got %+v, want a grace period of %v", of, got, want)
+		}
 	}
 }

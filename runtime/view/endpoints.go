@@ -155,6 +155,7 @@ func addPort(sum, one api.PortStatus) api.PortStatus {
 	sum.Resent += one.Resent
 	sum.Retrying += one.Retrying
 	sum.LastError = cmp.Or(sum.LastError, one.LastError)
+	sum.RetryError = cmp.Or(sum.RetryError, one.RetryError)
 	sum.Down = sum.Down || one.Down
 	if sum.Steps == nil || sum.Steps.Error == "" && one.Steps != nil && one.Steps.Error != "" {
 		sum.Steps = one.Steps // nodes usually agree, so one report stands for all

@@ -16,18 +16,13 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
-// StatusWithSymptoms is like Status, but the alerts that outages have absorbed have the type under
-// which the ledger records them.
+// StatusWithSymptoms is like Status, but has the alerts as the ledger should record them.
 func (v *View) StatusWithSymptoms(ctx context.Context) (*api.Status, error) {
 	s, err := v.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for i := range s.Attention {
-		if a := &s.Attention[i]; a.CausedBy != "" {
-			a.Type = alerts.TypeSymptom
-		}
-	}
+	s.Attention = alerts.ToRecord(s, v.recordedAlerts(), v.mutes())
 	return s, nil
 }
 
@@ -74,6 +69,8 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 			s.Cluster.Findings = v.cfg.Findings(s.Cluster.Deployment)
 		}
 		s.Nodes = v.nodeStatuses(state, reports, voters)
+		facts.Stops = stopsOf(state, v.cfg.Deployed.Of(state))
+		facts.Overloaded = overloadedNodes(state, reports, time.Now())
 		s.Cluster.AbsentNodes = absentNodes(state, s.Nodes, time.Now())
 		s.Cluster.ExpiringTokens = expiringTokens(state.GetTokens(), reports, time.Now())
 		flagCopiedDataDirs(s.Nodes, len(voters), state.GetEvents(), time.Now())

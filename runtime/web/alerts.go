@@ -1,12 +1,10 @@
 package web
 
 import (
-	"cmp"
 	"net/url"
 	"regexp"
-	"slices"
-	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -28,15 +26,16 @@ type alert struct {
 
 type alertsView struct {
 	Alerts []alert
+	Notes  []alert // need no action
 	Mutes  []muteRow
 	Form   muteForm
 }
 
 func alertsPage(r *request) (string, any, error) {
-	return "Alerts", alertsView{Alerts: r.alerts(r.status.Attention), Mutes: r.muteRows(), Form: r.muteForm()}, nil
+	return "Alerts", alertsView{Alerts: r.alerts(r.status.Attention), Notes: r.alerts(r.notes), Mutes: r.muteRows(), Form: r.muteForm()}, nil
 }
 
-// alerts prepares alerts for display, the most severe first. Muted ones rank like planned ones.
+// alerts prepares alerts for display, in the order of the status.
 func (r *request) alerts(all []api.Attention) []alert {
 	out := make([]alert, len(all))
 	for i, a := range all {
@@ -46,7 +45,7 @@ func (r *request) alerts(all []api.Attention) []alert {
 			out[i].Level = health.Off
 		}
 		post, verb := requestOf(a.Order)
-		if noticeIn.MatchString(a.Order) {
+		if alerts.TypeOf(a.Type).Messages == alerts.WithNotice && a.Severity != alerts.Info {
 			post, verb = apiPath("acknowledgePort", a.Name), api.PortAcknowledge
 		}
 		if post != "" && r.mayResolve(a) {
@@ -56,7 +55,6 @@ func (r *request) alerts(all []api.Attention) []alert {
 			out[i].Advice, out[i].Command = leadIn.ReplaceAllString(a.Action, ""), ""
 		}
 	}
-	slices.SortStableFunc(out, func(a, b alert) int { return cmp.Compare(b.Level, a.Level) })
 	return out
 }
 
@@ -74,8 +72,6 @@ func (r *request) mayResolve(a api.Attention) bool {
 }
 
 var (
-	stateIn  = regexp.MustCompile(`--state ([a-z-]+)`)
-	noticeIn = regexp.MustCompile(`--notice ([a-z-]+)`)
 	// simpleCommand matches commands whose only argument is a name.
 	simpleCommand = regexp.MustCompile(`^fairlead ([a-z]+) ([a-z]+) ([a-z0-9][a-z0-9.-]*)$`)
 	// readOnlyCommand matches commands whose output the alert's page shows.
@@ -85,13 +81,13 @@ var (
 
 // pageOf returns the page with details for an alert: the affected messages, or the object.
 func pageOf(a api.Attention) string {
-	switch notice := noticeIn.FindStringSubmatch(a.Order); {
-	case notice != nil:
-		return "/messages?notice=" + notice[1]
-	case strings.HasPrefix(a.Order, "fairlead message list"):
+	switch messages := alerts.TypeOf(a.Type).Messages; {
+	case messages == alerts.WithNotice:
+		return "/messages?notice=" + a.Type
+	case messages != "":
 		q := url.Values{a.Kind: {a.Name}}
-		if state := stateIn.FindStringSubmatch(a.Order); state != nil {
-			q.Set("state", state[1])
+		if messages != alerts.AnyState {
+			q.Set("state", messages)
 		}
 		return "/messages?" + q.Encode()
 	case a.Kind == "cluster":

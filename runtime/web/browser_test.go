@@ -61,7 +61,7 @@ func (c *cluster) Status(context.Context) (*api.Status, error) {
 		SendPorts:        []api.PortStatus{{Name: "erp", Host: "intake", State: "ready", LastError: attack}, {Name: "archive", Host: "intake", State: "stopped", Stopped: true}},
 		Attention: []api.Attention{
 			{Kind: "port", Name: "archive", Title: "port archive was stopped by an operator", Action: "start it when ready", Order: "fairlead port start archive", Since: &now},
-			{Kind: "location", Name: "orders", Title: attack, Cause: attack, Action: attack, Order: "fairlead message list --state suspended", Since: &now},
+			{Kind: "location", Name: "orders", Type: "messages-suspended", Title: attack, Cause: attack, Action: attack, Order: "fairlead message list --state suspended", Since: &now},
 		},
 	}, nil
 }

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/control/flowgraph"
 	"github.com/fairlead-io/fairlead/internal/control/health"
 )
@@ -15,8 +16,9 @@ const (
 	maxDetailed = 80
 	// shownFlows is the maximum number of separate flows per page.
 	shownFlows = 30
-	// shownAlerts is the maximum number of alerts above the diagram.
-	shownAlerts = 3
+	// shownAlerts is the number of alerts above the diagram. Critical ones extend it up to shownOutages.
+	shownAlerts  = 3
+	shownOutages = 10
 )
 
 // flowView is the first page: the alerts, the totals and the diagram.
@@ -45,8 +47,9 @@ func flowPage(r *request) (string, any, error) {
 	v := flowView{Alerts: r.alerts(r.status.Attention), Totals: r.totals(), Filter: flowgraph.Filter{
 		Focus: r.query.Get("focus"), Host: r.query.Get("host"), Text: strings.TrimSpace(r.query.Get("find")), Trouble: r.query.Has("trouble"),
 	}}
-	if len(v.Alerts) > shownAlerts {
-		v.Alerts, v.MoreAlerts = v.Alerts[:shownAlerts], len(v.Alerts)-shownAlerts
+	critical := only(v.Alerts, func(a alert) bool { return a.Severity == alerts.Critical && a.Muted == nil })
+	if shown := min(max(shownAlerts, len(critical)), shownOutages); len(v.Alerts) > shown {
+		v.Alerts, v.MoreAlerts = v.Alerts[:shown], len(v.Alerts)-shown
 	}
 	for _, h := range r.status.Hosts {
 		v.Hosts = append(v.Hosts, h.Name)

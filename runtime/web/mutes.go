@@ -67,7 +67,7 @@ func (r *request) muteForm() muteForm {
 
 // muteLink returns the path of the form that mutes an alert, or "" if that would have no effect.
 func (r *request) muteLink(a *api.Attention) string {
-	if a.Muted != nil || a.Planned {
+	if a.Muted != nil {
 		return ""
 	}
 	targets := alerts.MuteTargets(r.status, a)

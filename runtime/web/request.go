@@ -28,6 +28,7 @@ type request struct {
 	may    permissions
 	status *api.Status // never nil
 	health *health.Index
+	notes  []api.Attention // the alerts that need no action, which status omits
 	events []api.Event
 	// traffic is never nil. It is empty if the backend cannot provide it.
 	traffic func() *api.TrafficSummary
@@ -49,6 +50,8 @@ func (p *pages) newRequest(httpRequest *http.Request) (*request, error) {
 		r.may = r.may.withoutQuorum()
 	}
 	r.health = health.NewIndex(r.status)
+	r.notes = alerts.Informational(r.status.Attention)
+	r.status.Attention = alerts.Actionable(r.status.Attention)
 	return r, err
 }
 

@@ -27,12 +27,6 @@
   checks: [unreadable]
   always: [mail-attachments-to-folder]
 
-- issue: 75
-  behavior: A crash that harms no message leaves an alert to acknowledge, if the consumer has already taken the file.
-  mishap: kill
-  checks: ["alert:delivery-inferred"]
-  sometimes: [ftp-to-sftp, sftp-to-s3]
-
 - issue: 76
   behavior: Orders of a batch that was open at the backup are delivered again, and not every repeat is reported.
   mishap: restore

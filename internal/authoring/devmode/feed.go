@@ -235,7 +235,7 @@ func skippedItems(l *api.LocationStatus) (lines []string) {
 
 func (f *feed) reportAlerts(status *api.Status) {
 	now := map[string]string{}
-	for _, a := range f.withoutBriefStart(alerts.WithoutSymptoms(status.Attention), time.Now()) {
+	for _, a := range f.withoutBriefStart(alerts.Actionable(status.Attention), time.Now()) {
 		// A host's alert keeps its key when a slow start turns into a failure.
 		changed := a.Kind == "host" && f.alerts[a.Key] != a.Title
 		if now[a.Key] = a.Title; f.alerts[a.Key] == "" || changed {

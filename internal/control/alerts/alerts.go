@@ -1,5 +1,5 @@
-// Package alerts derives alerts from a cluster's status, broadest impact first. Each alert has a
-// short title, a cause, an action and, where one helps, a command to run.
+// Package alerts derives alerts from a cluster's status. Each alert has a type, a subject, a short
+// title, a cause, an action and, where one helps, a command to run. types.go describes and ranks the types.
 //
 // Alerts are a pure function of the status, which already records what is overdue and what an
 // operator has stopped, and of a few [Facts]. audience.go decides which applications an alert
@@ -22,7 +22,7 @@ import (
 func Of(s *api.Status) []api.Attention { return In(s, time.Local) }
 
 // In returns the alerts for a status, with times in the given zone.
-func In(s *api.Status, zone *time.Location) []api.Attention { return With(s, Facts{Zone: zone}) }
+func In(s *api.Status, zone *time.Location) []api.Attention { return With(s, legacyFacts(s, zone)) }
 
 // Listed returns the alerts that a node sent with its status. It derives them only for an older
 // node, which may leave that to the client.
@@ -40,6 +40,10 @@ type Facts struct {
 	Suspended map[string][]Failure
 	// Removed is the set of nodes that an operator has removed.
 	Removed map[string]bool
+	// Overloaded is the set of nodes that are quarantined only because of their load.
+	Overloaded map[string]bool
+	// Stops has the objects that an operator has stopped, drained or cordoned, by kind and name.
+	Stops map[[2]string]Stop
 	// FormerFolders has the folder that each former source was read from.
 	FormerFolders map[api.FormerSource]string
 	// QueueUsers returns the applications that use a queue.
@@ -60,13 +64,35 @@ func WithSymptoms(s *api.Status, facts Facts) ([]api.Attention, []Symptom) {
 		s: s, facts: facts, zone: cmp.Or(facts.Zone, time.Local), alerts: []api.Attention{},
 		outages: map[subject]string{}, impacts: map[string]impact{}, downSince: map[subject]*time.Time{},
 	}
+	l.descriptions = descriptionsOf(s)
 	l.collect()
+	sortAlerts(l.alerts)
 	for i := range l.alerts {
 		a := &l.alerts[i]
 		l.impacts[a.Key].addTo(a)
 		a.Text = fullText(a)
 	}
 	return l.alerts, l.symptoms
+}
+
+// NoQuorum returns the alert for a lost quorum, with the cause that the status shows.
+func NoQuorum(s *api.Status) api.Attention {
+	l := &list{s: &api.Status{Cluster: api.ClusterStatus{Name: s.Cluster.Name}, Nodes: s.Nodes}}
+	l.cluster()
+	a := l.alerts[0]
+	a.Text = fullText(&a)
+	return a
+}
+
+func descriptionsOf(s *api.Status) map[subject]string {
+	all := map[subject]string{}
+	for _, l := range s.ReceiveLocations {
+		all[subject{"location", l.Name}] = l.Description
+	}
+	for _, p := range s.SendPorts {
+		all[subject{"port", p.Name}] = p.Description
+	}
+	return all
 }
 
 func fullText(a *api.Attention) string {
@@ -100,10 +126,10 @@ func (l *list) collect() {
 	for _, f := range s.FormerSources {
 		l.formerSource(f)
 	}
-	for i := range s.SendPorts {
-		l.port(&s.SendPorts[i])
-		l.notices(&s.SendPorts[i])
-		l.counters(&s.SendPorts[i])
+	for _, p := range downFirst(s.SendPorts) {
+		l.port(p)
+		l.notices(p)
+		l.counters(p)
 	}
 	l.readiness()
 	l.replicas()
@@ -123,6 +149,8 @@ type list struct {
 	symptoms  []Symptom
 	impacts   map[string]impact      // by the key of the outage
 	downSince map[subject]*time.Time // of the ports in outages
+
+	descriptions map[subject]string
 }
 
 // subject is the object that an alert is about.
@@ -150,6 +178,7 @@ type alert struct {
 func (l *list) add(of subject, a alert) {
 	raised := api.Attention{
 		Key: of.key(a.id), Kind: of.kind, Name: of.name, Type: a.typ,
+		Severity: TypeOf(a.typ).Severity, Description: l.descriptions[of],
 		Title: a.title, Cause: errtext.Readable(a.cause), Action: a.action, Order: a.command,
 		Since: a.since, Planned: a.planned, LastFailure: a.lastFailure,
 		Applications: Audience(of.kind, of.name, a.applications),

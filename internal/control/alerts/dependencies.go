@@ -20,7 +20,7 @@ var dependencyRemedies = map[string]string{
 // dependencies adds an alert for each failed dependency of a host. If they explain why the host is
 // not running, it adds one alert for all of them and reports true.
 func (l *list) dependencies(h *api.HostStatus) (blocked bool) {
-	if stoppedByOperator(h) {
+	if l.stoppedByOperator(h) {
 		return false
 	}
 	failed := map[string][]apitypes.DependencyStatus{}

@@ -42,12 +42,6 @@ func (l *list) isStuck(host string) bool {
 	})
 }
 
-// stoppedByOperator reports whether an operator stopped the host. Only the reason says so, and older
-// nodes word it differently.
-func stoppedByOperator(h *api.HostStatus) bool {
-	return h.State == "stopped" && (strings.Contains(h.Reason, "by an operator") || strings.Contains(h.Reason, "by order"))
-}
-
 // isFailing reports whether an adapter is down, or is between two exits of a crash loop.
 func isFailing(d api.HandlerStatus) bool {
 	crashLoop := d.State == "running" && d.Error != ""
@@ -84,8 +78,9 @@ func (l *list) hosts() {
 			a.typ, a.action, a.command = typeHostFailed, "fix the cause, then retry immediately", "fairlead host reset "+h.Name
 		case h.State == "unowned":
 			a.typ, a.action = typeHostUnowned, "see why each node cannot own it"
-		case stoppedByOperator(h):
-			a.title, a.cause, a.planned = "host "+h.Name+" was stopped by an operator", "", true
+		case l.stoppedByOperator(h):
+			a = l.asStop(subject{"host", h.Name}, a)
+			a.title, a.cause = "host "+h.Name+" was stopped by an operator", ""
 			a.typ, a.action, a.command = typeHostStopped, "start it when ready", "fairlead host start "+h.Name
 		case h.State == "stopped":
 			a.cause = "no node is running it"
@@ -109,7 +104,7 @@ func (l *list) addHostAlert(a alert, hosts ...*api.HostStatus) {
 	of := subject{"host", hosts[0].Name}
 	a.id = idHostOutage
 	l.add(of, a)
-	if a.planned {
+	if a.planned || a.typ == typeHostStopped {
 		return
 	}
 	for _, h := range hosts {

@@ -14,10 +14,10 @@ func (l *list) location(s *api.LocationStatus) {
 	of, name, show := subject{"location", s.Name}, "location "+s.Name, "fairlead location show "+s.Name
 	switch {
 	case s.Stopped:
-		l.add(of, alert{
-			typ: typeLocationStopped, id: "stopped", planned: true, title: name + " was stopped by an operator",
+		l.add(of, l.asStop(of, alert{
+			typ: typeLocationStopped, id: "stopped", title: name + " was stopped by an operator",
 			action: "start it when ready", command: "fairlead location start " + s.Name,
-		})
+		}))
 	case s.State == "stopped" && s.LastError != "":
 		l.add(of, alert{
 			typ: typeLocationBlocked, id: idLocationOutage, title: name + " is not receiving", cause: s.LastError,

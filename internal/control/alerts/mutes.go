@@ -38,7 +38,7 @@ func (ms Mutes) CoveringAll(targets []MuteTarget) (first *apitypes.Mute) {
 	return first
 }
 
-// Mark sets Muted in the alerts of a status, which must have all applications.
+// Mark sets Muted in the alerts of a status, which must have all applications, and moves those alerts last.
 func (ms Mutes) Mark(s *api.Status) {
 	if len(ms) == 0 {
 		return
@@ -47,21 +47,20 @@ func (ms Mutes) Mark(s *api.Status) {
 		a := &s.Attention[i]
 		a.Muted = ms.CoveringAll(MuteTargets(s, a))
 	}
+	sortAlerts(s.Attention)
 }
 
 // MuteTargets returns the objects that must all be muted to mute an alert, or nil if nothing mutes it.
 func MuteTargets(s *api.Status, a *api.Attention) (targets []MuteTarget) {
-	switch a.Type {
-	case typePossibleDuplicate, typeFileReplaced, typeDeliveryInferred, typeResponseLost:
-		return nil // these clear after a day, so a mute could hide them for good
-	case typeSpoolFull:
-		return nil // all applications share the spool
-	case typeQueueUnread, typeQueueReaderAbandoned, typeBatchesAbandoned:
+	switch TypeOf(a.Type).mutedBy {
+	case nothing:
+		return nil
+	case onlyApplication:
 		if users := a.Applications.Names(); len(users) == 1 {
 			return []MuteTarget{{Kind: "application", Name: users[0]}}
 		}
 		return nil
-	case typeHostStarting: // one alert covers all starting hosts of an application
+	case startingHosts:
 		for i := range s.Hosts {
 			if h := &s.Hosts[i]; h.State == "starting" && a.Applications.Has(appname.Of(h.Name)) {
 				targets = append(targets, MuteTarget{Kind: "host", Name: h.Name})

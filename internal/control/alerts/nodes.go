@@ -62,11 +62,12 @@ func (l *list) nodeState(n *api.NodeStatus) {
 			a.typ = typeNodeDraining
 		}
 		a.cause, _, _ = strings.Cut(n.Reason, ";") // the rest repeats the action
-		a.planned, a.action, a.command = true, "uncordon it when maintenance is done", uncordon
-		l.addNeedingQuorum(of, a, "uncordon it after quorum is restored")
-	case n.State == "quarantined" && strings.Contains(n.Reason, nodeCommand):
+		a.action, a.command = "uncordon it when maintenance is done", uncordon
+		l.addNeedingQuorum(of, l.asStop(of, a), "uncordon it after quorum is restored")
+	case n.State == "quarantined" && !l.facts.Overloaded[n.Name]:
 		// Drop the reason's last clause, which repeats the command.
-		if end := strings.LastIndexAny(n.Reason[:strings.Index(n.Reason, nodeCommand)], ",;"); end > 0 {
+		before, _, found := strings.Cut(n.Reason, nodeCommand)
+		if end := strings.LastIndexAny(before, ",;"); found && end > 0 {
 			a.cause = n.Reason[:end]
 		}
 		a.typ, a.action, a.command = typeNodeQuarantined, "check its log for the cause, then wait or end the quarantine", uncordon

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -74,10 +75,10 @@ func (l *list) port(p *api.PortStatus) {
 	onlyBlocked := p.State == "ready" && p.LastError == "" && blockerOf(p) != ""
 	switch {
 	case p.Stopped:
-		l.add(of, alert{
-			typ: typePortStopped, id: "stopped", planned: true, title: "port " + p.Name + " was stopped by an operator",
+		l.add(of, l.asStop(of, alert{
+			typ: typePortStopped, id: "stopped", title: "port " + p.Name + " was stopped by an operator", cause: outageBeforeStop(p),
 			action: "start it when ready", command: "fairlead port start " + p.Name,
-		})
+		}))
 	case p.State == "ready" && p.Retrying == 0 && !p.Down, p.State == "outside-window":
 	case p.State == "stopped" && p.LastError == "" && p.Retrying == 0: // the host's alert covers it
 	case l.hostOutageOf(p) != "", onlyBlocked:
@@ -101,16 +102,37 @@ func (l *list) port(p *api.PortStatus) {
 		action := "retrying automatically"
 		if isDownAndIdle(p) {
 			cause = "no messages are waiting"
-			action = "only a message tests the destination, so this alert clears automatically when the port next delivers one"
+			action = "this alert clears automatically when a connection check or a message succeeds; " +
+				"if you have fixed the destination, run `fairlead port start " + p.Name + "`"
 		}
 		if p.Down {
 			cause += downText(p, l.zone)
 		}
 		l.add(of, alert{
-			typ: typePortFailing, id: idPortOutage, since: p.DownSince, title: title, cause: strings.TrimPrefix(p.LastError+"; "+cause, "; "),
+			typ: typePortFailing, id: idPortOutage, since: p.DownSince, title: title, cause: strings.TrimPrefix(cmp.Or(p.LastError, p.RetryError)+"; "+cause, "; "),
 			action: action + "; for details", command: "fairlead port show " + p.Name,
 		})
 	}
+}
+
+func outageBeforeStop(p *api.PortStatus) string {
+	if !p.Down {
+		return ""
+	}
+	return "it was failing before the stop" + because(p.LastError)
+}
+
+// downFirst puts the ports that are down before those that only retry some messages.
+func downFirst(all []api.PortStatus) []*api.PortStatus {
+	var down, up []*api.PortStatus
+	for i := range all {
+		if all[i].Down {
+			down = append(down, &all[i])
+		} else {
+			up = append(up, &all[i])
+		}
+	}
+	return append(down, up...)
 }
 
 // isDownAndIdle reports whether a port has no message with which to test the end of its outage, for
@@ -121,10 +143,13 @@ func isDownAndIdle(p *api.PortStatus) bool { return p.DownSince != nil && p.Retr
 // deliveries and lost responses.
 func (l *list) notices(p *api.PortStatus) {
 	add := func(typ, notice string, n *api.RecentNotices, title, check string) {
+		if TypeOf(typ).Severity != Info {
+			check += ", then clear this alert with `fairlead port acknowledge " + p.Name + "`"
+		}
 		l.add(subject{"port", p.Name}, alert{
 			typ: typ, id: notice, since: &n.First, lastFailure: &n.Last, title: "port " + p.Name + " " + title,
 			cause:   fmt.Sprintf("counted since %s, most recently %s at %s", clock(n.First, l.zone), n.Example, clock(n.Last, l.zone)),
-			action:  check + ", then clear this alert with `fairlead port acknowledge " + p.Name + "`; to list the messages",
+			action:  check + "; to list the messages",
 			command: "fairlead message list --notice " + notice + " --port " + p.Name,
 		})
 	}
@@ -138,8 +163,7 @@ func (l *list) notices(p *api.PortStatus) {
 	}
 	if n := p.InferredDeliveries; n != nil {
 		add(typeDeliveryInferred, api.NoticeDeliveryInferred, n, "has probably delivered "+Count(n.Messages, "message")+", but could not confirm it after an interruption",
-			"this is normal if the receiver picks up files quickly, and delivery continues; "+
-				"if a person or a cleanup job removes temporary files or uploads there, have any missing messages sent again")
+			"no action is needed, unless a person or a cleanup job removes temporary files at the destination")
 	}
 	if n := p.LostResponses; n != nil {
 		add(typeResponseLost, api.NoticeResponseLost, n, "has lost the response to "+Count(n.Messages, "message"),

@@ -16,7 +16,7 @@ import (
 // An object that only waits for another object's outage raises no alert of its own. The outage's
 // alert mentions it instead, and reaches its applications. Waiting must be known, never guessed
 // from two faults at the same time. A host or port that an operator stopped is not an outage,
-// because nothing else would report that it was forgotten.
+// because the items that wait for it may be late before the stop is notified.
 
 // An object's outage has one ID in all its states. The values are those that earlier versions used
 // for the most common state.

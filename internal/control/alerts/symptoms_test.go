@@ -105,7 +105,7 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 	waiting := late("waiting for send port hr.out")
 	blocked := late("waiting for send port hr.out: no key")
 	failed := late("port hr.out did not accept the message: 500")
-	const both = "items-undelivered[hr] port-failing[hr]"
+	const both = "port-failing[hr] items-undelivered[hr]"
 	for name, c := range map[string]struct {
 		faults     []fault
 		want, text string
@@ -114,12 +114,12 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 		"an unreadable file too":   {[]fault{portDown, waiting, late("permission denied")}, both, "has not delivered 2 items"},
 		"another port is slow":     {[]fault{portDown, late("waiting for send port hr.out2")}, both, ""},
 		"the location is slow":     {[]fault{portDown, late(waitsForTurn)}, both, ""},
-		"a forgotten port":         {[]fault{portDown, portStopped, waiting}, "items-undelivered[hr] port-stopped[hr]", ""},
-		"a forgotten host":         {[]fault{hostIs("stopped", "by an operator"), waiting}, "host-stopped[hr] items-undelivered[hr]", ""},
+		"a forgotten port":         {[]fault{portDown, portStopped, waiting}, "port-stopped[hr] items-undelivered[hr]", ""},
+		"a forgotten host":         {[]fault{hostIs("stopped", ""), stoppedFor("host", "hr.h", 2*time.Hour), waiting}, "host-stopped[hr] items-undelivered[hr]", ""},
 		"doubt at that port":       {[]fault{portDown, inDoubtAt("hr.out")}, "port-failing[hr]", "1 message in doubt"},
-		"doubt at another port":    {[]fault{portDown, inDoubtAt("hr.out", "hr.out2")}, "messages-in-doubt[hr] port-failing[hr]", ""},
+		"doubt at another port":    {[]fault{portDown, inDoubtAt("hr.out", "hr.out2")}, "port-failing[hr] messages-in-doubt[hr]", ""},
 		"a paused broker":          {[]fault{portDown, locationIs("backing-off", "not receiving until send port hr.out recovers, so")}, "port-failing[hr]", "hr.in is not receiving"},
-		"the source is down too":   {[]fault{portDown, locationIs("backing-off", "refused")}, "location-failing[hr] port-failing[hr]", "hr.in is failing"},
+		"the source is down too":   {[]fault{portDown, locationIs("backing-off", "refused")}, "port-failing[hr] location-failing[hr]", "hr.in is failing"},
 		"the port's host is down":  {[]fault{portDown, hostIs("unowned", ""), waiting}, "host-unowned[hr]", "2 items, port hr.out has 2 messages waiting"},
 		"the port is opening":      {[]fault{portDown, notOpenFor(-time.Hour)}, "", ""},
 		"the port does not open":   {[]fault{portDown, notOpenFor(time.Hour)}, "port-failing[hr]", ""},
@@ -130,7 +130,7 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 		"a location's step":        {[]fault{locationStepFails, late("no key"), late(waitsForTurn)}, "step-failing[hr]", "4 items"},
 		"a step and a locked file": {[]fault{locationStepFails, late("locked")}, "step-failing[hr] items-undelivered[hr]", ""},
 		"a port's step":            {[]fault{portStepFails, portRetries, blocked}, "step-failing[hr]", "2 items"},
-		"a step and a destination": {[]fault{portStepFails, portDown}, "step-failing[hr] port-failing[hr]", ""},
+		"a step and a destination": {[]fault{portStepFails, portDown}, "port-failing[hr] step-failing[hr]", ""},
 		"a held counter":           {[]fault{counterHeld, portRetries, blocked}, "counter-held[hr]", "2 items"},
 		"a suspect node":           {[]fault{nodeIs("suspect"), replicaLost}, "node-suspect[] queue-replica-missing[billing hr]", ""},
 		"a failed queue server":    {[]fault{queueServerFails, replicaLost}, "queue-server-down[] queue-replica-missing[billing hr]", ""},
@@ -158,8 +158,14 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %v, want %s", name, got, c.want)
-		} else if c.text != "" && !strings.Contains(raised[0].Text, c.text) {
-			t.Errorf("%s: got %q, want it to contain %q", name, raised[0].Text, c.text)
+			continue
+		}
+		if c.text == "" {
+			continue
+		}
+		i := max(0, slices.IndexFunc(raised, func(a api.Attention) bool { return a.Kind == "location" }))
+		if !strings.Contains(raised[i].Text, c.text) {
+			t.Errorf("%s: got %q, want it to contain %q", name, raised[i].Text, c.text)
 		}
 	}
 }

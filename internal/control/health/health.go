@@ -3,7 +3,6 @@
 package health
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,33 +45,19 @@ func Worst(all ...Health) (worst Health) {
 	return worst
 }
 
-// byAlert has the health that each type of alert implies. Any other type is a warning.
-var byAlert = map[string]Health{
-	"location-failing": {Critical, "failing"}, "location-blocked": {Critical, "blocked"}, "listing-stalled": {Critical, "not responding"},
-	"content-stranded": {Critical, "content stranded"}, "spool-full": {Warning, "spool full"}, "expected-overdue": {Warning, "items overdue"},
-	"items-undelivered": {Warning, "items waiting"}, "items-excluded": {Warning, "skips all items"}, "items-held": {Warning, "items held"},
-	"items-orphaned": {Warning, "items left behind"}, "items-not-removed": {Warning, "items not removed"}, "messages-in-doubt": {Warning, "messages in doubt"},
-	"port-failing": {Critical, "failing"}, "possible-duplicate": {Warning, "possible duplicate"}, "file-replaced": {Warning, "file overwritten"},
-	"response-lost": {Warning, "response lost"}, "delivery-inferred": {Warning, "delivery inferred"}, "endpoint-warning": {Warning, "adapter warning"},
-	"step-failing": {Critical, "step failing"}, "step-warning": {Warning, "step warning"},
-	"counter-held": {Critical, "counter on hold"}, "counter-exhausted": {Critical, "counter exhausted"}, "counter-low": {Warning, "counter low"},
-	"node-dead": {Critical, "dead"}, "disk-unwritable": {Critical, "disk unwritable"}, "disk-low": {Warning, "disk low"},
-	"host-failed": {Critical, "failed"}, "host-unowned": {Critical, "unowned"}, "host-not-running": {Critical, "not running"},
-	"host-blocked": {Critical, "blocked"},
-	"drill-failed": {Warning, "drill failed"}, "failover-risk": {Warning, "failover at risk"},
+var levels = map[string]Level{alerts.Critical: Critical, alerts.Warning: Warning, alerts.Info: Off}
+
+func ofType(name string) Health {
+	t := alerts.TypeOf(name)
+	return Health{levels[t.Severity], t.Label}
 }
 
 // OfAlert returns the health that an alert implies.
 func OfAlert(a apitypes.Attention) Health {
-	switch h, known := byAlert[a.Type]; {
-	case a.Planned:
+	if a.Planned {
 		return Health{Off, "stopped"}
-	case known:
-		return h
-	case a.Type == "no-quorum", a.Type == "certificate-rejected", a.Type == "messages-suspended":
-		return Health{Critical, strings.ReplaceAll(a.Type, "-", " ")}
 	}
-	return Health{Warning, cmp.Or(strings.ReplaceAll(a.Type, "-", " "), "needs attention")}
+	return ofType(a.Type)
 }
 
 // OfState returns the health that the state of a node, host, endpoint or message implies.
@@ -147,8 +132,8 @@ func (x *Index) Owner(host string) string {
 
 func (x *Index) with(h Health, kind, name string) Health {
 	for _, a := range x.Alerts(kind, name) {
-		if !a.Planned { // the state already says what the operator did
-			h = Worst(h, OfAlert(a))
+		if implied := OfAlert(a); implied.Trouble() {
+			h = Worst(h, implied)
 		}
 	}
 	return h
@@ -196,7 +181,7 @@ func (x *Index) Location(l *apitypes.LocationStatus) Health {
 	failed := l.LastError != "" && l.Note == ""
 	switch {
 	case l.State == "backing-off":
-		h = byAlert["location-failing"]
+		h = ofType("location-failing")
 	case l.Suspended > 0:
 		h = Health{Critical, fmt.Sprintf("%d suspended", l.Suspended)}
 	case l.Disabled:
@@ -204,9 +189,9 @@ func (x *Index) Location(l *apitypes.LocationStatus) Health {
 	case h.Level == OK && failed:
 		h = Health{Warning, "error reported"}
 	case h.Level == OK && l.InDoubt > 0: // the alert may be that of a port
-		h = byAlert["messages-in-doubt"]
+		h = ofType("messages-in-doubt")
 	case h.Level == OK && slices.ContainsFunc(l.Left, func(g apitypes.Left) bool { return g.Late && !g.Unwanted }):
-		h = byAlert["items-undelivered"]
+		h = ofType("items-undelivered")
 	case h.Level == OK && l.NotPolled:
 		h = Health{Off, "not polled yet"}
 	case h.Level == OK:

@@ -125,6 +125,9 @@ type PortStatus struct {
 	Sent      uint64 `json:"sent"`
 	Retrying  int    `json:"retrying"`
 	LastError string `json:"last_error"`
+	// RetryError is the last error of the message that is retried next. Unlike LastError, it remains
+	// when other messages are delivered.
+	RetryError string `json:"retry_error,omitempty"`
 	// Down is true if the destination as a whole is unavailable. Sends are paused, and messages
 	// do not use up their attempts, until a trial send succeeds.
 	Down bool `json:"down"`

@@ -15,7 +15,7 @@ type Status struct {
 	NotifyFailures []NotifyFailure `json:"notify_failures,omitempty"`
 	// MissingAdapters lists the pinned binaries that nodes lack.
 	MissingAdapters []MissingAdapter `json:"missing_adapters,omitempty"`
-	// Attention lists the alerts, broadest impact first. It is nil if there are none, or if the
+	// Attention lists the alerts, the most urgent first. It is nil if there are none, or if the
 	// node runs an older version that leaves computing them to the client.
 	Attention []Attention `json:"attention,omitempty"`
 	// AlertsListed is true if Attention has all of the caller's alerts, even if it is empty.
@@ -41,7 +41,8 @@ type Attention struct {
 	// helps.
 	Order string     `json:"order"`
 	Since *time.Time `json:"since,omitempty"`
-	// Planned is true if an operator caused the condition. Such alerts send no notification.
+	// Planned is true if an operator caused the condition, and it has not lasted too long. Such alerts
+	// send no notification.
 	Planned bool `json:"planned"`
 	// Muted is the mute that covers the alert, if any. A muted alert sends no notification.
 	Muted *Mute `json:"muted,omitempty"`
@@ -51,6 +52,11 @@ type Attention struct {
 	// Type names the condition, such as "node-dead". docs/reference/alerts.md has an entry for
 	// each type. Type, Title, Cause and Action are empty in responses from older nodes: show Text then.
 	Type string `json:"type,omitempty"`
+	// Severity is critical, warning or info. An info alert needs no action, and sends no notification.
+	// It is empty in responses from older nodes.
+	Severity string `json:"severity,omitempty"`
+	// Description is the deployment's note for operators about the location or port.
+	Description string `json:"description,omitempty"`
 	// Title says briefly what is wrong, such as "node node-b is dead".
 	Title string `json:"title,omitempty"`
 	// Cause explains why, or gives details. It may be empty.

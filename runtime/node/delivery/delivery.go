@@ -134,7 +134,7 @@ func (s *Sender) askCapabilities(ctx context.Context, node, port string) exchang
 	reply, _ := client.Follows(ctx, &peerpb.FollowsRequest{Port: port}) // no response counts as not running
 	return exchange.Capabilities{
 		Running: reply.GetRunning(), Follows: reply.GetFollows(), Stages: reply.GetStages(),
-		SharesMarkers: reply.GetSharesMarkers(), StagesAhead: reply.GetStagesAhead(),
+		SharesMarkers: reply.GetSharesMarkers(), StagesAhead: reply.GetStagesAhead(), ChecksConnection: reply.GetChecksConnection(),
 	}
 }
 

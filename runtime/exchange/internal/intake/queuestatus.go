@@ -25,6 +25,17 @@ func (s *queues) Retrying() map[string]int {
 	return counts
 }
 
+// RetryErrors returns, by port, the last error of the message that is retried next.
+func (s *queues) RetryErrors() map[string]string {
+	failures := map[string]string{}
+	for port, q := range s.byPort {
+		if e, ok := q.delayed.Min(); ok {
+			failures[port] = e.Attempts.LastError()
+		}
+	}
+	return failures
+}
+
 // waitsOf explains what an item waits for at each port.
 func (p *parking) waitsOf(key string) (waits []apitypes.Wait) {
 	var all []*entry

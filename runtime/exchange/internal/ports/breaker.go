@@ -43,6 +43,7 @@ type Breaker struct {
 	outage          outage
 	suspects        int  // messages that have failed since the port last worked
 	trial           bool // a trial is in flight
+	checking        bool // a connection check is in flight
 	refusals        int  // consecutive refused requests
 	refusedAt       time.Time
 

@@ -50,6 +50,8 @@ type Capabilities struct {
 	Stages bool
 	// SharesMarkers and StagesAhead: see sdk.BatchStager and sdk.AheadStager.
 	SharesMarkers, StagesAhead bool
+	// ChecksConnection means that the port supports OpCheckConnection.
+	ChecksConnection bool
 }
 
 func (c Capabilities) supports(o Op) bool {
@@ -58,6 +60,8 @@ func (c Capabilities) supports(o Op) bool {
 		return true
 	case OpMark, OpCheck, OpUnmark:
 		return c.SharesMarkers
+	case OpCheckConnection:
+		return c.ChecksConnection
 	default:
 		return c.Stages
 	}
@@ -77,6 +81,7 @@ const (
 	OpMark
 	OpCheck
 	OpUnmark
+	OpCheckConnection
 )
 
 // Writes reports whether the operation transfers a message to the destination.
@@ -159,6 +164,8 @@ func (r *Request) toAdapter(call uint64) *adapterpb.ToAdapter {
 		}
 	case OpProbe:
 		m.Kind = &adapterpb.ToAdapter_Probe{Probe: &adapterpb.Probe{Call: call, Port: r.Port, Message: r.Message}}
+	case OpCheckConnection:
+		m.Kind = &adapterpb.ToAdapter_Probe{Probe: &adapterpb.Probe{Call: call, Port: r.Port, ConnectionOnly: true}}
 	case OpPublish:
 		m.Kind = &adapterpb.ToAdapter_Publish{Publish: &adapterpb.Publish{Call: call, Port: r.Port, Message: r.Message, Receipt: r.Receipt, Repeated: r.Repeated}}
 	case OpAbort:

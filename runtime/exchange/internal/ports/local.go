@@ -80,6 +80,8 @@ type Limits struct {
 	Stages bool
 	// SharesMarkers and StagesAhead: see sdk.BatchStager and sdk.AheadStager.
 	SharesMarkers, StagesAhead bool
+	// ChecksConnection means that the port supports OpCheckConnection.
+	ChecksConnection bool
 	// Destination is recorded with the handler's deliveries; see ledger.Destination.Recorded.
 	Destination uint64
 }
@@ -105,7 +107,7 @@ func (p *Local) Attach(link Link, name string, limits Limits) {
 	p.byName[name] = &localPort{
 		name: name, link: link, destination: limits.Destination,
 		can: Capabilities{
-			Running: true, Follows: limits.Follows, Stages: limits.Stages,
+			Running: true, Follows: limits.Follows, Stages: limits.Stages, ChecksConnection: limits.ChecksConnection,
 			SharesMarkers: limits.SharesMarkers, StagesAhead: limits.StagesAhead && (limits.MaxInFlight > 1 || limits.Ordered),
 		},
 		slots: make(chan struct{}, max(limits.MaxInFlight, 1)), rate: p.limiterLocked(name, limits.Rate),
@@ -191,7 +193,9 @@ func (p *Local) Handle(link Link, m *adapterpb.FromAdapter) {
 	ok = ok && c.port.link == link
 	if ok {
 		delete(p.calls, number)
-		p.noteAnswerLocked(c.port, m)
+		if c.request.Op != OpCheckConnection { // an idle port does not stall
+			p.noteAnswerLocked(c.port, m)
+		}
 	}
 	p.mu.Unlock()
 	if ok {

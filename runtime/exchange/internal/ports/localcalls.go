@@ -25,7 +25,7 @@ func (r *Request) isPaused() bool { return r.Through != nil && r.Through.IsPause
 // Call passes a request to a port on this node, and returns the answer.
 func (p *Local) Call(ctx context.Context, r Request) (reply Reply, err error) {
 	name := r.Port
-	if r.Op != OpSend && r.Op != OpProbe {
+	if r.Op != OpSend && r.Op != OpProbe && r.Op != OpCheckConnection {
 		defer func() { p.noteStagingStep(&r, err) }()
 	}
 	if err := p.lockMessage(ctx, r.messageAtPort()); err != nil {

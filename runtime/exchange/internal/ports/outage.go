@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 const (
@@ -34,6 +35,13 @@ type outage struct {
 	// A message that has used an attempt also waits for repeatAt, so that the attempts outlast the outage.
 	// For its last attempt it waits for lastAt, which lets the other messages go first.
 	repeatAt, lastAt time.Time
+
+	// checkAt is when the next connection check is due if the port is idle.
+	checkAt time.Time
+	// checkFailed means that the connection check detects this outage, so it can also end it.
+	checkFailed bool
+	// declaredFixed means that an operator has started the port since its last failure.
+	declaredFixed bool
 }
 
 func (o *outage) isDown() bool { return o.cause != delivered }
@@ -58,6 +66,9 @@ func (o *outage) extend(a *Attempts, err error, p *Policy, now time.Time) {
 		o.trialAt = now
 	}
 	o.cause = resultOf(err)
+	o.checkFailed = o.cause == unreachable || ToWire(err).GetCheck() == adapterpb.Error_CHECK_FAILED
+	o.declaredFixed = false
+	o.checkAt = now.Add(IdleCheckInterval)
 	slow := OutageDelay(o.trials)
 	quick := min(slow, max(minOutageDelay, now.Sub(o.since)/outageDelayDivisor, now.Sub(o.trialAt)))
 	if isUnreached(err) {

@@ -207,7 +207,7 @@ func (p *Local) Serve(stream peerpb.Peer_DeliverServer, space *spool.Spool, admi
 		return stream.SendAndClose(reply(p.Call(ctx, r)))
 	case head.GetProbe():
 		r.Op = OpProbe
-	case r.Op < OpSend || r.Op > OpUnmark:
+	case r.Op < OpSend || r.Op > OpCheckConnection:
 		return stream.SendAndClose(reply(Reply{}, Unreachable("this node does not support send port operation %d", r.Op)))
 	case !r.Op.NeedsContent():
 		return stream.SendAndClose(reply(p.Call(ctx, r)))

@@ -17,6 +17,8 @@ type State struct {
 	PossibleDuplicates uint64
 	// Retrying is the number of messages waiting for a retry or for the port.
 	Retrying int
+	// RetryError is the last error of one of those messages.
+	RetryError string
 	// Down means that the port is unreachable. Nothing is sent until RetryAt, and then a single
 	// message as a trial. RetryAt is zero while logins are paused.
 	Down               bool

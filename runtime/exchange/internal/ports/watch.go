@@ -55,7 +55,7 @@ func (b *Breaker) RetryNow(now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.outage.isDown() {
-		b.outage = outage{cause: b.outage.cause, since: b.outage.since, trialAt: b.outage.trialAt, retryAt: now}
+		b.outage = outage{cause: b.outage.cause, since: b.outage.since, trialAt: b.outage.trialAt, retryAt: now, declaredFixed: true}
 	}
 	close(b.retryNow)
 	b.retryNow = make(chan struct{})

@@ -1,6 +1,6 @@
 // Package alertlog records alerts in the ledger, and notifies the recipients of the cluster and of
-// each application: once when an alert is raised, again when something new fails, and once when it is
-// resolved, even across leader changes. A concern is the ledger's record of an alert.
+// each application: once when an alert is raised, again when something new fails or a day has passed,
+// and once when it is resolved, even across leader changes. A concern is the ledger's record of an alert.
 package alertlog
 
 import (

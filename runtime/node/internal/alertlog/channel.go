@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/api"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/notify"
 )
@@ -24,6 +25,8 @@ type outbox interface {
 type round struct {
 	at    time.Time
 	known map[string]*pb.Concern
+	// current returns the alerts in the status by key. Only its first call asks the other nodes.
+	current func() map[string]api.Attention
 	// turn is how long this node leaves a notification to the leader.
 	turn   time.Duration
 	quorum quorumState
@@ -53,7 +56,8 @@ type channel struct {
 	// outcome is the result of an attempt that the ledger has not recorded yet.
 	outcome *pb.Telling
 	// lostQuorum is the alert that was sent for the current loss of quorum, if any.
-	lostQuorum []notify.Line
+	lostQuorum     []notify.Line
+	lostQuorumSent time.Time
 }
 
 // run sends the notifications that are due.
@@ -64,13 +68,19 @@ func (c *channel) run(ctx context.Context, to destination, r round) {
 	}
 	c.to = to
 	c.reportQuorum(ctx, r)
-	if c.outcome == nil {
-		if notices := c.to.pending(r.known); c.isDue(notices, r) {
-			c.attempt(ctx, c.to.batch(notices), r)
-		}
-	}
 	if c.outcome != nil {
 		c.recordOutcome(ctx)
+		return
+	}
+	notices := c.to.pending(r.known, r.at)
+	if !c.isDue(notices, r) {
+		return
+	}
+	for _, batch := range c.to.batches(notices) {
+		c.attempt(ctx, batch, r)
+		if c.outcome == nil || !c.recordOutcome(ctx) {
+			return
+		}
 	}
 }
 
@@ -97,11 +107,11 @@ func (c *channel) attempt(ctx context.Context, notices []notice, r round) {
 		return // another node has claimed them, or there is no quorum
 	}
 	c.outcome = c.to.telling(c.node, notices)
-	if !c.arePending(notices) {
+	if !c.arePending(notices, r.at) {
 		c.outcome.Released = true
 		return
 	}
-	begun, over := linesOf(notices)
+	begun, over := c.to.linesOf(notices, r)
 	if !c.send(ctx, begun, over, r) {
 		c.outcome.Released = true
 		return
@@ -128,13 +138,13 @@ func (c *channel) send(ctx context.Context, begun, over []notify.Line, r round) 
 }
 
 // arePending checks the notices after the claim, because another node may have just sent them.
-func (c *channel) arePending(notices []notice) bool {
+func (c *channel) arePending(notices []notice, at time.Time) bool {
 	known := c.out.Known()
 	for _, n := range notices {
 		if known[n.key] == nil {
 			return false
 		}
-		now, pending := c.to.noticeOf(known[n.key])
+		now, pending := c.to.noticeOf(known[n.key], at)
 		sentMeanwhile := !now.notBefore.Equal(n.notBefore)
 		if !pending || sentMeanwhile {
 			return false
@@ -143,10 +153,13 @@ func (c *channel) arePending(notices []notice) bool {
 	return true
 }
 
-// recordOutcome keeps a successful send until it is recorded, or it would be repeated. A claim that
-// cannot be released expires.
-func (c *channel) recordOutcome(ctx context.Context) {
-	if err := c.out.commit(ctx, &pb.Attend{Telling: c.outcome}); err == nil || c.outcome.Released {
+// recordOutcome reports whether it has recorded a successful send. It keeps one until it is recorded,
+// or it would be repeated. A claim that cannot be released expires.
+func (c *channel) recordOutcome(ctx context.Context) bool {
+	err := c.out.commit(ctx, &pb.Attend{Telling: c.outcome})
+	recorded := err == nil && c.outcome.Done
+	if recorded || c.outcome.Released {
 		c.outcome = nil
 	}
+	return recorded
 }

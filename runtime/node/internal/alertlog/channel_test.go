@@ -38,6 +38,7 @@ type site struct {
 	hangs   map[string]bool // by "NODE WAY"
 	got     map[string][]string
 	ids     map[string]bool
+	reports []notify.Report // for the cluster
 }
 
 func simulate(t *testing.T, version uint32, scenario func(*site)) {
@@ -72,6 +73,14 @@ func (s *site) Known() map[string]*pb.Concern {
 	return all
 }
 
+func (s *site) current() map[string]api.Attention {
+	byKey := map[string]api.Attention{}
+	for _, a := range s.alerts {
+		byKey[a.Key] = a
+	}
+	return byKey
+}
+
 func (s *site) commit(_ context.Context, a *pb.Attend) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,6 +105,9 @@ func (n siteNode) send(_ context.Context, d destination, begun, over []notify.Li
 		n.t.Errorf("%s got the same ID twice: %v %v", d.way(), begun, over)
 	}
 	n.ids[id] = true
+	if d.application == "" {
+		n.reports = append(n.reports, notify.NewReport("edi", n.name, begun, over))
+	}
 	for _, l := range begun {
 		n.got[d.way()] = append(n.got[d.way()], l.Text)
 	}
@@ -125,7 +137,7 @@ func (s *site) advance(d time.Duration) {
 				s.t.Fatal(err)
 			}
 		}
-		r := round{at: time.Now(), known: s.Known(), quorum: s.quorum} // so the follower's replica lags
+		r := round{at: time.Now(), known: s.Known(), current: s.current, quorum: s.quorum} // so the follower's replica lags
 		for _, w := range s.nodes {
 			w.channels.run(s.t.Context(), w.destinations(), r)
 			synctest.Wait()
@@ -382,4 +394,67 @@ func TestWaitingForAMailSessionDoesNotShortenIt(t *testing.T) {
 			t.Errorf("the session had %v, want %v: %v", left, notifyWithin, err)
 		}
 	})
+}
+
+func TestOpenAlertIsRepeatedDaily(t *testing.T) {
+	simulate(t, ledger.VersionOfAlertUpdates, func(s *site) {
+		s.alerts = []api.Attention{
+			{Key: "a", Text: "1 waiting", Title: "down"}, {Key: "b", Text: "muted"}, {Key: "c", Text: "past", Type: "possible-duplicate"},
+		}
+		s.advance(time.Minute)
+		s.expect("http", "past", "1 waiting", "muted")
+		s.alerts[0].Text = "9 waiting"
+		s.alerts[1].Muted = &apitypes.Mute{}
+		for range 2 {
+			time.Sleep(remindAfter - 5*time.Minute)
+			s.advance(time.Minute)
+			s.expect("http")
+			s.nodes = []*Watch{s.nodes[1], s.newNode("c" + time.Now().String())} // the leader is replaced
+			s.advance(5 * time.Minute)
+			s.expect("http", "9 waiting")
+		}
+	})
+}
+
+func TestAlertIsSentAgainWhenItBecomesCritical(t *testing.T) {
+	simulate(t, ledger.MachineVersion, func(s *site) {
+		for _, typ := range []string{"node-suspect", "node-dead", "node-suspect"} {
+			s.alerts = []api.Attention{{Key: "b", Type: typ, Text: typ}}
+			s.advance(5 * time.Minute)
+		}
+		s.expect("http", "node-suspect", "node-dead")
+	})
+}
+
+func TestSubjectNamesTheMostUrgentAlert(t *testing.T) {
+	for template, want := range map[string][]string{
+		"":               {"erp is failing (2 things", "over: port-failing alert for port erp (2 things"},
+		"{{.Alert.Key}}": {"erp is failing (1 thing", "a bad file (1 thing", "over: port-failing", "over: messages-suspended"},
+	} {
+		simulate(t, ledger.MachineVersion, func(s *site) {
+			s.nodes[0].cfg.Notify.Template = template
+			s.alerts = []api.Attention{
+				{Key: "a", Name: "in", Type: "messages-suspended", Title: "a bad file"},
+				{Key: "b", Kind: "port", Name: "erp", Type: "port-failing", Title: "erp is failing", Cause: "refused", Description: "Call Kim"},
+			}
+			s.advance(40 * time.Second)
+			s.alerts = nil
+			s.advance(40 * time.Second)
+			if !slices.EqualFunc(s.reports, want, func(r notify.Report, part string) bool { return strings.Contains(r.Subject(), part) }) {
+				s.t.Fatalf("got %+v, want the subjects %q", s.reports, want)
+			}
+			l := s.reports[0].Begun[0]
+			got := []string{l.Key, l.Type, l.Severity, l.Cause, l.Description}
+			if !slices.Equal(got, []string{"b", "port-failing", "critical", "refused", "Call Kim"}) {
+				s.t.Errorf("got %+v", l)
+			}
+		})
+	}
+}
+
+func TestTeamGetsNoDetailsOfAnAlertThatItMayNoLongerRead(t *testing.T) {
+	a := api.Attention{Title: "suspect", Cause: "billing's share", Applications: apitypes.AudienceOf("billing")}
+	if l := (destination{application: "hr"}).withDetails(notify.Line{}, a); l != (notify.Line{}) {
+		t.Errorf("got %+v", l)
+	}
 }

@@ -25,12 +25,16 @@ func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, a
 	news, over, there := map[string]time.Time{}, map[string]time.Time{}, map[string]bool{}
 	change := &pb.Attend{}
 	for _, a := range now {
-		if a.Planned || there[a.Key] {
+		if there[a.Key] {
 			continue
 		}
 		there[a.Key] = true
 		if c := known[a.Key]; canUpdate(c, a) {
-			if current := concernOf(a, c.GetSinceMs()); g.updates && hasChanged(c, current) {
+			current := concernOf(a, c.GetSinceMs())
+			if hasEscalated(c, current) { // counts as a new failure, so that it is sent
+				current.LastFailureMs = at.UnixMilli()
+			}
+			if g.updates && hasChanged(c, current) {
 				change.Begin = append(change.Begin, current)
 			}
 			continue
@@ -93,4 +97,10 @@ func hasChanged(was, now *pb.Concern) bool {
 		now.Muted != was.Muted ||
 		now.Type != was.Type ||
 		!slices.Equal(now.Applications, was.Applications)
+}
+
+// hasEscalated reports whether an alert has become critical, as when a suspect node dies.
+func hasEscalated(was, now *pb.Concern) bool {
+	isCritical := func(c *pb.Concern) bool { return alerts.TypeOf(c.Type).Severity == alerts.Critical }
+	return was.Type != "" && !isCritical(was) && isCritical(now) // older ledgers have no types
 }

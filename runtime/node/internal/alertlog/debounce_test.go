@@ -10,7 +10,7 @@ import (
 
 func TestOnlyLastingAlertsAreRecorded(t *testing.T) {
 	start := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
-	trouble := []api.Attention{{Key: "port/erp", Text: "down"}, {Key: "node/a", Planned: true}}
+	trouble := []api.Attention{{Key: "port/erp", Text: "down"}}
 	known := map[string]*pb.Concern{}
 	seen := debouncer{lasts: 30 * time.Second}
 	step := func(after time.Duration, now []api.Attention) string {

@@ -43,7 +43,8 @@ func (w *Watch) notify(ctx context.Context) {
 			w.expiry.Store(w.checkCertificates(ctx))
 		}
 		quorum = w.checkQuorum(ctx, quorum)
-		w.channels.run(ctx, w.destinations(), round{at: time.Now(), known: w.Known(), turn: w.turn(), quorum: quorum})
+		current := sync.OnceValue(func() map[string]apitypes.Attention { return w.currentAlerts(ctx) })
+		w.channels.run(ctx, w.destinations(), round{at: time.Now(), known: w.Known(), current: current, turn: w.turn(), quorum: quorum})
 	}
 }
 

@@ -15,6 +15,9 @@ import (
 // repeats.
 var updateDelays = []time.Duration{0, time.Minute, 5 * time.Minute, 15 * time.Minute}
 
+// remindAfter is how long an open alert goes without a notification before it is repeated.
+const remindAfter = 24 * time.Hour
+
 // maxWebhookNotices limits the size of a request. Chat services reject or truncate large ones.
 const maxWebhookNotices = 20
 
@@ -29,37 +32,43 @@ type notice struct {
 	released bool
 }
 
-// pending returns the destination's notices, sorted by key.
-func (d destination) pending(known map[string]*pb.Concern) (all []notice) {
+// pending returns the destination's notices, the most urgent first.
+func (d destination) pending(known map[string]*pb.Concern, now time.Time) (all []notice) {
 	for _, c := range known {
-		if n, ok := d.noticeOf(c); ok {
+		if n, ok := d.noticeOf(c, now); ok {
 			all = append(all, n)
 		}
 	}
-	slices.SortFunc(all, func(a, b notice) int { return cmp.Compare(a.key, b.key) })
+	slices.SortFunc(all, func(a, b notice) int {
+		return cmp.Or(alerts.CompareTypes(a.line.Type, b.line.Type), cmp.Compare(a.key, b.key))
+	})
 	return all
 }
 
-// batch returns the notices for one notification. If they do not all fit, updates come last.
-func (d destination) batch(notices []notice) []notice {
-	if d.method != byWebhook || len(notices) <= maxWebhookNotices {
-		return notices
+// batches returns the notices for each notification of one round. If they do not all fit, updates come last.
+func (d destination) batches(notices []notice) [][]notice {
+	if d.method != byWebhook {
+		return [][]notice{notices}
 	}
-	slices.SortStableFunc(notices, func(a, b notice) int { return a.notBefore.Compare(b.notBefore) })
-	return notices[:maxWebhookNotices]
+	if len(notices) > maxWebhookNotices {
+		slices.SortStableFunc(notices, func(a, b notice) int { return a.notBefore.Compare(b.notBefore) })
+		notices = notices[:maxWebhookNotices]
+	}
+	if notify.PerAlert(d.section.Template) {
+		return slices.Collect(slices.Chunk(notices, 1))
+	}
+	return [][]notice{notices}
 }
 
-func (d destination) noticeOf(c *pb.Concern) (n notice, pending bool) {
+func (d destination) noticeOf(c *pb.Concern, now time.Time) (n notice, pending bool) {
 	told := c.GetTold()[d.way()]
-	n = notice{key: c.GetKey(), released: told.GetReleased(), line: notify.Line{
-		Kind: c.GetKind(), Name: c.GetName(), Text: c.GetText(),
-		Since: time.UnixMilli(c.GetSinceMs()).UTC(), Revision: c.GetRevision(),
-	}}
+	n = notice{key: c.GetKey(), released: told.GetReleased(), line: recordedLine(c)}
 	audience := apitypes.Audience(c.GetApplications())
 	switch {
 	case d.application != "" && !audience.Has(d.application):
 		// The alert's text may now describe other applications.
 		n.line.Text = "an earlier alert about " + c.GetKind() + " " + c.GetName() + " no longer concerns this application"
+		n.line.Title = n.line.Text
 		n.resolved = true
 		return n, told.GetBegun()
 	case c.GetEndedMs() != 0: // even if it is muted, because a pager would keep its incident open
@@ -73,7 +82,14 @@ func (d destination) noticeOf(c *pb.Concern) (n notice, pending bool) {
 	delay := updateDelays[min(int(told.GetUpdates()), len(updateDelays)-1)]
 	n.notBefore = time.UnixMilli(told.GetSentMs()).Add(delay)
 	n.line.Update = true
-	return n, c.GetRevision() > told.GetRevision()
+	if c.GetRevision() > told.GetRevision() {
+		return n, true
+	}
+	if told.GetSentMs() == 0 || alerts.TypeOf(c.GetType()).Expires { // older ledgers do not record the time
+		return n, false
+	}
+	n.line.Reminder = told.GetUpdates() + 1
+	return n, now.Sub(time.UnixMilli(told.GetSentMs())) >= remindAfter
 }
 
 // telling returns a node's claim on the notices.
@@ -88,15 +104,4 @@ func (d destination) telling(node string, notices []notice) *pb.Telling {
 		t.Revisions[n.key] = n.line.Revision
 	}
 	return t
-}
-
-func linesOf(notices []notice) (begun, over []notify.Line) {
-	for _, n := range notices {
-		if n.resolved {
-			over = append(over, n.line)
-		} else {
-			begun = append(begun, n.line)
-		}
-	}
-	return begun, over
 }

@@ -2,9 +2,13 @@ package alertlog
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
 	"github.com/fairlead-io/fairlead/runtime/notify"
 )
@@ -50,22 +54,31 @@ func (w *Watch) checkQuorum(ctx context.Context, was quorumState) (q quorumState
 func (w *Watch) quorumAlert(ctx context.Context, since time.Time) []notify.Line {
 	ctx, cancel := context.WithTimeout(ctx, commitWithin)
 	defer cancel()
-	advice := "clustered hosts cannot run on this node until it reaches a majority of the voters; start or reconnect the missing nodes"
-	if s, err := w.cfg.Status(ctx); err == nil {
-		if why := alerts.UnwritableVoters(s); why != "" {
-			advice = why + ": free up space or repair the file system"
-		}
+	s, err := w.cfg.Status(ctx)
+	if err != nil {
+		s = &api.Status{Cluster: api.ClusterStatus{Name: w.cfg.Cluster}}
 	}
-	return []notify.Line{{Kind: "cluster", Name: w.cfg.Cluster, Since: since.UTC(), Text: "no quorum, as seen by " + w.cfg.Node + ": " + advice}}
+	a := alerts.NoQuorum(s)
+	title := a.Title + ", as seen by " + w.cfg.Node
+	return []notify.Line{{
+		Key: a.Key, Kind: a.Kind, Name: a.Name, Type: a.Type, Severity: a.Severity, Since: since.UTC(),
+		Title: title, Cause: a.Cause, Action: a.Action, Order: a.Order, Text: title + strings.TrimPrefix(a.Text, a.Title),
+	}}
 }
 
-// reportQuorum sends the loss of the quorum once, and then its return.
+// reportQuorum sends the loss of the quorum once a day, and then its return.
 func (c *channel) reportQuorum(ctx context.Context, r round) {
 	var begun, over []notify.Line
 	switch {
 	case r.quorum.lostAt.IsZero():
-		over = c.lostQuorum
-	case c.lostQuorum != nil: // already sent
+		for _, l := range c.lostQuorum {
+			over = append(over, recordedLine(&pb.Concern{Key: l.Key, Kind: l.Kind, Name: l.Name, Type: l.Type, Text: l.Text, SinceMs: l.Since.UnixMilli()}))
+		}
+	case c.lostQuorum != nil && r.at.Sub(c.lostQuorumSent) < remindAfter:
+	case c.lostQuorum != nil:
+		begun = slices.Clone(c.lostQuorum)
+		begun[0].Update = true
+		begun[0].Reminder++
 	case c.to.application == "":
 		begun = r.quorum.forCluster
 	default:
@@ -76,5 +89,6 @@ func (c *channel) reportQuorum(ctx context.Context, r round) {
 	}
 	if c.send(ctx, begun, over, r) {
 		c.lostQuorum = begun
+		c.lostQuorumSent = r.at
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/notify"
 )
@@ -33,6 +34,7 @@ func (w *Watch) TestApplicationNotify(ctx context.Context, application string) (
 func (w *Watch) sendTest(ctx context.Context, application string) (results []api.NotifyResult) {
 	test := []notify.Line{{
 		Kind: "node", Name: w.cfg.Node, Since: time.Now().UTC(),
+		Key: "node/" + w.cfg.Node + "/test", Type: "test", Severity: alerts.Info, Title: "test notification from node " + w.cfg.Node,
 		Text: "Test notification from node " + w.cfg.Node + ". No action is needed.",
 	}}
 	for _, d := range w.destinations() {

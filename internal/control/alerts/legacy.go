@@ -1,0 +1,23 @@
+package alerts
+
+import (
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// legacyFacts recovers facts from the status of an older node, which lists no alerts and gives these
+// reasons only as text.
+func legacyFacts(s *api.Status, zone *time.Location) Facts {
+	facts := Facts{Zone: zone, Stops: map[[2]string]Stop{}, Overloaded: map[string]bool{}}
+	for _, h := range s.Hosts {
+		if strings.Contains(h.Reason, "by an operator") || strings.Contains(h.Reason, "by order") {
+			facts.Stops[[2]string{"host", h.Name}] = Stop{}
+		}
+	}
+	for _, n := range s.Nodes {
+		facts.Overloaded[n.Name] = !strings.Contains(n.Reason, nodeCommand)
+	}
+	return facts
+}

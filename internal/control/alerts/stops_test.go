@@ -1,0 +1,75 @@
+package alerts
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// stoppedFor records a stop with a grace period of one hour.
+func stoppedFor(kind, name string, d time.Duration) fault {
+	return func(s *site) {
+		s.facts.Stops = map[[2]string]Stop{{kind, name}: {At: time.Now().Add(-d), Grace: time.Hour}}
+	}
+}
+
+func locationStopped(s *site) { s.in.State, s.in.Stopped = "stopped", true }
+
+func recordedAfter(open []api.Attention, mutes Mutes, faults ...fault) []api.Attention {
+	s := newSite()
+	for _, f := range faults {
+		f(s)
+	}
+	s.Attention = With(&s.Status, s.facts)
+	mutes.Mark(&s.Status)
+	return ToRecord(&s.Status, open, mutes)
+}
+
+func typesOf(all []api.Attention) string {
+	var names []string
+	for _, a := range all {
+		names = append(names, a.Type)
+	}
+	return strings.Join(names, " ")
+}
+
+func TestStopResolvesNothingAndIsNotifiedWhenItLasts(t *testing.T) {
+	for _, c := range []struct {
+		kind, name, typ string
+		failure, stop   fault
+	}{
+		{"port", "hr.out", typePortStopped, portDown, portStopped},
+		{"location", "hr.in", typeLocationStopped, locationIs("backing-off", "refused"), locationStopped},
+		{"location", "hr.in", typeLocationStopped, late("locked"), locationStopped},
+		{"host", "hr.h", typeHostStopped, hostIs("failed", ""), hostIs("stopped", "")},
+		{"host", "hr.h", typeHostStopped, portDown, hostIs("stopped", "")},
+		{"node", "b", typeNodeDraining, func(*site) {}, nodeIs("draining")},
+	} {
+		open := recordedAfter(nil, nil, c.failure)
+		brief := stoppedFor(c.kind, c.name, time.Minute)
+		long := stoppedFor(c.kind, c.name, 2*time.Hour)
+		if got := typesOf(recordedAfter(open, nil, c.stop, brief)); got != typesOf(open) {
+			t.Errorf("%s: a brief stop leaves %q open, want %q", c.typ, got, typesOf(open))
+		}
+		if got := typesOf(recordedAfter(nil, nil, c.stop, long)); got != c.typ {
+			t.Errorf("a long stop records %q, want %s", got, c.typ)
+		}
+		muted := recordedAfter(open, Mutes{{Kind: c.kind, Name: c.name}}, c.stop, long)
+		if slices.ContainsFunc(muted, func(a api.Attention) bool { return a.Muted == nil }) {
+			t.Errorf("%s: not all are muted: %+v", c.typ, muted)
+		}
+		if got := typesOf(recordedAfter(open, nil)); got != "" {
+			t.Errorf("%s: %q stays open after the start", c.typ, got)
+		}
+	}
+}
+
+func TestDiscardingResolvesAnAlertDuringAStop(t *testing.T) {
+	open := recordedAfter(nil, nil, func(s *site) { s.in.Suspended = 1 })
+	if got := typesOf(recordedAfter(open, nil, locationStopped)); got != "" {
+		t.Errorf("%q stays open", got)
+	}
+}

@@ -1,0 +1,27 @@
+package exchange
+
+import (
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
+)
+
+// checkIdlePorts tests the ports that are down and have no message left to try, for example because a
+// backup port took them all.
+func (e *Exchange) checkIdlePorts() {
+	now := time.Now()
+	for name, p := range e.sendPorts.All() {
+		if p.NeedsCheck(now) && !e.hasMessagesFor(name) {
+			e.tasks.Go(func() { p.CheckIdle(e.ctx, e.cfg.BatchCaller, e.cfg.Tenure, name) })
+		}
+	}
+}
+
+func (e *Exchange) hasMessagesFor(port string) bool {
+	for _, r := range e.receivers.all() {
+		if ask(r.intake, func(m *intake.Machine) bool { return m.Queues.Retrying()[port] > 0 }) {
+			return true
+		}
+	}
+	return false
+}
