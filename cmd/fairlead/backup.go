@@ -21,11 +21,11 @@ func newBackupCommand(c *cli) *cobra.Command {
 		Short: "Write an encrypted backup of the cluster's state",
 		Long: `Write the cluster's state to a file encrypted with a passphrase. The backup contains deployments,
 delivery states, settings, tokens, secrets, the certificate authority, and the messages in embedded
-queues, batches and stored requests. Other content stays at the sources. Restore the backup with
-'fairlead restore'.
+queues, batches and on the nodes' disks. Other content stays at the sources. Check the file with
+'fairlead restore --verify-only'.
 
-If the node has no quorum or cannot read a queue, the command writes what the node has, prints a
-warning, and exits with status 3.`,
+If the node has no quorum, or cannot read a queue or messages that only another node has, the command
+writes the rest, prints what is missing, and exits with status 3.`,
 		Example: "  fairlead backup /backup/edi.age --passphrase-file /root/backup.pass",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

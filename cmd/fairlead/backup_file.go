@@ -9,6 +9,7 @@ import (
 	"os"
 	"sync/atomic"
 
+	"github.com/fairlead-io/fairlead/internal/control/keptdump"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
@@ -30,7 +31,7 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(data []byte) (int, error) { return f(data) }
 
-// backupFile is an encrypted backup. A restore reads it twice, so that it changes nothing unless
+// backupFile is an encrypted backup. A restore verifies it first, so that it changes nothing unless
 // the whole file is intact.
 type backupFile struct {
 	file       *os.File
@@ -76,19 +77,32 @@ func (f *backupFile) plaintext(ctx context.Context) (io.Reader, error) {
 	return secrets.OpenStream(f.passphrase, io.TeeReader(f.file, io.MultiWriter(interrupt, &f.progress)))
 }
 
-// verify reads the whole file. It returns the queues' manifest, if any, and the rest of the backup.
-func (f *backupFile) verify(ctx context.Context) (manifest *queuedump.Manifest, rest []byte, err error) {
+// afterQueues reads the file up to the end of the queues' dump.
+func (f *backupFile) afterQueues(ctx context.Context) (*queuedump.Manifest, *bufio.Reader, error) {
 	plain, err := f.plaintext(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	r := bufio.NewReader(plain)
-	manifest, err = queuedump.Read(r, func(queuedump.Message) error { return nil })
-	if err == nil {
+	manifest, err := queuedump.Read(r, func(queuedump.Message) error { return nil })
+	return manifest, r, asDamage(ctx, err)
+}
+
+// verify reads the whole file. It returns what the dumps contain, and the rest of the backup.
+func (f *backupFile) verify(ctx context.Context) (manifest *queuedump.Manifest, content keptdump.Index, rest []byte, err error) {
+	manifest, r, err := f.afterQueues(ctx)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	if content, err = keptdump.Verify(r); err == nil {
 		rest, err = io.ReadAll(r)
 	}
-	if err != nil && ctx.Err() == nil {
-		err = fmt.Errorf("the file is damaged or truncated: %w", err)
+	return manifest, content, rest, asDamage(ctx, err)
+}
+
+func asDamage(ctx context.Context, err error) error {
+	if err == nil || ctx.Err() != nil {
+		return err
 	}
-	return manifest, rest, err
+	return fmt.Errorf("the file is damaged or truncated: %w", err)
 }

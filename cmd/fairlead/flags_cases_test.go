@@ -196,7 +196,7 @@ var flagCases = []flagCase{
 	}},
 	{command: "node pprof", args: "cpu out.pprof", effects: map[string]string{"--seconds=7": "seconds=7", "--adapter=ftp": "adapter=ftp", "--host=edi": "host=edi"}},
 	{command: "backup", args: "out.age", effects: map[string]string{"--passphrase-file=passphrase": flagPassphrase}},
-	{command: "restore", args: "${BACKUP} --host=127.0.0.1", setup: withBackup, effects: effects(placeEffects, map[string]string{"--passphrase-file=node.log": "!exit 0", "--revoke-token=token1": "token1"})},
+	{command: "restore", args: "${BACKUP} --host=127.0.0.1", setup: withBackup, effects: effects(placeEffects, map[string]string{"--passphrase-file=node.log": "!exit 0", "--revoke-token=token1": "token1", "--verify-only": "can be restored"})},
 	{command: "secret export", args: "out.age", effects: map[string]string{"--passphrase-file=passphrase": flagPassphrase}},
 	{command: "secret import", args: "${FILE}", setup: withSecretExport, effects: map[string]string{
 		"--replace": "POST /v1/secrets/bank", "--passphrase-file=node.log": "!GET /v1/secrets",

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,11 +16,13 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/internal/control/keptdump"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
+	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/settings"
@@ -28,6 +32,7 @@ import (
 func newRestoreCommand(c *cli) *cobra.Command {
 	var phrase passphraseFlag
 	var revoke []string
+	var verifyOnly bool
 	p := newNodeSetup()
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
@@ -37,14 +42,16 @@ access, settings, tokens and secrets. Stop the node first. An existing node file
 is kept. If there is none, or only the package's default, a new one is written. Then start the
 node and let the other nodes join with empty data directories.
 
-Embedded queues, batches and stored requests are restored too, unless the data directory still
-has its own.
+Embedded queues and batches are restored too, unless the data directory still has its own. Messages
+that were on any node's disk are restored to this node.
+
+With --verify-only, the command only reads the file. It exits with status 3 if the backup is incomplete.
 
 Tokens that were revoked after the backup become valid again. The command lists all valid tokens.
 
 A backup has no record of later deliveries, so every location is held until you release it. See
 'fairlead status' and 'fairlead location release'.`,
-		Example: "  fairlead restore /backup/edi.age -c /etc/fairlead/node.yaml",
+		Example: "  fairlead restore /backup/edi.age --verify-only\n  fairlead restore /backup/edi.age -c /etc/fairlead/node.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			file, err := openBackupFile(args[0])
@@ -56,7 +63,7 @@ A backup has no record of later deliveries, so every location is held until you 
 				return err
 			}
 			c.startProgress(cmd.Context(), "Checking the backup", file.progress.text)
-			manifest, data, err := file.verify(cmd.Context())
+			manifest, content, data, err := file.verify(cmd.Context())
 			if err != nil {
 				return &usageError{fmt.Errorf("%s: %w", args[0], err)}
 			}
@@ -66,6 +73,10 @@ A backup has no record of later deliveries, so every location is held until you 
 			}
 			b.file = file
 			b.manifest = manifest
+			b.content = content
+			if verifyOnly {
+				return c.verifyBackup(args[0], b)
+			}
 			c.startProgress(cmd.Context(), progressLabel(cmd), file.progress.text)
 			done, err := restore(cmd.Context(), p, b, revoke)
 			if err != nil {
@@ -76,6 +87,7 @@ A backup has no record of later deliveries, so every location is held until you 
 	}
 	p.flags(cmd)
 	phrase.add(cmd)
+	cmd.Flags().BoolVar(&verifyOnly, "verify-only", false, "check the backup and list its contents, without a cluster and without changing anything")
 	cmd.Flags().StringSliceVar(&revoke, "revoke-token", nil, "tokens to leave out, such as those revoked since the backup")
 	return cmd
 }
@@ -88,6 +100,7 @@ type backup struct {
 
 	file     *backupFile
 	manifest *queuedump.Manifest // nil if the backup has no queues
+	content  keptdump.Index
 }
 
 func decodeBackup(data []byte) (b backup, err error) {
@@ -209,6 +222,8 @@ type restored struct {
 	Notes    []string    `json:"notes,omitempty"`
 	// Queues has the embedded queues and stores that come back.
 	Queues []string `json:"queues,omitempty"`
+	// StoredMessages counts the messages from the nodes' disks, which are now all on this node.
+	StoredMessages int `json:"stored_messages,omitempty"`
 }
 
 func (r *restored) table(p *page) {
@@ -216,7 +231,7 @@ func (r *restored) table(p *page) {
 	p.facts([]fact{
 		{"node file", r.Config}, {"TLS between nodes", map[bool]string{true: "on", false: "off"}[r.TLS]},
 		{"HTTP access", r.HTTPAccess}, {"cluster settings", strings.Join(r.Settings, ", ")},
-		{"queues", strings.Join(r.Queues, ", ")},
+		{"queues", strings.Join(r.Queues, ", ")}, {"messages on disk", strconv.Itoa(r.StoredMessages)},
 	})
 	for _, note := range r.Notes {
 		p.linef(warn, "%s", note)
@@ -256,7 +271,7 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*res
 	values := b.settingsFor(cfg)
 	r := ledger.Restored{
 		Node: cfg.Node.Name, DataDir: cfg.Node.DataDir, Address: cfg.Listen.Cluster, Snapshot: b.GetSnapshot(), At: time.UnixMilli(b.GetAtMs()),
-		Settings: values, RevokedTokens: revoke,
+		Settings: values, RevokedTokens: revoke, HasContent: b.content.Has,
 	}
 	if b.GetKey() != "" {
 		if r.Shares, err = sharedWith(cfg, b.GetKey()); err != nil {
@@ -265,8 +280,10 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*res
 	}
 	var queues queuePlan
 	r.PrepareQueues = func() (_ *pb.QueueImport, err error) {
-		queues, err = b.restoreQueues(ctx, cfg)
-		return queues.record, err
+		if queues, err = b.restoreQueues(ctx, cfg); err != nil {
+			return nil, err
+		}
+		return queues.record, b.restoreContent(ctx, cfg)
 	}
 	remains, err := ledger.Restore(r)
 	if errors.Is(err, ledger.ErrNotEmpty) {
@@ -285,11 +302,28 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*res
 		Node: cfg.Node.Name, Config: p.file, At: r.At.UTC(), Deployment: remains.Deployment, Cluster: remains.ClusterID,
 		TLS: cfg.TLS.Enabled(), HTTPAccess: "open", Settings: api.List(slices.Sorted(maps.Keys(values))),
 		Tokens: b.validTokens(revoke, time.Now()), Notes: slices.Concat(target.notes, b.GetWarnings(), queues.notes), Queues: queues.queues,
+		StoredMessages: len(b.content),
 	}
 	if cfg.RequiresAuthentication() || values.Overrides(config.KeyHTTPAccess) {
 		done.HTTPAccess = config.HTTPToken
 	}
 	return done, nil
+}
+
+// restoreContent puts the content of all nodes' disks on this one.
+func (b backup) restoreContent(ctx context.Context, cfg *config.Node) error {
+	store, err := kept.Open(filepath.Join(cfg.Node.DataDir, "kept"), 0, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return err
+	}
+	if err := store.Unconfirm(time.UnixMilli(b.GetAtMs())); err != nil || len(b.content) == 0 {
+		return err
+	}
+	_, dump, err := b.file.afterQueues(ctx)
+	if err != nil {
+		return err
+	}
+	return keptdump.Restore(dump, store)
 }
 
 func lockForRestore(ctx context.Context, dir string) (*datadir.Lock, error) {

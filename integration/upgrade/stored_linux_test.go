@@ -291,6 +291,9 @@ func (n storedNode) wantResponseAndCounter(t *testing.T) {
 func (n storedNode) wantBackupRestored(t *testing.T) {
 	n.Stop()
 	must(t, os.RemoveAll(n.path("data")))
+	if text, err := n.Try("restore", "backup.age", "--verify-only"); !strings.Contains(text, "can be restored") {
+		t.Errorf("the backup does not verify: %s, %v", text, err)
+	}
 	n.Run("restore", "backup.age", "-c", "node.yaml")
 	n.Start()
 	n.wantTokenAccepted(t)

@@ -28,7 +28,7 @@ type BackupReport struct {
 
 // BackupWriter is a [BackupMaker] that streams its backups.
 type BackupWriter interface {
-	// WriteBackup writes the ledger, its secrets and the embedded queues, encrypted with the
+	// WriteBackup writes the ledger, its secrets and the stored messages, encrypted with the
 	// passphrase. After an error, the output is unusable.
 	WriteBackup(ctx context.Context, passphrase string, w io.Writer) (BackupReport, error)
 }

@@ -55,7 +55,12 @@ func write(path string, c Copy, at time.Time) error {
 	if err != nil {
 		return err
 	}
-	err = writeFile(filepath.Join(path, headFile), func(f *os.File) error {
+	return writeHeader(path, text)
+}
+
+// writeHeader completes an item's directory.
+func writeHeader(path string, text []byte) error {
+	err := writeFile(filepath.Join(path, headFile), func(f *os.File) error {
 		_, err := f.Write(text)
 		return err
 	})

@@ -97,6 +97,7 @@ type Store struct {
 	mu    sync.Mutex
 	used  int64
 	items map[id]*entry
+	holds map[*Hold]bool // those that still collect items
 }
 
 // id identifies an item by its record in the ledger and its key.
@@ -105,6 +106,7 @@ type id struct{ Record, Key string }
 type entry struct {
 	Item
 	size int64
+	files *itemFiles
 }
 
 // Open creates the directory if necessary and indexes the stored items. budget is the maximum
@@ -117,7 +119,7 @@ func Open(dir string, budget int64, log *slog.Logger) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("kept content: %w", err)
 	}
-	s := &Store{dir: dir, budget: budget, items: map[id]*entry{}}
+	s := &Store{dir: dir, budget: budget, items: map[id]*entry{}, holds: map[*Hold]bool{}}
 	for _, e := range found {
 		path := filepath.Join(dir, e.Name())
 		if filepath.Ext(path) == tempSuffix {
@@ -139,7 +141,7 @@ func Open(dir string, budget int64, log *slog.Logger) (*Store, error) {
 			return nil, fmt.Errorf("kept content: %s: %w", path, err)
 		}
 		_, unknown := os.Stat(filepath.Join(path, knownFile))
-		s.add(id{h.Record, h.Key}, &entry{Item{Message: h.Message, Item: item, At: h.At, Known: unknown == nil}, h.size()})
+		s.add(id{h.Record, h.Key}, Item{Message: h.Message, Item: item, At: h.At, Known: unknown == nil}, h.size())
 	}
 	return s, nil
 }
@@ -147,7 +149,8 @@ func Open(dir string, budget int64, log *slog.Logger) (*Store, error) {
 // UseBudget limits the store by the free disk space too. Call it before Put.
 func (s *Store) UseBudget(b *datadir.Budget) { s.disk = b.For(s.dir) }
 
-func (s *Store) add(i id, e *entry) {
+func (s *Store) add(i id, item Item, size int64) {
+	e := &entry{Item: item, size: size, files: &itemFiles{dir: s.path(i)}}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if was := s.items[i]; was != nil {
@@ -155,6 +158,16 @@ func (s *Store) add(i id, e *entry) {
 	}
 	s.items[i] = e
 	s.used += e.size
+	for h := range s.holds {
+		e.files.retain()
+		h.items = append(h.items, e.held(i))
+	}
+}
+
+func (s *Store) entry(i id) *entry {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.items[i]
 }
 
 // path returns the item's directory.
@@ -185,10 +198,21 @@ func (s *Store) Put(_ context.Context, c Copy) error {
 		}
 		return errors.Join(fmt.Errorf("kept content: %w: free up disk space in %s", err, s.dir), os.RemoveAll(path+tempSuffix))
 	}
+	return s.publish(i, Item{Message: c.Message, Item: c.Item, At: at}, size)
+}
+
+// publish gives an item's temporary directory its final name, in place of any earlier version.
+func (s *Store) publish(i id, item Item, size int64) error {
+	if earlier := s.entry(i); earlier != nil {
+		if _, err := earlier.files.retire(); err != nil {
+			return fmt.Errorf("kept content: %w", err)
+		}
+	}
+	path := s.path(i)
 	if err := errors.Join(os.RemoveAll(path), os.Rename(path+tempSuffix, path), durable.Directory(s.dir)); err != nil {
 		return fmt.Errorf("kept content: %w", err)
 	}
-	s.add(i, &entry{Item{Message: c.Message, Item: c.Item, At: at}, size})
+	s.add(i, item, size)
 	return nil
 }
 
@@ -258,11 +282,7 @@ func (s *Store) Find(_ context.Context, record, key string) (message string, c *
 }
 
 // Has reports whether the item is stored here.
-func (s *Store) Has(record, key string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.items[id{record, key}] != nil
-}
+func (s *Store) Has(record, key string) bool { return s.entry(id{record, key}) != nil }
 
 // Items returns a record's items in the order in which they were stored.
 func (s *Store) Items(record string) (items []Item) {
@@ -309,8 +329,13 @@ func (s *Store) Confirm(record, key string) error {
 // Remove deletes an item.
 func (s *Store) Remove(_ context.Context, record, key string) error {
 	i := id{record, key}
-	if !s.Has(record, key) {
+	e := s.entry(i)
+	if e == nil {
 		return nil
+	}
+	moved, err := e.files.retire()
+	if err != nil {
+		return fmt.Errorf("kept content: %w", err)
 	}
 	// Without its header, the directory no longer counts as an item, even if the rest cannot
 	// be deleted.
@@ -324,6 +349,9 @@ func (s *Store) Remove(_ context.Context, record, key string) error {
 		delete(s.items, i)
 	}
 	s.mu.Unlock()
+	if moved {
+		return durable.Directory(s.dir)
+	}
 	if err := errors.Join(durable.Directory(path), os.RemoveAll(path)); err != nil {
 		return fmt.Errorf("kept content: %w", err)
 	}
@@ -357,13 +385,17 @@ func (s *Store) Sweep(minAge time.Duration, known func(record, key string) bool)
 	s.mu.Unlock()
 	var errs []error
 	for _, i := range old {
-		owner, isResponse := responsekey.Item(i.Key)
-		if !isResponse {
-			owner = strings.TrimPrefix(i.Key, ReplyKeyPrefix)
-		}
-		if !known(i.Record, owner) && !known(i.Record, i.Key) {
+		if !known(i.Record, ownerOf(i.Key)) && !known(i.Record, i.Key) {
 			errs = append(errs, s.Remove(context.Background(), i.Record, i.Key))
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// ownerOf returns the key of the item that a response or a reply belongs to, and any other key as it is.
+func ownerOf(key string) string {
+	if owner, isResponse := responsekey.Item(key); isResponse {
+		return owner
+	}
+	return strings.TrimPrefix(key, ReplyKeyPrefix)
 }

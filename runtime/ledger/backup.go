@@ -50,6 +50,8 @@ type Restored struct {
 	Settings map[string]string
 	// RevokedTokens are the names of tokens to leave out.
 	RevokedTokens []string
+	// HasContent, if not nil, reports whether the content of a fate has been restored to this node.
+	HasContent func(record, key string) bool
 	// PrepareQueues, if not nil, is called once the disk is known to be empty, and before the
 	// ledger is written. It may return nil if the cluster has no queues.
 	PrepareQueues func() (*pb.QueueImport, error)
@@ -83,9 +85,10 @@ func Restore(r Restored) (state OfflineState, err error) {
 		return state, errors.Join(err, ErrNotEmpty)
 	}
 	m.restore(r)
+	m.moveContent(r.Node, r.HasContent)
 	if r.PrepareQueues != nil {
 		if m.s.QueueImport, err = r.PrepareQueues(); err != nil {
-			return state, fmt.Errorf("restore the embedded queues: %w", err)
+			return state, fmt.Errorf("restore the stored messages: %w", err)
 		}
 	}
 	if err := d.writeFirstSnapshot(m, r.Address); err != nil {

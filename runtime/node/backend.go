@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/keptdump"
+	"github.com/fairlead-io/fairlead/internal/control/keptdump/keptdumppb"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -155,6 +157,7 @@ func (n *Node) openAPI(context.Context) error {
 	peerpb.RegisterDrillsServer(n.transport.Server(), &drillsServer{n: n})
 	peerpb.RegisterDraftsServer(n.transport.Server(), &draftsServer{n: n})
 	peerpb.RegisterVaultServer(n.transport.Server(), vault.SecretServer{Vault: n.vault})
+	keptdumppb.RegisterKeptContentServer(n.transport.Server(), keptdump.Server{Store: n.kept})
 	peerpb.RegisterTrafficServer(n.transport.Server(), traffic.Server{Store: n.traffic})
 	peerpb.RegisterAdaptersServer(n.transport.Server(), distribution.Server{Distributor: n.distributor})
 	n.transport.Serve()

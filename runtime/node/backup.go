@@ -5,19 +5,21 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"runtime/debug"
 	"slices"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/internal/control/keptdump"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/membership"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
@@ -43,7 +45,7 @@ func (b *backend) Backup(ctx context.Context, passphrase string) ([]byte, error)
 	return file.Bytes(), nil
 }
 
-// WriteBackup implements api.BackupWriter. The file has the queues' dump, and then a pb.Backup.
+// WriteBackup implements api.BackupWriter. The file has the dumps of the messages, and then a pb.Backup.
 func (b *backend) WriteBackup(ctx context.Context, passphrase string, w io.Writer) (report api.BackupReport, err error) {
 	n := b.node
 	current, err := b.beginBackup(ctx)
@@ -56,25 +58,15 @@ func (b *backend) WriteBackup(ctx context.Context, passphrase string, w io.Write
 		return report, err
 	}
 	debug.FreeOSMemory() // or the heap grows to twice the 256 MiB that the passphrase has just taken
-	var data *pb.Backup
-	snapshot := func() (err error) {
-		data, err = b.ledgerBackup(ctx)
-		return err
-	}
-	queues, err := n.queues.Export(ctx, sealed, snapshot)
-	if err != nil { // the ledger alone is still worth having
-		queues.Missing = []string{"The embedded queues are not in the backup: " + err.Error()}
-	}
-	if data == nil {
-		if err := snapshot(); err != nil {
-			return report, err
-		}
+	data, err := b.writeMessages(ctx, sealed)
+	if err != nil {
+		return report, err
 	}
 	if !current {
+		data.Incomplete = new(true)
 		at := time.UnixMilli(data.AtMs).UTC().Format(time.RFC3339)
 		data.Warnings = append(data.Warnings, "Node "+n.cfg.File.Node.Name+" could not reach a quorum, so the backup has the state of "+at)
 	}
-	data.Warnings = slices.Concat(data.Warnings, queues.Missing, queues.Inexact)
 	for _, warning := range data.Warnings {
 		n.log.Warn("backup has a warning", "by", api.Caller(ctx), "warning", warning)
 	}
@@ -85,8 +77,63 @@ func (b *backend) WriteBackup(ctx context.Context, passphrase string, w io.Write
 	if _, err := sealed.Write(encoded); err != nil {
 		return report, err
 	}
-	report = api.BackupReport{Incomplete: !current || len(queues.Missing) > 0, Warnings: data.Warnings}
+	report = api.BackupReport{Incomplete: data.GetIncomplete(), Warnings: data.Warnings}
 	return report, errors.Join(sealed.Close(), buffered.Flush())
+}
+
+// writeMessages writes the queues and the content on the nodes' disks, and returns the ledger of the
+// same moment.
+func (b *backend) writeMessages(ctx context.Context, w io.Writer) (data *pb.Backup, _ error) {
+	n := b.node
+	disks := keptdump.NewCollector(n.name, n.kept, n.knownNodes(), n.connToRunning)
+	defer disks.Release()
+	snapshot := func() error {
+		return disks.Cut(ctx, func() (err error) {
+			data, err = b.ledgerBackup(ctx)
+			return err
+		})
+	}
+	queues, err := n.queues.Export(ctx, w, snapshot)
+	if err != nil { // the rest is still worth having
+		queues.Missing = []string{"The embedded queues are not in the backup: " + err.Error()}
+	}
+	if data == nil {
+		if err := snapshot(); err != nil {
+			return nil, err
+		}
+	}
+	state, err := ledger.StateIn(data.Snapshot)
+	if err != nil {
+		return nil, err
+	}
+	content, err := disks.Write(w, state)
+	missing := slices.Concat(queues.Missing, content.Missing)
+	data.Incomplete = new(len(missing) > 0)
+	data.Warnings = slices.Concat(missing, queues.Inexact, content.Lost)
+	return data, err
+}
+
+// knownNodes returns the nodes that may have content, running or not, unless an operator has removed them.
+func (n *Node) knownNodes() []string {
+	nodes := map[string]bool{}
+	for _, m := range n.membership.Members() {
+		nodes[m.Name] = true
+	}
+	for item := range n.ledger.Undecided().Kept() {
+		nodes[item.Fate.OnlyOn()] = true
+	}
+	n.ledger.View(func(s *pb.State) {
+		maps.DeleteFunc(nodes, func(name string, _ bool) bool { return s.GetNodes()[name].GetOrder() == pb.SetNode_REMOVE })
+	})
+	return slices.Collect(maps.Keys(nodes))
+}
+
+// connToRunning fails immediately for a node that is down, because deliveries may be paused.
+func (n *Node) connToRunning(node string) (grpc.ClientConnInterface, error) {
+	if m, known := n.membership.Member(node); !known || m.State != membership.Alive {
+		return nil, errors.New("it is not running")
+	}
+	return n.connTo(node)
 }
 
 // beginBackup records the backup, and reports whether this node's ledger is current.
@@ -128,7 +175,7 @@ func (b *backend) recordBackup(ctx context.Context) error {
 	}
 }
 
-// ledgerBackup returns everything in a backup except the queues.
+// ledgerBackup returns everything in a backup except the messages.
 func (b *backend) ledgerBackup(ctx context.Context) (*pb.Backup, error) {
 	ctx, cancel := context.WithTimeout(ctx, backupStepTimeout)
 	defer cancel()
@@ -143,23 +190,7 @@ func (b *backend) ledgerBackup(ctx context.Context) (*pb.Backup, error) {
 	if err := b.snapshotWithKey(ctx, data); err != nil {
 		return nil, api.Unavailable("%v", err)
 	}
-	data.Warnings = keptWarnings(n.ledger.Undecided())
 	return data, nil
-}
-
-// keptWarnings describes the undelivered messages whose only copy is on a node's disk.
-func keptWarnings(undecided ledger.Undecided) (warnings []string) {
-	counts := map[string]int{}
-	for item := range undecided.Kept() {
-		if item.Fate.GetState() != pb.Fate_DISCARDED {
-			counts[item.Fate.OnlyOn()]++
-		}
-	}
-	for _, node := range slices.Sorted(maps.Keys(counts)) {
-		warnings = append(warnings, fmt.Sprintf("The backup lacks content that exists only in DATA_DIR/kept on node %s (undelivered messages: %d); "+
-			"set keep: cluster on read-once locations to include it", node, counts[node]))
-	}
-	return warnings
 }
 
 // snapshotWithKey fills in a snapshot and the key that decrypts its secrets. It fails if the key

@@ -6112,7 +6112,9 @@ type Backup struct {
 	// The node that wrote the backup. Absent in backups from before version 5.
 	Source *BackupSource `protobuf:"bytes,7,opt,name=source,proto3" json:"source,omitempty"`
 	// The ways in which the backup is incomplete or inexact.
-	Warnings      []string `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// Whether the backup is outdated or lacks messages. Absent in backups of 0.5.0 and earlier.
+	Incomplete    *bool `protobuf:"varint,9,opt,name=incomplete,proto3,oneof" json:"incomplete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6201,6 +6203,13 @@ func (x *Backup) GetWarnings() []string {
 		return x.Warnings
 	}
 	return nil
+}
+
+func (x *Backup) GetIncomplete() bool {
+	if x != nil && x.Incomplete != nil {
+		return *x.Incomplete
+	}
+	return false
 }
 
 // PauseFates makes the leader delay fate changes for a moment, or ends that delay. It does not
@@ -11582,7 +11591,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x1b\n" +
 	"\titem_keys\x18\x03 \x01(\tR\bitemKeys\x12\x14\n" +
 	"\x05start\x18\x04 \x01(\bR\x05start\x12\"\n" +
-	"\rskip_until_ms\x18\x05 \x01(\x03R\vskipUntilMs\"\x80\x02\n" +
+	"\rskip_until_ms\x18\x05 \x01(\x03R\vskipUntilMs\"\xba\x02\n" +
 	"\x06Backup\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x1a\n" +
@@ -11592,7 +11601,11 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"gossip_key\x18\x05 \x01(\fR\tgossipKey\x12\x18\n" +
 	"\aprofile\x18\x06 \x01(\tR\aprofile\x128\n" +
 	"\x06source\x18\a \x01(\v2 .fairlead.ledger.v1.BackupSourceR\x06source\x12\x1a\n" +
-	"\bwarnings\x18\b \x03(\tR\bwarningsJ\x04\bd\x10eJ\x04\be\x10f\"$\n" +
+	"\bwarnings\x18\b \x03(\tR\bwarnings\x12#\n" +
+	"\n" +
+	"incomplete\x18\t \x01(\bH\x00R\n" +
+	"incomplete\x88\x01\x01B\r\n" +
+	"\v_incompleteJ\x04\bd\x10eJ\x04\be\x10fJ\x04\bf\x10i\"$\n" +
 	"\n" +
 	"PauseFates\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\"\xcd\x01\n" +
@@ -12669,6 +12682,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*FateChange_Locking)(nil),
 		(*FateChange_Draw)(nil),
 	}
+	file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

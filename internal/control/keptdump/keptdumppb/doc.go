@@ -1,0 +1,2 @@
+// Package keptdumppb has the generated code of the KeptContent service.
+package keptdumppb
