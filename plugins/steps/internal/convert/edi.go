@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -157,12 +158,23 @@ func (s settings) writeEDI(target io.Writer, in *sdk.StepInput, charset *text.Ch
 	if err != nil {
 		return ediResult{}, err
 	}
+	mayUseHeader := !s.KeepEDIEncoding && options.Charset == nil && in.Context[segments.CharsetsProperty] != ""
+	if mayUseHeader {
+		if _, err := s.writeSegments(io.Discard, in, charset, options); err != nil { // the text may not fit the set that was read
+			options.Properties = maps.Clone(in.Context)
+			delete(options.Properties, segments.CharsetsProperty)
+		}
+	}
+	return s.writeSegments(target, in, charset, options)
+}
+
+func (s settings) writeSegments(target io.Writer, in *sdk.StepInput, charset *text.Charset, options segments.Options) (ediResult, error) {
 	w := segments.NewWriter(target, s.standard(), options)
 	from := w.FromJSON
 	if s.From == "xml" {
 		from = w.FromXML
 	}
-	if err := from(in.Content, charset); err != nil || w.Messages == 0 {
+	if err := from(decodedContent(in, nil), charset); err != nil || w.Messages == 0 {
 		return ediResult{}, err
 	}
 	return ediResult{messages: w.Messages, charset: w.Charset}, w.Close()

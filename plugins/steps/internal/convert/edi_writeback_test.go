@@ -66,12 +66,14 @@ func TestWritingEDIBack(t *testing.T) {
 		want            string // part of the output or error
 	}{
 		"added text":            {fromHL7, toHL7, latin1HL7, []string{"LAB", "Köln"}, "|K\xf6ln|"},
-		"missing character":     {fromHL7, toHL7, latin1HL7, []string{"LAB", "Ł"}, "ISO-8859-1 lacks"},
+		"missing character":     {fromHL7, toHL7 + keep, latin1HL7, []string{"LAB", "Ł"}, "ISO-8859-1 lacks"},
+		"missing, not kept":     {fromHL7, toHL7, latin1HL7, []string{"LAB", "Ł"}, "|Ł|"},
+		"mixed, not kept":       {fromHL7, toHL7, latin1HL7 + msh + "\rPID|é", nil, "Müller"},
 		"new declaration":       {fromHL7, toHL7, latin1HL7, []string{`"2.5"`, `"2.5","MSH_18":"UTF-8"`}, "Müller"},
 		"output_encoding":       {fromHL7, toHL7 + ", output_encoding: utf-8", latin1HL7, nil, "Müller"},
 		"encoding":              {fromHL7 + ", encoding: cp1252", toHL7, msh + "\rNTE|\x80", nil, "NTE|\x80"},
 		"hexadecimal escape":    {fromHL7, toHL7, msh + "\rPID|M\\XFC\\ller", nil, "M\xfcller"},
-		"mixed character sets":  {fromHL7, toHL7, latin1HL7 + msh + "\rPID|é", nil, "ISO-8859-1 and UTF-8"},
+		"mixed character sets":  {fromHL7, toHL7 + keep, latin1HL7 + msh + "\rPID|é", nil, "ISO-8859-1 and UTF-8"},
 		"mislabeled":            {fromEDIFACT, toEDIFACT, mislabeled, nil, "FTX+\xe9"},
 		"mislabeled and kept":   {fromEDIFACT + keep, toEDIFACT, mislabeled, nil, mislabeled},
 		"EBCDIC":                {fromX12 + ", encoding: ibm037", toX12, ebcdic, nil, claim},
