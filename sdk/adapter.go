@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -78,7 +79,7 @@ type Env struct {
 	// Log writes to the node's log and adds the endpoint's name. Do not log secrets.
 	Log *slog.Logger
 
-	warn        func(text string)
+	warn        func(code, text string)
 	note        func(text string)
 	changed     func()
 	listeners   *atomic.Pointer[[]DeployedListener]
@@ -90,9 +91,14 @@ type Env struct {
 
 // Warn raises an alert about an endpoint that works but needs an operator, such as one whose queue
 // discards messages. The text must name the remedy. An empty text clears the alert.
-func (e Env) Warn(text string) {
+func (e Env) Warn(text string) { e.WarnAbout(reasons.Other, text) }
+
+// WarnAbout is like Warn, but replaces or clears only the warning with the same code, such as
+// "key-expires". A colon and a subject may follow the code, as in "queue:orders". An endpoint can
+// have 32 warnings.
+func (e Env) WarnAbout(code, text string) {
 	if e.warn != nil {
-		e.warn(text)
+		e.warn(code, text)
 	}
 }
 

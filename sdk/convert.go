@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -98,7 +99,7 @@ func wireError(err error) *adapterpb.Error {
 	if err == nil {
 		return nil
 	}
-	e := &adapterpb.Error{Text: errorText(err)}
+	e := &adapterpb.Error{Text: errorText(err), Code: reasons.CodeOf(err)}
 	var marked *kindError
 	if errors.As(err, &marked) {
 		e.Largest = marked.largest

@@ -5,14 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"runtime/debug"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/lib/confine"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -68,8 +72,7 @@ type endpoint struct {
 	state    adapterpb.EndpointState_State
 	text     string
 	noted    string                 // see Env.Note
-	warned   string                 // see Env.Warn
-	watched  string                 // see Watch
+	warnings map[string]string      // by code; see Env.WarnAbout
 	full     bool                   // see Env.ReportFull
 	reported *adapterpb.FromAdapter // the last report, or nil
 	// sentWarning is the warning that the runtime has.
@@ -86,7 +89,7 @@ func newEndpoint(s *scope, log *slog.Logger, c *adapterpb.Endpoint) *endpoint {
 		side = "receive"
 	}
 	return &endpoint{
-		s: s, name: c.GetName(), receive: c.GetReceive(),
+		s: s, name: c.GetName(), receive: c.GetReceive(), warnings: map[string]string{},
 		log:     log.With("endpoint", c.GetName(), "side", side),
 		slots:   semaphore.NewWeighted(int64(max(1, c.GetMaxInFlight()))),
 		pausing: newPauseState(c.GetReceive() && c.GetPaused()),
@@ -107,18 +110,33 @@ func (e *endpoint) report(state adapterpb.EndpointState_State, err error) {
 }
 
 // note implements Env.Note.
-func (e *endpoint) note(text string) { e.setNotice(&e.noted, text) }
-
-// warn implements Env.Warn.
-func (e *endpoint) warn(text string) { e.setNotice(&e.warned, text) }
-
-func (e *endpoint) setNotice(notice *string, text string) {
+func (e *endpoint) note(text string) {
 	e.reportMu.Lock()
 	defer e.reportMu.Unlock()
-	if *notice == text {
+	if e.noted != text {
+		e.noted = text
+		e.announceLocked(text)
+	}
+}
+
+// maxWarnings limits the warnings of one endpoint.
+const maxWarnings = 32
+
+// warn implements Env.WarnAbout.
+func (e *endpoint) warn(code, text string) {
+	e.reportMu.Lock()
+	defer e.reportMu.Unlock()
+	if e.warnings[code] == text {
 		return
 	}
-	*notice = text
+	delete(e.warnings, code)
+	if text != "" && len(e.warnings) < maxWarnings {
+		e.warnings[code] = text
+	}
+	e.announceLocked(text)
+}
+
+func (e *endpoint) announceLocked(text string) {
 	if text != "" {
 		e.log.Warn(text)
 	}
@@ -147,10 +165,10 @@ func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) 
 	if err == nil && state == adapterpb.EndpointState_IDLE {
 		// Only IDLE carries warnings and notes, because an error with STOPPED is a failure. So a
 		// paused location reports IDLE for a moment when its warning changes.
-		warning := joinWarnings(e.warned, e.watched)
+		warning := strings.Join(slices.Sorted(maps.Values(e.warnings)), "; also, ")
 		if !paused || warning != e.sentWarning {
 			e.sentWarning = warning
-			e.sendStateLocked(state, noticeError(warning, e.noted))
+			e.sendStateLocked(state, e.noticeLocked(warning))
 		}
 		if !paused {
 			return
@@ -162,14 +180,15 @@ func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) 
 	e.sendStateLocked(state, err)
 }
 
-// noticeError returns the error of an idle endpoint. The kind Permanent distinguishes a warning,
+// noticeLocked returns the error of an idle endpoint. The kind Permanent distinguishes a warning,
 // which raises an alert.
-func noticeError(warning, note string) error {
+func (e *endpoint) noticeLocked(warning string) error {
 	switch {
 	case warning != "":
-		return Permanent(errors.New(warning))
-	case note != "":
-		return errors.New(note)
+		codes := strings.Join(slices.Sorted(maps.Keys(e.warnings)), ",")
+		return reasons.Mark(sanitize(codes), Permanent(errors.New(warning)))
+	case e.noted != "":
+		return errors.New(e.noted)
 	}
 	return nil
 }

@@ -146,6 +146,11 @@ func (s *server) examine(ctx context.Context, x *Examination, e *adapterpb.Endpo
 		}
 	}()
 	env := Env{Endpoint: e.GetName(), MaxInFlight: max(int(e.GetMaxInFlight()), 1), Ordered: e.GetOrdered(), Examining: true, Log: slog.New(&warningHandler{x: x})}
+	env.warn = func(_, text string) {
+		if text != "" {
+			x.Warn("%s", text)
+		}
+	}
 	ctx = logins.WithEndpoint(ctx, e.GetName(), e.GetReceive())
 	ctx, watches := withWatchList(ctx)
 	opened, closing, err := s.openAny(ctx, e, env)
@@ -154,9 +159,7 @@ func (s *server) examine(ctx context.Context, x *Examination, e *adapterpb.Endpo
 		return
 	}
 	defer func() { _ = closing() }() // nothing was changed, so an error does not matter
-	if warning := watches.warning(); warning != "" {
-		x.Warn("%s", warning)
-	}
+	watches.run(env.warn)
 	step := "examine"
 	switch at := opened.(type) {
 	case Examiner:

@@ -10,7 +10,7 @@ var (
 	}
 	pushedInterfaces = []reflect.Type{
 		reflect.TypeFor[PushedSource](), reflect.TypeFor[Queue](), reflect.TypeFor[RecallingQueue](),
-		reflect.TypeFor[Examiner](), reflect.TypeFor[Recaller](), reflect.TypeFor[Widener](),
+		reflect.TypeFor[Examiner](), reflect.TypeFor[Recaller](), reflect.TypeFor[Widener](), reflect.TypeFor[BacklogCounter](),
 	}
 	sinkInterfaces = []reflect.Type{
 		reflect.TypeFor[Sink](), reflect.TypeFor[Examiner](), reflect.TypeFor[Prober](), reflect.TypeFor[ConnectionChecker](),

@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/fairlead-io/fairlead/internal/contract/leftout"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -23,7 +23,13 @@ type Omission struct {
 	// a pattern. Other entries are expected to become items, and raise an alert if they stay too
 	// long.
 	Unwanted bool
+	// Code identifies the reason for scripts, as in "too-large". It is optional.
+	Code string
 }
+
+// Unmatched is the code of an unwanted [Omission] that a pattern passes over, and that the user has not
+// excluded explicitly. Such an entry raises an alert if it is new and stays too long.
+const Unmatched = reasons.Unmatched
 
 // Omitter is a [PolledSource] that reports the entries that List skips, so that nothing stays at
 // the source unnoticed. The SDK reports items held back by StableFor on its own.
@@ -39,6 +45,8 @@ const (
 	maxOmissions     = 10_000
 	maxOmittedNames  = 3
 	maxOmittedGroups = 20
+	// maxNameBytes limits the names in one report.
+	maxNameBytes = 2 << 20
 )
 
 // omissions tracks the entries that a location skips. It tracks them by name, because a file
@@ -55,13 +63,16 @@ func (o *omissions) next(location string, omitted []Omission, now time.Time) *ad
 	since := make(map[string]time.Time, len(omitted))
 	groups := map[string]*adapterpb.LeftOut_Group{}
 	m := &adapterpb.LeftOut{Location: location}
+	nameBytes := 0
 	for _, x := range omitted {
+		nameBytes += len(x.Name)
 		if at, known := o.since[x.Name]; known {
 			since[x.Name] = at
 		} else {
 			since[x.Name] = now
 		}
 	}
+	complete := len(omitted) < maxOmissions && nameBytes <= maxNameBytes
 	// Sort oldest first, because only the first few names per reason are reported.
 	slices.SortStableFunc(omitted, func(a, b Omission) int {
 		return cmp.Or(since[a.Name].Compare(since[b.Name]), strings.Compare(a.Name, b.Name))
@@ -73,21 +84,26 @@ func (o *omissions) next(location string, omitted []Omission, now time.Time) *ad
 				continue
 			}
 			g = &adapterpb.LeftOut_Group{Reason: sanitize(x.Reason), SinceMs: since[x.Name].UnixMilli(), Unwanted: x.Unwanted}
+			g.Code = sanitize(cmp.Or(x.Code, reasons.Other))
 			groups[x.Reason] = g
 			m.Groups = append(m.Groups, g)
 		}
 		g.Count++
+		if x.Code == Unmatched && complete {
+			g.AllNames = append(g.AllNames, sanitize(x.Name))
+		}
 		if len(g.Names) < maxOmittedNames {
 			g.Names = append(g.Names, sanitize(x.Name))
 		}
 	}
+	first := o.since == nil
 	o.since = since
 	neverOmitted := o.reported == nil && len(m.Groups) == 0
 	if neverOmitted || proto.Equal(m, o.reported) {
 		return nil
 	}
 	o.reported = m
-	return m
+	return &adapterpb.LeftOut{Location: location, Groups: m.GetGroups(), First: first}
 }
 
 // reportOmissions sends the runtime the entries missing from the latest listing: those that the
@@ -95,7 +111,7 @@ func (o *omissions) next(location string, omitted []Omission, now time.Time) *ad
 func (l *polled) reportOmissions(held []Item) {
 	omitted := make([]Omission, 0, len(held))
 	for _, it := range held[:min(len(held), maxOmissions)] {
-		omitted = append(omitted, Omission{Name: commonName(it), Reason: leftout.Unstable(it.StableFor)})
+		omitted = append(omitted, Omission{Name: commonName(it), Code: reasons.Unstable, Reason: reasons.UnstableText(it.StableFor)})
 	}
 	if src, ok := l.src.(Omitter); ok {
 		_ = l.recoverPanic("list skipped entries", func() error {

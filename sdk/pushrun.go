@@ -38,6 +38,7 @@ func (l *pushed) receive(retry *backoff) error {
 			l.report(adapterpb.EndpointState_IDLE, nil)
 		}
 	})
+	reporter.Go(func() { l.reportBacklog(reporting) })
 	err := l.recoverPanic("run", func() error { return l.src.Run(context.WithValue(ctx, runKey{}, r), r.deliver) })
 	l.throttle.note(err)
 	paused = errors.Is(context.Cause(ctx), errPaused)

@@ -25,10 +25,10 @@ const inlineCap = 8 << 20
 type readRequest struct {
 	key string
 	// size is the expected size in bytes, or -1 if it is unknown.
-	size    int64
-	sizeIs  SizeKind
-	pushed  bool
-	dropped []Dropped
+	size               int64
+	sizeIs             SizeKind
+	pushed, inspection bool
+	dropped            []Dropped
 	// createsDir means that dir may not exist yet.
 	createsDir bool
 	// dir is the directory for parts that do not fit into inlineMax bytes of memory.
@@ -41,13 +41,14 @@ type readRequest struct {
 func newReadRequest(t *adapterpb.Take, it Item) readRequest {
 	return readRequest{
 		key: t.GetKey(), size: it.Size, sizeIs: it.SizeIs, dropped: it.Dropped, createsDir: it.Mutable,
-		dir: t.GetSpoolDir(), inlineMax: t.GetInlineMax(), max: t.GetMaxBytes(),
+		dir: t.GetSpoolDir(), inlineMax: t.GetInlineMax(), max: t.GetMaxBytes(), inspection: t.GetInspection(),
 	}
 }
 
 // read opens an item and reads its whole content, into memory or into the spool.
 func (e *endpoint) read(ctx context.Context, request readRequest, open func(context.Context) (*Content, error)) (*adapterpb.Content, error) {
 	sp := &spooler{dir: request.dir, createsDir: request.createsDir, inlineLeft: min(request.inlineMax, inlineCap), max: request.max, expected: request.size}
+	sp.inspection = request.inspection
 	out := &adapterpb.Content{Location: e.name, Key: request.key}
 	err := e.callUnlessThrottled(ctx, "read", readTimeout, func(ctx context.Context) error {
 		ctx, cancel := context.WithCancelCause(ctx)
@@ -85,11 +86,19 @@ func (e *endpoint) read(ctx context.Context, request readRequest, open func(cont
 	return out, nil
 }
 
+// IsInspection reports whether an item is being opened for an operator, and not for delivery. A source
+// that has refused the item with [Permanent] should then return whatever content it has.
+func IsInspection(ctx context.Context) bool {
+	sp, ok := ctx.Value(spoolerKey{}).(*spooler)
+	return ok && sp.inspection
+}
+
 // spooler reads the parts of one item.
 type spooler struct {
 	ctx        context.Context // context of the read
 	dir        string
 	createsDir bool
+	inspection bool
 	inlineLeft int64
 	max        int64 // 0: no limit
 	expected   int64 // the size of the body, if it is known

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -53,17 +52,11 @@ func (w *watchList) seal() []string {
 	return slices.Sorted(maps.Keys(w.checks))
 }
 
-// warning runs all checks.
-func (w *watchList) warning() string {
-	var texts []string
+// run passes the result of each check to warn.
+func (w *watchList) run(warn func(code, text string)) {
 	for _, name := range w.seal() {
-		texts = append(texts, w.checks[name]())
+		warn("check:"+name, w.checks[name]())
 	}
-	return joinWarnings(texts...)
-}
-
-func joinWarnings(texts ...string) string {
-	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), "; ")
 }
 
 // watch runs the checks in the background until the endpoint closes.
@@ -72,7 +65,7 @@ func (e *endpoint) watch(w *watchList) {
 		return
 	}
 	check := func() error {
-		e.setNotice(&e.watched, w.warning())
+		w.run(e.warn)
 		return nil
 	}
 	e.s.spawn(func() {

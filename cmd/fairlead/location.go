@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -168,10 +169,11 @@ func renderStepProblems(p *page, s *api.StepsStatus) {
 
 // undelivered formats the number of undelivered items and the age of the oldest.
 func undelivered(l *api.LocationStatus) string {
+	n := humanize.Backlog(fmt.Sprint(l.Undelivered), l.BacklogUnknown)
 	if l.UndeliveredSince == nil {
-		return fmt.Sprint(l.Undelivered)
+		return n
 	}
-	return fmt.Sprintf("%d, oldest since %s", l.Undelivered, localTime(l.UndeliveredSince))
+	return fmt.Sprintf("%s, oldest since %s", n, localTime(l.UndeliveredSince))
 }
 
 // renderBacklog shows why items are undelivered, and which items are expected.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
@@ -280,10 +281,12 @@ func renderMessage(p *page, m *api.Message) {
 	case parent != "":
 		p.linef(dim, "Item:     fairlead message show %s", parent)
 	case m.State == api.MessageSuspended:
-		if !strings.HasPrefix(m.Where, "no longer at its source") {
+		if !m.Gone {
 			p.linef(dim, "Retry:    fairlead message resume %s [--to PORT]", m.ID)
 		}
-		p.linef(dim, "Correct:  fairlead message replace %s FILE", m.ID)
+		if !slices.Contains([]string{reasons.InDoubt, reasons.Edited, reasons.ChainFailed}, m.ReasonCode) {
+			p.linef(dim, "Correct:  fairlead message replace %s FILE", m.ID)
+		}
 		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
 	case m.State == api.MessageInFlight, m.State == api.MessageInDoubt:
 		p.linef(dim, "Retry:    fairlead message resume %s", m.ID)

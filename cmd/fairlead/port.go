@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -115,6 +116,7 @@ func renderPort(p *page, s *api.PortStatus) {
 	p.linef(stateStyle(s.State), "%s", portLine(s))
 	p.facts([]fact{
 		{"window", s.Window}, {"rate", s.Rate}, {"sent", fmt.Sprint(s.Sent)}, {"retrying", fmt.Sprint(s.Retrying)},
+		{"waiting", humanize.Backlog(fmt.Sprint(s.Waiting), s.BacklogUnknown)},
 		{"description", s.Description},
 	})
 	renderStepProblems(p, s.Steps)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/contract/leftout"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -127,7 +127,7 @@ func renderStatus(p *page, s *api.Status) {
 	for _, l := range s.ReceiveLocations {
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, {text: nodesOfLocation(l.Node, l.Nodes)}, state(l.State),
 			count(l.Received, plain), count(l.InFlight, plain), count(l.InDoubt, warn), count(l.Suspended, warn),
-			{text: p.fit(l.LastItem, 32)}, {cmp.Or(l.LastError, l.Note), warn}, count(l.Undelivered, plain)})
+			{text: p.fit(l.LastItem, 32)}, {cmp.Or(l.LastError, l.Note), warn}, backlogCell(l.Undelivered, l.BacklogUnknown)})
 	}
 	p.section("RECEIVE LOCATIONS", []string{"NAME", "HOST", "ADAPTER", "NODE", "STATE", "RECEIVED", "IN-FLIGHT",
 		"IN-DOUBT", "SUSPENDED", "LAST-ITEM", "LAST-ERROR", "UNDELIVERED"}, rows)
@@ -136,9 +136,9 @@ func renderStatus(p *page, s *api.Status) {
 	rows = nil
 	for _, l := range s.SendPorts {
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, state(l.State),
-			count(l.Sent, plain), count(l.Retrying, warn), {l.LastError, warn}})
+			count(l.Sent, plain), count(l.Retrying, warn), {l.LastError, warn}, backlogCell(l.Waiting, l.BacklogUnknown)})
 	}
-	p.section("SEND PORTS", []string{"NAME", "HOST", "ADAPTER", "STATE", "SENT", "RETRYING", "LAST-ERROR"}, rows)
+	p.section("SEND PORTS", []string{"NAME", "HOST", "ADAPTER", "STATE", "SENT", "RETRYING", "LAST-ERROR", "WAITING"}, rows)
 }
 
 func renderHosts(p *page, hosts []api.HostStatus) {
@@ -191,6 +191,14 @@ func count[T int | uint64](n T, s style) cell {
 	return cell{fmt.Sprint(n), s}
 }
 
+// backlogCell is one word, because scripts split rows at spaces.
+func backlogCell(n int, unknown bool) cell {
+	if n == 0 && unknown {
+		return cell{"unknown", dim}
+	}
+	return count(n, plain)
+}
+
 func lease(ms int64) string {
 	if ms <= 0 {
 		return ""
@@ -231,9 +239,9 @@ func renderUnstable(p *page, locations []api.LocationStatus) {
 	var rows [][]cell
 	for _, l := range locations {
 		for _, g := range l.Left {
-			if leftout.IsUnstable(g.Reason) {
+			if reasons.OfWait(g.Code, g.Subject, g.Reason).Code == reasons.Unstable {
 				// The count comes first, because scripts find a location's row by its first word.
-				rows = append(rows, []cell{count(g.Count, plain), {l.Name, bold}, {text: leftout.Brief(g.Reason)}, {text: strings.Join(g.Names, ", ")}})
+				rows = append(rows, []cell{count(g.Count, plain), {l.Name, bold}, {text: reasons.Brief(g.Reason)}, {text: strings.Join(g.Names, ", ")}})
 			}
 		}
 	}

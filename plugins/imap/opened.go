@@ -35,7 +35,7 @@ func (s *source) findOpened(se *session, matches map[ref]bool) error {
 func (s *source) Omitted() iter.Seq[sdk.Omission] {
 	return func(yield func(sdk.Omission) bool) {
 		for _, r := range s.opened {
-			if !yield(sdk.Omission{Name: fmt.Sprintf("UID %d in %s", r.uid, r.mailbox), Reason: reasonOpened}) {
+			if !yield(sdk.Omission{Name: fmt.Sprintf("UID %d in %s", r.uid, r.mailbox), Code: "opened", Reason: reasonOpened}) {
 				return
 			}
 		}

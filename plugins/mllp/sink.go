@@ -32,7 +32,8 @@ func openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, err
 	if err != nil {
 		return nil, err
 	}
-	return &sink{props: p, env: env, dialer: dialer, turn: make(chan struct{}, 1), receiver: &receiverState{log: env.Log, warn: env.Warn}}, nil
+	warn := func(text string) { env.WarnAbout("receiver", text) }
+	return &sink{props: p, env: env, dialer: dialer, turn: make(chan struct{}, 1), receiver: &receiverState{log: env.Log, warn: warn}}, nil
 }
 
 // Close implements sdk.Sink.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 )
 
@@ -18,7 +19,7 @@ const (
 )
 
 // ErrNoSpace means that a write does not fit in the disk budget.
-var ErrNoSpace = errors.New("not enough disk space")
+var ErrNoSpace = reasons.Mark(reasons.NoSpace, errors.New("not enough disk space"))
 
 // Class decides how early a store stops growing as the disk fills up.
 type Class int

@@ -115,6 +115,11 @@ type Location struct {
 	Route func(properties map[string]string) ([]string, error)
 	// Loops is set if the location may read its own output.
 	Loops LoopGuard `json:"-"`
+	// Listens means that senders connect to the location, so nothing waits at its source.
+	Listens bool `json:"-"`
+	// BelongsElsewhere, if not nil, reports whether another endpoint reads or writes an entry that the
+	// location passes over. It must not block.
+	BelongsElsewhere func(name string) bool `json:"-"`
 	// Steps, if not nil, process every item between reading and routing. StepsID identifies them
 	// across nodes, names and deployments; see Config.EarlierSteps. It is 0 only without steps.
 	Steps   Pipeline `json:"-"`
@@ -150,6 +155,8 @@ type Location struct {
 	Keep, Quiet bool
 	// KeepSuspended stores copies of suspended messages only.
 	KeepSuspended bool
+	// KeepSuspendedOffers is KeepSuspended for a broker's messages, which cannot be read at their source.
+	KeepSuspendedOffers bool
 	// KeepShared replicates the content of every item to several nodes from the time it is read
 	// until it is delivered, because the source may allow only one read.
 	KeepShared bool

@@ -111,6 +111,8 @@ func locationOf(m *adapterpb.FromAdapter) string {
 		return k.SenderLeft.GetLocation()
 	case *adapterpb.FromAdapter_SourceFull:
 		return k.SourceFull.GetLocation()
+	case *adapterpb.FromAdapter_Backlog:
+		return k.Backlog.GetLocation()
 	case *adapterpb.FromAdapter_LeftOut:
 		return k.LeftOut.GetLocation()
 	case *adapterpb.FromAdapter_Offer:

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -119,7 +120,7 @@ func (g *guardedIntake) SetError(err error) {
 	g.lock().Progress.SetError(err)
 }
 
-func (g *guardedIntake) NoteUndelivered(item *adapterpb.Item, why string) {
+func (g *guardedIntake) NoteUndelivered(item *adapterpb.Item, why reasons.Reason) {
 	defer g.unlock()
 	g.lock().NoteUndelivered(item, why)
 }

@@ -10,8 +10,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -169,7 +169,7 @@ func TestUnrecallableItemIsSuspendedAgain(t *testing.T) {
 		w.mu.Unlock()
 		w.command(e, pb.OrderItems_RESUME, "", "one")
 		waitIdle()
-		if w.fate("one") != pb.Fate_SUSPENDED || w.reason("one") != items.ReasonGone {
+		if w.fate("one") != pb.Fate_SUSPENDED || w.reason("one") != reasons.GoneText {
 			t.Errorf("fate %v: %s", w.fate("one"), w.reason("one"))
 		}
 		w.command(e, pb.OrderItems_DISCARD, "", "one")

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -210,7 +210,7 @@ func TestUnansweredRequestIsReportedAndResumedByItsRepeat(t *testing.T) {
 		e, s := w.owner(ports)
 		defer e.Close()
 		time.Sleep(intake.RepeatWithin + time.Minute)
-		if w.fate("one") != pb.Fate_SUSPENDED || !items.LacksContent(w.reason("one")) {
+		if w.fate("one") != pb.Fate_SUSPENDED || !reasons.OfSuspension(reasons.Reason{Text: w.reason("one")}).LacksContent() {
 			t.Fatalf("the request is %v (%s), want it suspended", w.fate("one"), w.reason("one"))
 		}
 		wantVerdict(t, "the repeat", s.request("a"), accepted)

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -142,16 +142,16 @@ func TestSuspendedItemWithMissingContentStaysUntilDiscarded(t *testing.T) {
 			}
 		}
 		listFor(2 * time.Minute)
-		if !strings.HasSuffix(w.reason("one"), items.ReasonSuffixGone) {
+		if !strings.HasSuffix(w.reason("one"), "; it is not listed at its source any more") {
 			t.Errorf("two listings lack the item, and its reason is: %s", w.reason("one"))
 		}
 		listFor(2 * intake.AbsentGrace)
-		if w.fate("one") != pb.Fate_SUSPENDED || !strings.HasSuffix(w.reason("one"), items.ReasonSuffixGone) {
+		if w.fate("one") != pb.Fate_SUSPENDED || !strings.HasSuffix(w.reason("one"), "; it is not listed at its source any more") {
 			t.Fatalf("fate %v: %s", w.fate("one"), w.reason("one"))
 		}
 		w.items = gone
 		listFor(2 * time.Minute)
-		if strings.HasSuffix(w.reason("one"), items.ReasonSuffixGone) {
+		if strings.HasSuffix(w.reason("one"), "; it is not listed at its source any more") {
 			t.Errorf("it is there again, and its reason is: %s", w.reason("one"))
 		}
 		w.items = map[string]string{}
@@ -288,7 +288,7 @@ func TestInFlightItemExcludedByNewSettingsIsSuspended(t *testing.T) {
 			s.list()
 			time.Sleep(intake.TickInterval)
 		}
-		if w.fate("one") != pb.Fate_SUSPENDED || w.reason("one") != items.ReasonLeftOut {
+		if w.fate("one") != pb.Fate_SUSPENDED || w.reason("one") != reasons.LeftOutText {
 			t.Fatalf("fate %v: %s; want it suspended, for the settings", w.fate("one"), w.reason("one"))
 		}
 		w.items = all

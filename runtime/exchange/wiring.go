@@ -57,7 +57,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		ReadsAhead: oneLane && !l.KeepShared && !limitsPolls,
 		Ports:      l.Ports, Routed: l.Route != nil, SeveralPorts: l.Route != nil || len(l.Ports) > 1,
 		StoresFirst: l.storesFirst(), HoldsClaims: l.HoldsClaims, CompleteLedger: l.CompleteLedger, Epoch: cfg.Tenure.Epoch,
-		SharesStore: l.KeepShared || l.SharedStore != nil, AtLeastOnce: l.AtLeastOnce,
+		SharesStore: l.KeepShared || l.SharedStore != nil, AtLeastOnce: l.AtLeastOnce, Listens: l.Listens, BelongsElsewhere: l.BelongsElsewhere,
 		Now: time.Now, Version: cfg.LedgerVersion, Store: store, Canceled: r.tasks.isStopped, Log: log,
 		Port: r.waker.view, Turn: r.waker.turn, Watch: r.waker.watch, Replica: in.replica,
 	}
@@ -90,7 +90,8 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 	return &delivery.Config{
 		Settings: delivery.Settings{
 			Steps: l.Steps, StepsID: l.StepsID, SkipBadParts: l.SkipBadParts, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom, SettleAfter: l.SettleAfter,
-			Ordered: l.Ordered, Hold: l.Hold, ArchiveAll: l.Keep, ArchiveSuspended: l.KeepSuspended, StoresFirst: l.storesFirst(),
+			Ordered: l.Ordered, Hold: l.Hold, ArchiveAll: l.Keep, ArchiveSuspended: l.KeepSuspended,
+			ArchiveSuspendedOffers: l.KeepSuspendedOffers, StoresFirst: l.storesFirst(),
 			Shared: l.Shared, AtLeastOnce: l.AtLeastOnce && !l.Shared, // other nodes need the fates
 		},
 		Router: delivery.NewRouter(l.Ports, l.Route),

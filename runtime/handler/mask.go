@@ -54,7 +54,9 @@ func maskMessage(m *adapterpb.FromAdapter) {
 	case *adapterpb.FromAdapter_LeftOut:
 		for _, g := range k.LeftOut.GetGroups() {
 			g.Reason = mask.Text(g.GetReason())
+			g.Code = mask.Data(g.GetCode())
 			maskEach(g.GetNames(), mask.Data)
+			maskEach(g.GetAllNames(), mask.Data)
 		}
 	}
 }
@@ -75,6 +77,7 @@ func maskDropped(all []*adapterpb.Dropped) {
 func maskError(e *adapterpb.Error) {
 	if e != nil {
 		e.Text = mask.Text(e.GetText())
+		e.Code = mask.Data(e.GetCode())
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -16,6 +17,8 @@ type Stall struct {
 	Since time.Time
 	// Error is the adapter's last error. It may be empty if Polling is set.
 	Error string
+	// LoginPaused means that the server has refused the credentials.
+	LoginPaused bool
 	// Polling means that the location is stuck in a listing. Otherwise its source is unreachable.
 	Polling bool
 }
@@ -43,6 +46,7 @@ type location struct {
 	// when the phase began.
 	since, changed time.Time
 	err            string
+	loginPaused    bool
 	// progressed means that the location has made progress since its last disconnection.
 	progressed bool
 }
@@ -132,6 +136,7 @@ func (p *progress) stateLocked(s *adapterpb.EndpointState, now time.Time) {
 	switch {
 	case state == disconnected:
 		c.err, c.progressed = s.GetError().GetText(), false
+		c.loginPaused = reasons.OfFailure(s.GetError().GetCode(), "", c.err).Code == reasons.LoginPaused
 	case state == healthy && (c.err == "" || s.GetState() != adapterpb.EndpointState_IDLE):
 		// The location has finished its listing, has been rejected by a reachable source, or has
 		// stopped.
@@ -167,7 +172,7 @@ func (p *progress) stalledFor(now time.Time, after, pollAfter time.Duration) []S
 		if c.phase == healthy || now.Sub(c.since) < limit {
 			continue
 		}
-		stalls = append(stalls, Stall{Location: name, Since: c.since, Error: c.err, Polling: hangs})
+		stalls = append(stalls, Stall{Location: name, Since: c.since, Error: c.err, LoginPaused: c.loginPaused, Polling: hangs})
 	}
 	slices.SortFunc(stalls, func(a, b Stall) int { return strings.Compare(a.Location, b.Location) })
 	return stalls

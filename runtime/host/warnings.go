@@ -8,15 +8,15 @@ import (
 
 // Warning is a warning about a working endpoint.
 type Warning struct {
-	Endpoint string
-	Receive  bool
-	Text     string
+	Endpoint    string
+	Receive     bool
+	Text, Codes string
 }
 
 // warnings holds the warnings of a handler's endpoints. Safe for concurrent use.
 type warnings struct {
 	mu    sync.Mutex
-	texts map[Warning]string // the keys have no Text
+	texts map[Warning]*adapterpb.Error // the keys have no Text or Codes
 }
 
 // note sets or clears a warning. Only the state IDLE carries one, so other states leave it in place.
@@ -31,9 +31,9 @@ func (w *warnings) note(s *adapterpb.EndpointState) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.texts == nil {
-		w.texts = map[Warning]string{}
+		w.texts = map[Warning]*adapterpb.Error{}
 	}
-	w.texts[Warning{Endpoint: s.GetEndpoint(), Receive: s.GetReceive()}] = s.GetError().GetText()
+	w.texts[Warning{Endpoint: s.GetEndpoint(), Receive: s.GetReceive()}] = s.GetError()
 }
 
 func (w *warnings) forget(endpoint string, receive bool) {
@@ -50,13 +50,14 @@ func (h *Host) Warnings() (all []Warning) {
 			continue
 		}
 		for location, text := range open.link.Unsettled() {
-			all = append(all, Warning{Endpoint: location, Receive: true, Text: text})
+			all = append(all, Warning{Endpoint: location, Receive: true, Codes: "unsettled", Text: text})
 		}
 	}
 	h.warnings.mu.Lock()
 	defer h.warnings.mu.Unlock()
-	for w, text := range h.warnings.texts {
-		w.Text = text
+	for w, e := range h.warnings.texts {
+		w.Text = e.GetText()
+		w.Codes = e.GetCode()
 		all = append(all, w)
 	}
 	return all

@@ -119,7 +119,11 @@ func (m *Machine) release(r *pb.Release) error {
 		next = &pb.Placement{Group: g.Name, Reason: r.GetReason()}
 	}
 	if r.GetCause() == causeFailure {
-		g.Failures = appendBounded(g.Failures, &pb.Failure{AtMs: m.at, Node: g.Owner, Reason: r.GetReason()}, maxFailures)
+		failure := &pb.Failure{AtMs: m.at, Node: g.Owner, Reason: r.GetReason()}
+		if m.s.Version >= VersionOfReasons {
+			failure.Code = next.GetCode()
+		}
+		g.Failures = appendBounded(g.Failures, failure, maxFailures)
 	}
 	if s := m.s.Sessions[g.Incarnation]; s != nil && r.GetCause() == causeLeave {
 		s.Leaving = true

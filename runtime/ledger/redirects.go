@@ -1,9 +1,10 @@
 package ledger
 
 import (
-	"regexp"
 	"slices"
+	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -13,10 +14,6 @@ import (
 // which a location's step has failed.
 const versionOfOriginals = 6
 
-// stepReason matches the reason of an item that was suspended because a step failed. Earlier
-// versions stored nothing else about the failure.
-var stepReason = regexp.MustCompile(`(?s)^(step \d+ \(.*?\)): (.*)`)
-
 // applyRedirect completes next, the result of resuming a fate to a port. If a step had failed, the
 // port acts as the location's failed_to port.
 func applyRedirect(next, was *pb.Fate, port string) {
@@ -25,13 +22,13 @@ func applyRedirect(next, was *pb.Fate, port string) {
 		if d.BeforeRedirect == nil {
 			d.BeforeRedirect = &pb.BeforeRedirect{Pending: was.Pending, Waived: was.GetWaived(), CatchingUp: parts.GetCatchingUp()}
 		}
-		if failed := stepReason.FindStringSubmatch(was.Reason); failed != nil {
+		if why := was.Suspension(); why.Code == reasons.StepFailed {
 			d.BeforeRedirect.StepFailed = true
 			d.Failures = slices.DeleteFunc(d.Failures, func(f *pb.MessageFailure) bool { return f.From == "" || f.Port == port })
-			d.Failures = append(d.Failures, &pb.MessageFailure{Port: port, Step: failed[1], Reason: failed[2]})
+			d.Failures = append(d.Failures, &pb.MessageFailure{Port: port, Step: why.Subject, Reason: strings.TrimPrefix(was.Reason, why.Subject+": ")})
 		}
 		for i, p := range parts.GetOpen() {
-			if stepReason.MatchString(p.GetFate().GetReason()) {
+			if p.GetFate().Suspension().Code == reasons.StepFailed {
 				d.BeforeRedirect.StepFailed = true
 				applyRedirect(d.Parts.Open[i].Fate, p.Fate, port)
 			}

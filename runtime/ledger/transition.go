@@ -197,6 +197,9 @@ func redirect(now *pb.Fate, r *pb.Redirect) (*pb.Fate, error) {
 	return completeDelivery(next), nil
 }
 
+// VersionOfReasons is the first version that stores the codes of reasons.
+const VersionOfReasons = 8
+
 func suspend(now *pb.Fate, s *pb.Suspend) (*pb.Fate, error) {
 	switch {
 	case now == nil:
@@ -221,6 +224,7 @@ func suspend(now *pb.Fate, s *pb.Suspend) (*pb.Fate, error) {
 	next.Reason = unique.Make(s.GetReason()).Value() // a failing port may suspend a million items for the same reason
 	next.Suspensions++
 	changeDetails(next, func(d *pb.FateDetails) {
+		d.Code = s.GetCode()
 		d.Name = s.GetName()
 		d.Context = s.GetContext()
 		d.Attempts = s.GetAttempts()
@@ -256,6 +260,7 @@ func unsuspend(next *pb.Fate, state pb.Fate_State) *pb.Fate {
 	next.Reason = ""
 	next.SuspendedAtMs = 0
 	changeDetails(next, func(d *pb.FateDetails) {
+		d.Code = nil
 		d.Name = ""
 		d.Context = nil
 		d.Attempts = nil

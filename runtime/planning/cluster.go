@@ -79,7 +79,7 @@ func groupFacts(g config.Group, s *pb.State, paths localPaths, now time.Time) pl
 
 // stopped returns why a group should not run if all its hosts are stopped, and "" otherwise.
 //
-// The reason is stored in the ledger, and other nodes, including older versions, recognize it by
+// The reason is stored in the ledger, and nodes up to 0.5.0 recognize it by
 // the words "stopped by order".
 func stopped(g config.Group, s *pb.State) string {
 	for _, h := range g.Hosts {

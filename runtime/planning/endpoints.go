@@ -18,7 +18,8 @@ func exchangeLocation(name string, l config.ReceiveLocation, routes *route.Table
 		Ordered: l.Ordered, Hold: l.OnFailure == config.FailureHolds, IgnoresRecords: l.IgnoresRecords(),
 		AtLeastOnce: l.Delivery == config.AtLeastOnce, Keep: l.Track == config.TrackContent, Quiet: l.Track == config.TrackNone,
 		KeepSuspended: l.Keep == config.KeepSuspended, KeepShared: l.Keep == config.KeepCluster,
-		PollItems: l.Schedule.MaxItems, PollBytes: l.Schedule.MaxBytes,
+		KeepSuspendedOffers: l.Keep != "none" && l.Track != config.TrackNone,
+		PollItems:           l.Schedule.MaxItems, PollBytes: l.Schedule.MaxBytes,
 		Timetable: timetable(l.Schedule), SkipBadParts: l.OnBadPart == config.FailPart, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom,
 		SettleAfter: l.SettleAfter,
 	}

@@ -3,9 +3,9 @@ package planning
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/placement"
 )
@@ -14,14 +14,13 @@ import (
 // group's owner can. Unlike a declared dependency, this never stops a host.
 func PartnersID(group string) string { return "partners of " + group }
 
-// ReachableFrom marks the reason of a failover to a node that can reach a partner. Released versions
-// store the same words in the ledger.
-const ReachableFrom = "but reachable from"
+// ReachableFrom is part of the reason of a failover to a node that can reach a partner.
+const ReachableFrom = reasons.PartnerText
 
 // MovesForPartners returns a group's failovers to nodes that could reach a partner.
 func MovesForPartners(g *pb.Group) (moves []*pb.Failure) {
 	for _, f := range g.GetFailures() {
-		if strings.Contains(f.GetReason(), ReachableFrom) {
+		if reasons.OfFailover(f.GetCode(), f.GetReason()).Code == reasons.PartnerUnreachable {
 			moves = append(moves, f)
 		}
 	}

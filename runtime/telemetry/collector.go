@@ -40,6 +40,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	}
 	for _, p := range s.Ports {
 		out.add(portSent, float64(p.Sent), p.Name)
+		out.add(portWaiting, float64(p.Waiting), p.Name)
 		out.add(portRetrying, float64(p.Retrying), p.Name)
 		out.flag(portDown, p.Down, p.Name)
 	}
@@ -179,6 +180,7 @@ func (p emitter) location(l *api.LocationStatus, now time.Time) {
 	p.add(locationSuspended, float64(l.Suspended), l.Name)
 	p.add(locationHeld, float64(l.Held), l.Name)
 	p.add(locationSettling, float64(l.Settling), l.Name)
+	p.flag(locationBacklogUnknown, l.BacklogUnknown, l.Name)
 	p.add(locationUndelivered, float64(l.Undelivered), l.Name)
 	age := 0.0
 	if l.UndeliveredSince != nil {

@@ -122,6 +122,8 @@ var (
 
 	locationUndelivered = gauge("location_undelivered",
 		"Items at the location's source that are neither delivered nor suspended, not counting items that its filters exclude.", "location")
+	locationBacklogUnknown = gauge("location_backlog_unknown",
+		"1 if the location's source has not told how many items wait, so that location_undelivered may be too low.", "location")
 	locationUndeliveredAge = gauge("location_undelivered_seconds",
 		"Age of the location's oldest undelivered item, as known to its current owner; 0 if there is none.", "location")
 	locationMissing = gauge("location_missing",
@@ -143,6 +145,8 @@ var (
 
 	portSent = counter("port_sent_total",
 		"Messages that this node sent through the port and that the destination confirmed.", "port")
+	portWaiting = gauge("port_waiting",
+		"Undelivered messages of this node's locations for the port, including those that are still at their sources.", "port")
 	portRetrying = gauge("port_retrying",
 		"Messages waiting on this node to be retried through the port.", "port")
 	portDown = gauge("port_down",
@@ -173,8 +177,8 @@ var families = []metric{
 	nodeInfo, nodeLeader, nodeLease, nodeCertificate, nodeDiskFree, nodeDiskSize, nodeRenewals, nodeRenewalFailures, nodeLeasesLost, nodeState, nodeFailoverRisks, clusterQuorum,
 	groupOwners, groupOwnerInfo, groupActing, groupEpoch, groupUnowned, groupChanges, groupFailed, groupPlanned, groupTakeover, hostDependency,
 	locationState, locationReceived, locationInFlight, locationInDoubt, locationSuspended, locationHeld, locationSettling,
-	locationUndelivered, locationUndeliveredAge, locationMissing, attention,
-	portSent, portRetrying, portDown, portDuplicates, portNotices, adapterEvents, adapterValue,
+	locationUndelivered, locationBacklogUnknown, locationUndeliveredAge, locationMissing, attention,
+	portSent, portRetrying, portWaiting, portDown, portDuplicates, portNotices, adapterEvents, adapterValue,
 	queueServerUp, queueServerMessages, queueServerBytes, queueServerMaxBytes, queueWaiting,
 	nodeMuted, groupMuted, locationMuted, portMuted,
 }

@@ -48,7 +48,7 @@ func TestAlertFactsComeFromTheLedger(t *testing.T) {
 
 // Alerts shorten a reason in the middle, so its end must say that the file is gone.
 func TestFailureOfAMissingFileEndsWithThatFact(t *testing.T) {
-	const reason = "no route; " + reasonUnlisted
+	const reason = "no route; it is not listed at its source any more"
 	fates := map[string]*pb.Fate{"a.csv": {State: pb.Fate_SUSPENDED, Reason: reason}}
 	u := ledger.UndecidedOf(&pb.State{Locations: map[string]*pb.Location{"record": {Fates: fates}}})
 	v := New(Config{SuspendedAt: func(config.ReceiveLocation, string) string { return "" }})

@@ -56,13 +56,13 @@ func locationStatuses(state *pb.State, plan *deployed.Version, reports map[strin
 			st, runs = sharedStatus(name, reports, u.Of(record))
 		}
 		if !runs {
-			st = api.LocationStatus{State: "stopped", Suspended: u.Of(record).Suspended, InDoubt: u.Of(record).Intended, KeptOn: kept[record]}
+			st = api.LocationStatus{State: "stopped", BacklogUnknown: true, Suspended: u.Of(record).Suspended, InDoubt: u.Of(record).Intended, KeptOn: kept[record]}
 		}
 		st.KeptOn = addKept(st.KeptOn, record, reports)
 		st.Name, st.Host, st.Adapter, st.Disabled = name, l.Host, l.Adapter, !l.Enabled
 		st.Description = l.Description
 		st.Stopped = planning.EndpointStopped(state, name, true)
-		st.Warning = warningOf(reports, name, true)
+		st.Warning, st.WarningCodes = warningOf(reports, name, true)
 		st.Source = state.GetRecords()[record].GetSource()
 		st.Position = state.GetRecords()[record].GetCheckpoint().GetPosition()
 		if w, _, err := l.Schedule.Times(); err == nil {
@@ -137,7 +137,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 			down := slices.ContainsFunc(h.Handlers, func(d api.HandlerStatus) bool { return d.Adapter == p.Adapter && d.State != "running" })
 			runs = runs || ok && !down
 		}
-		st.Warning = warningOf(reports, name, false)
+		st.Warning, st.WarningCodes = warningOf(reports, name, false)
 		if len(p.Counters) > 0 {
 			st.Numbering = counterList(counters, p.Counters)
 		}
@@ -154,8 +154,11 @@ func addPort(sum, one api.PortStatus) api.PortStatus {
 	sum.Refused += one.Refused
 	sum.Resent += one.Resent
 	sum.Retrying += one.Retrying
-	sum.LastError = cmp.Or(sum.LastError, one.LastError)
 	sum.RetryError = cmp.Or(sum.RetryError, one.RetryError)
+	if sum.LastError == "" {
+		sum.LastError = one.LastError
+		sum.ErrorCode = one.ErrorCode
+	}
 	sum.Down = sum.Down || one.Down
 	if sum.Steps == nil || sum.Steps.Error == "" && one.Steps != nil && one.Steps.Error != "" {
 		sum.Steps = one.Steps // nodes usually agree, so one report stands for all

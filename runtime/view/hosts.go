@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -40,7 +39,7 @@ func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, re
 			g := state.GetGroups()[d.GroupOf(name)]
 			st.Group = d.GroupOf(name)
 			fillOwnership(&st, g)
-			st.Planned = isPlanned(state, g, time.Now())
+			st.Planned = isPlanned(state, d, g, time.Now())
 			st.Standby = next[st.Group].Node
 			if drill := state.GetDrills()[name]; drill != nil {
 				st.LastDrill = &api.LastDrill{At: time.UnixMilli(drill.GetAtMs()).UTC(), Passed: drill.GetPassed(), Summary: drill.GetSummary()}
@@ -160,13 +159,18 @@ func localState(name string, reports map[string]Report, st *api.HostStatus) stri
 const plannedRestartGrace = 15 * time.Minute
 
 // isPlanned reports whether a group has no owner because of an operator's action.
-func isPlanned(s *pb.State, g *pb.Group, now time.Time) bool {
+func isPlanned(s *pb.State, d *config.Deployment, g *pb.Group, now time.Time) bool {
 	if g.GetOwner() != "" {
 		return false
 	}
 	switch g.GetLastCause() {
 	case placement.CausePolicy: // its hosts are stopped, or it is not allowed on its last owner
-		return strings.Contains(g.GetReason(), "stopped by order")
+		for host := range d.Hosts {
+			if d.GroupOf(host) == g.GetName() && !planning.HostStopped(s, host) {
+				return false
+			}
+		}
+		return true
 	case placement.CauseDrain:
 		return s.GetNodes()[g.GetLastOwner()].GetOrder() == pb.SetNode_DRAIN
 	case "leave":

@@ -168,17 +168,25 @@ func (x *items) message(i ledger.Item) api.Message {
 		Pending: slices.Clip(f.GetPending()), Delivered: slices.Clip(f.GetDelivered()), Reason: f.GetReason(),
 		Since: time.UnixMilli(i.SinceMs).UTC(), Context: x.v.hideCredentials(exchange.WithoutMarkers(details.GetContext())), Notices: x.noticesOf(f.GetMessageId()),
 	}
+	if m.Name == i.Key {
+		m.Identify()
+		m.Name = cmp.Or(m.Subject, m.Name)
+	}
 	m.Overtaken = details.GetContext()[itemcontext.Overtaken] != ""
 	m.Size, _ = api.SizeIn(m.Context)
 	switch f.GetState() {
 	case pb.Fate_SUSPENDED:
 		m.State = api.MessageSuspended
 		m.Where = cmp.Or(
-			missingFromSource(m.Reason),
 			x.v.cfg.SuspendedAt(r.location, i.Key),
 			propertyrole.UndeclaredSuspendedAt(r.location.Endpoint, m.Context, i.Key),
 		)
-		if strings.HasSuffix(m.Reason, reasonUnlisted) && !r.former {
+		why := f.Suspension()
+		setReason(&m, why)
+		if m.Gone {
+			m.Where = whereGone
+		}
+		if why.Unlisted && !r.former {
 			m.Reason += adviceGone
 		}
 	case pb.Fate_INTENDED: // in flight on this owner, or started by an earlier one
@@ -204,6 +212,7 @@ func (x *items) message(i ledger.Item) api.Message {
 		addParts(&m, f)
 	}
 	if on := f.GetKeptOn(); on != "" && undecided {
+		m.Gone = false
 		m.Where = "in the data directory of " + on + "; it is no longer at its source"
 	}
 	if r.former && undecided {

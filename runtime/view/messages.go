@@ -302,7 +302,7 @@ func (v *View) Selected(ctx context.Context, o api.MessageCommand) (chosen []api
 		if err != nil {
 			return nil, nil, err
 		}
-		return slices.DeleteFunc(list.Messages, func(m api.Message) bool { return isOpenPart(&m) }), nil, nil
+		return slices.DeleteFunc(list.Messages, func(m api.Message) bool { return m.OpenPart }), nil, nil
 	}
 	byID, x := map[string]api.Message{}, v.items()
 	for _, id := range o.IDs {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -130,12 +131,12 @@ func TestFateIsMergedWithHistory(t *testing.T) {
 }
 
 func TestResumedMissingItemShowsEarlierReason(t *testing.T) {
-	m := api.Message{Reason: reasonGone}
-	for _, reason := range []string{"timeout", "rejected; " + reasonUnlisted, reasonGone, reasonGone} {
+	m := api.Message{ReasonCode: reasons.Gone, Reason: reasons.GoneText}
+	for _, reason := range []string{"timeout", "rejected; it is not listed at its source any more", reasons.GoneText, reasons.GoneText} {
 		m.History = append(m.History, api.Step{Kind: tracking.Suspended, Text: reason})
 	}
 	noteEarlierReason(&m)
-	if want := reasonGone + ". Previously suspended because: rejected"; m.Reason != want {
+	if want := reasons.GoneText + ". Previously suspended because: rejected"; m.Reason != want {
 		t.Errorf("got %q, want %q", m.Reason, want)
 	}
 }

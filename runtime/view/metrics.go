@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -132,10 +133,14 @@ func missing(plan *deployed.Version, s *pb.State, now time.Time) map[string]int 
 
 func (v *View) groupSample(state *pb.State, name string, acting bool, now time.Time) telemetry.GroupSample {
 	g := state.GetGroups()[name]
+	d := &config.Deployment{}
+	if newest := v.cfg.Deployed.Newest(); newest != nil {
+		d = newest.Deployment
+	}
 	s := telemetry.GroupSample{
 		Name: g.GetName(), Owner: g.GetOwner(), Acting: acting, Epoch: g.GetEpoch(), Changes: v.tally.of(g.GetName()),
 		Failed:  g.GetOwner() == "" && g.GetFailedUntilMs() > now.UnixMilli(),
-		Planned: isPlanned(state, g, now),
+		Planned: isPlanned(state, d, g, now),
 	}
 	if s.Owner != "" {
 		s.Owners = 1
@@ -185,6 +190,7 @@ func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 	for _, name := range slices.Sorted(maps.Keys(own.Locations)) {
 		l := own.Locations[name]
 		l.Name = name
+		addBrokerBacklog(&l, now)
 		countUndelivered(&l)
 		snap.Locations = append(snap.Locations, l)
 	}
@@ -192,5 +198,8 @@ func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 		p := own.Ports[name]
 		p.Name = name
 		snap.Ports = append(snap.Ports, p)
+	}
+	if newest := v.cfg.Deployed.Newest(); newest != nil {
+		countWaiting(snap.Ports, snap.Locations, newest.Deployment)
 	}
 }

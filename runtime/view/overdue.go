@@ -3,6 +3,7 @@ package view
 import (
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -12,14 +13,15 @@ import (
 )
 
 // markOverdueItems counts a location's undelivered items and marks the overdue ones. Items that the
-// location's filters exclude count as overdue only if the location has never accepted any item.
+// location's filters exclude count as overdue only if they are new, or if it has never accepted any item.
 func markOverdueItems(st *api.LocationStatus, l config.ReceiveLocation, taken bool, now time.Time) {
+	addBrokerBacklog(st, now)
 	countUndelivered(st)
 	for i := range st.Left {
 		g := &st.Left[i]
 		after := time.Duration(l.Attention)
 		overdue := g.Late || now.Sub(g.Since) >= after // the owner marks the items that are stuck
-		ignored := g.Unwanted && (taken || st.Received > 0)
+		ignored := g.Unwanted && g.Code != reasons.NewUnmatched && (taken || st.Received > 0)
 		g.Late = after > 0 && overdue && !ignored
 	}
 }

@@ -19,14 +19,12 @@ import (
 // inItem starts the Where of an unfinished part.
 const inItem = "a part of message "
 
-func isOpenPart(m *api.Message) bool { return strings.HasPrefix(m.Where, inItem) }
-
 // itemKey returns the key of a message's item. A part's key has the part's number appended.
 func itemKey(m *api.Message) string {
 	if key, ok := chainKey(m.Key, m.ID, m.Context); ok {
 		return key
 	}
-	if i := strings.LastIndex(m.Key, "#"); i >= 0 && isOpenPart(m) {
+	if i := strings.LastIndex(m.Key, "#"); i >= 0 && m.OpenPart {
 		return m.Key[:i]
 	}
 	return m.Key
@@ -99,9 +97,11 @@ func (item splitItem) describePart(m *api.Message, index int, history string) {
 		m.State = api.MessageDiscarded
 	default:
 		m.State, m.Pending, m.Where = item.State, fate.GetPending(), inItem+item.ID
+		m.OpenPart = true
 		m.Node = cmp.Or(item.Node, m.Node)
 		if fate.GetState() == pb.Fate_SUSPENDED {
-			m.State, m.Reason = api.MessageSuspended, fate.GetReason()
+			m.State = api.MessageSuspended
+			setReason(m, fate.Suspension())
 		}
 	}
 }

@@ -6,48 +6,38 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
-// Every version writes these exact phrases to the ledger; see package exchange.
 const (
-	reasonGone     = "it is not at the source any more"
-	reasonLeftOut  = "it is not listed any more"
-	reasonUnlisted = "it is not listed at its source any more"
+	// adviceGone continues the reason of an item that left its source after its suspension.
+	adviceGone = ": it was removed or replaced. If it is still needed, have it sent again; then discard this message"
+	whereGone  = "no longer at its source; `fairlead message content` shows any stored copy"
 )
 
-// adviceGone continues reasonUnlisted. The other reasons have their own advice.
-const adviceGone = ": it was removed or replaced. If it is still needed, have it sent again; then discard this message"
-
-// missingFromSource returns the content location of a suspended item whose reason says that it has
-// left its source, and "" otherwise.
-func missingFromSource(reason string) string {
-	for _, phrase := range []string{reasonGone, reasonLeftOut, reasonUnlisted} {
-		if strings.Contains(reason, phrase) {
-			return "no longer at its source; `fairlead message content` shows any stored copy"
-		}
-	}
-	return ""
+// setReason copies the reason of a suspension to its message.
+func setReason(m *api.Message, why reasons.Reason) {
+	m.Reason = why.String()
+	m.ReasonCode = why.Code
+	m.ReasonSubject = why.Subject
+	m.Gone = why.HasLeftSource()
 }
 
 // noteEarlierReason adds the reason for the previous suspension, if a resumed item was not found at
 // its source. Resuming clears that reason in the ledger.
 func noteEarlierReason(m *api.Message) {
-	if !isOnlyMissing(m.Reason) {
+	if !(reasons.Reason{Code: m.ReasonCode}).IsOnlyMissing() {
 		return
 	}
 	for _, step := range slices.Backward(m.History) {
-		if step.Kind == tracking.Suspended && !isOnlyMissing(step.Text) {
-			m.Reason += ". Previously suspended because: " + strings.TrimSuffix(step.Text, "; "+reasonUnlisted)
+		why := reasons.OfSuspension(reasons.Reason{Text: step.Text})
+		if step.Kind == tracking.Suspended && !why.IsOnlyMissing() {
+			m.Reason += ". Previously suspended because: " + why.Text
 			return
 		}
 	}
-}
-
-// isOnlyMissing reports whether an item's absence is the whole reason for its suspension.
-func isOnlyMissing(reason string) bool {
-	return strings.HasPrefix(reason, reasonGone) || strings.HasPrefix(reason, reasonLeftOut)
 }
 
 // maxNamesakes limits the search for a message's replacement.
@@ -56,7 +46,7 @@ const maxNamesakes = 100
 // noteReplacement names the later message with the same name, if a suspended message has left its
 // source. It does not decide for the operator, because partners also reuse names for new content.
 func (v *View) noteReplacement(ctx context.Context, m *api.Message) {
-	if m.State != api.MessageSuspended || m.Received == nil || missingFromSource(m.Reason) == "" {
+	if m.State != api.MessageSuspended || m.Received == nil || !m.Gone {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
@@ -67,7 +57,8 @@ func (v *View) noteReplacement(ctx context.Context, m *api.Message) {
 		return
 	}
 	if i := slices.IndexFunc(later.Messages, func(o api.Message) bool { return o.ID != m.ID && o.ID != "" && o.Name == m.Name }); i >= 0 {
+		why := reasons.OfSuspension(reasons.Reason{Text: strings.TrimSuffix(m.Reason, adviceGone)})
 		m.Reason = fmt.Sprintf("replaced at the source by message %s (%s), which has the same name; discard this message if that one corrects it. Suspended because: %s",
-			later.Messages[i].ID, later.Messages[i].State, strings.TrimSuffix(m.Reason, "; "+reasonUnlisted+adviceGone))
+			later.Messages[i].ID, later.Messages[i].State, why.Text)
 	}
 }

@@ -72,6 +72,8 @@ type Report struct {
 	PortNotes map[string]string `json:"port_notes,omitempty"`
 	// Warnings holds the adapters' warnings, by warningKey.
 	Warnings map[string]string `json:"warnings,omitempty"`
+	// WarningCodes holds their codes.
+	WarningCodes map[string][]string `json:"warning_codes,omitempty"`
 }
 
 // Credentials are hashes of a node's credentials.
@@ -139,7 +141,8 @@ func (r *Report) AddExchange(node string, locations []api.LocationStatus, ports 
 	for _, p := range ports {
 		r.Ports[p.Name] = addPort(r.Ports[p.Name], api.PortStatus{
 			Sent: p.Sent, Resent: p.PossibleDuplicates, Retrying: p.Retrying, Refused: p.Refused, LastError: p.LastError, RetryError: p.RetryError,
-			Down: p.Down, DownSince: api.Time(p.DownSince), RetryAt: api.Time(p.RetryAt),
+			ErrorCode: p.ErrorCode,
+			Down:      p.Down, DownSince: api.Time(p.DownSince), RetryAt: api.Time(p.RetryAt),
 		})
 	}
 }

@@ -76,6 +76,7 @@ func (x *items) describeResults(messages []api.Message, records []tracking.Recor
 		switch {
 		case isOpen && item.State != api.MessageDiscarded && item.State != api.MessageSettled:
 			m.State, m.Pending, m.Where = item.State, fate.AwaitedPorts(), inItem+item.ID
+			m.OpenPart = true
 			m.Reason = cmp.Or(fate.GetReason(), item.Reason)
 			m.Node = cmp.Or(item.Node, m.Node)
 		case item.State == api.MessageDiscarded, records[i].State == tracking.StateSuspended: // it never continued

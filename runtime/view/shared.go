@@ -37,9 +37,6 @@ func sharedStatus(name string, reports map[string]Report, tally ledger.Tally) (s
 		if st.Steps == nil || st.Steps.Error == "" && one.Steps != nil {
 			st.Steps = one.Steps
 		}
-		if len(one.Left) > len(st.Left) { // all nodes list the same items
-			st.Left = one.Left
-		}
 		for node, n := range one.KeptOn {
 			if st.KeptOn == nil {
 				st.KeptOn = map[string]int{}
@@ -47,6 +44,7 @@ func sharedStatus(name string, reports map[string]Report, tally ledger.Tally) (s
 			st.KeptOn[node] += n
 		}
 	}
+	mergeBacklogs(&st, all)
 	return st, len(all) > 0
 }
 

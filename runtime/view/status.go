@@ -78,6 +78,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 			s.Hosts = hostStatuses(state, d, cluster, reports)
 			s.ReceiveLocations = locationStatuses(state, v.cfg.Deployed.Now(state), reports, undecided, kept)
 			s.SendPorts = v.portStatuses(state, d, reports)
+			countWaiting(s.SendPorts, s.ReceiveLocations, d)
 			s.FormerSources, facts.FormerFolders = formerSources(state, undecided)
 		}
 	})

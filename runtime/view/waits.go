@@ -22,7 +22,7 @@ func (v *View) AddWaits(ctx context.Context, messages ...*api.Message) {
 	}
 	v.eachInFlight(ctx, unfinished, func(m *api.Message, waits []apitypes.Wait) {
 		m.Waits = waits
-		if isOpenPart(m) {
+		if m.OpenPart {
 			m.Waits = waitsOfPart(waits, m.Pending)
 		}
 	})

@@ -44,7 +44,7 @@ func TestMessageOffersOnlyWhatCanWork(t *testing.T) {
 		body := fetch(t, serveBackend(t, withCopy{e, test.stored})+"/messages/m1")
 		var offered []string
 		for _, button := range []string{"Resume", "Redirect", "Discard", "Resend"} {
-			if strings.Contains(body, ">"+button+"</button>") {
+			if strings.Contains(body, ">"+strings.Replace(button, "Discard", "Discard and delete", 1)+"</button>") {
 				offered = append(offered, button)
 			}
 		}

@@ -37,6 +37,7 @@ type flowView struct {
 }
 
 type totals struct {
+	BacklogUnknown                              bool
 	PerMinute                                   float64
 	Day                                         uint64
 	Waiting, Suspended, NodesUp, Nodes, Healthy int
@@ -76,6 +77,7 @@ func (r *request) totals() totals {
 	}
 	for i, l := range s.ReceiveLocations {
 		t.Waiting += l.Undelivered
+		t.BacklogUnknown = t.BacklogUnknown || l.BacklogUnknown && !l.Disabled
 		t.Suspended += l.Suspended
 		count(r.health.Location(&s.ReceiveLocations[i]))
 	}

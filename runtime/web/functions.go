@@ -15,7 +15,7 @@ import (
 // functions are the template functions.
 var functions = template.FuncMap{
 	"ago": ago, "join": strings.Join, "ids": ids, "path": pathOf, "capitalize": capitalize,
-	"state": health.OfState, "rate": humanize.Rate, "plural": humanize.Plural, "number": number, "size": size,
+	"state": health.OfState, "rate": humanize.Rate, "plural": humanize.Plural, "number": number, "backlog": humanize.Backlog, "size": size,
 	"text":        func(data []byte) string { return strings.ToValidUTF8(string(data), "\uFFFD") },
 	"batchSearch": batchSearch,
 	"apiPath":     apiPath,

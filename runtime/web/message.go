@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -33,7 +34,7 @@ type messageView struct {
 
 // Place returns where the content is, without the adapter's key for the item or advice for the CLI.
 func (v *messageView) Place() string {
-	if strings.HasPrefix(v.Where, leftSource) {
+	if v.Gone && !v.Former {
 		return leftSource
 	}
 	return strings.TrimSuffix(v.Where, ": "+v.Key)
@@ -42,7 +43,7 @@ func (v *messageView) Place() string {
 // isGone reports whether a suspended message's item is missing from its source now. An item that
 // vanished during delivery does not count, because its reason stays the same when it returns.
 func (v *messageView) isGone() bool {
-	return v.Place() == leftSource && !strings.Contains(v.Reason, "not every port has confirmed it")
+	return v.Gone && !(reasons.Reason{Code: v.ReasonCode}).IsOnlyMissing()
 }
 
 // MaxReplacement returns the size limit of an upload.
@@ -98,7 +99,7 @@ func (r *request) offerReplace(v *messageView) {
 
 // isReadableAtSource reports whether an undelivered message's location can read it on request.
 func (r *request) isReadableAtSource(m *api.Message) bool {
-	gone := m.Former || strings.Contains(m.Where, leftSource)
+	gone := m.Former || m.Gone || m.ReasonCode == reasons.Stranded
 	if gone || m.State != api.MessageSuspended { // a delivery has exclusive use of its item
 		return false
 	}

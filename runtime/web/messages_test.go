@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/testkit/testlog"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -46,10 +47,11 @@ func TestResumeIsNotOfferedForAMissingItem(t *testing.T) {
 		{missing, "it is not listed any more, and not every port has confirmed it", true},
 		{"in the data directory of a; it is no longer at its source", "rejected", true},
 	} {
-		m := api.Message{ID: "m", Location: "hr.in", State: api.MessageSuspended, Where: c.where, Reason: c.reason}
+		m := api.Message{ID: "m", Location: "hr.in", State: api.MessageSuspended, Where: c.where, Reason: "scrambled", Gone: c.where == missing}
+		m.ReasonCode = reasons.OfSuspension(reasons.Reason{Text: c.reason}).Code
 		page := renderForTeam(t, "GET /messages/{id}", m)
 		for text, want := range map[string]bool{
-			">Resume<": c.resumable, ">Redirect<": c.resumable, ">Discard<": true, ">Replace content<": true, "`": false,
+			">Resume<": c.resumable, ">Redirect<": c.resumable, ">Discard and delete<": true, ">Replace content<": true, "`": false,
 		} {
 			if got := strings.Contains(page, text); got != want {
 				t.Errorf("%+v: page has %s is %t", c, text, got)

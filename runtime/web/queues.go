@@ -62,7 +62,7 @@ func queuePage(r *request) (string, any, error) {
 		})
 	}
 	if r.may.OperateAll {
-		v.Actions = []action{command("Purge", "purgeQueue", name).with(api.QueuePurge{LastSequence: q.LastSequence}).dangerous().
+		v.Actions = []action{command("Delete all messages", "purgeQueue", name).with(api.QueuePurge{LastSequence: q.LastSequence}).dangerous().
 			asking("Delete the %d waiting messages of queue %s? They cannot be recovered. Messages in flight (now %d) may still be delivered unless you discard them.", q.Waiting, name, q.InFlight)}
 	}
 	remove := command("Delete", "deleteQueue", name).dangerous()

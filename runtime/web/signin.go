@@ -19,8 +19,8 @@ const (
 	whyInvalid = "invalid"
 )
 
-// reasons explains why the user is back on the sign-in page.
-var reasons = map[string]string{
+// signInProblems explains why the user is back on the sign-in page.
+var signInProblems = map[string]string{
 	signin.WhyIssuer:   "The identity provider is unreachable or rejected the sign-in. Try again, or use a token. See the node's log for details.",
 	signin.WhyAgain:    "The sign-in expired or was started in another window. Sign in again.",
 	signin.WhyNoRole:   "Your account has no role in this cluster. Ask an administrator for one.",
@@ -42,7 +42,7 @@ func (p *pages) signIn(w http.ResponseWriter, r *http.Request) {
 	if c, err := r.Cookie(api.TokenCookie); err == nil && c.Value != "" && why == "" {
 		why = "token" // the cookie was rejected
 	}
-	form := signInForm{Reason: reasons[why]}
+	form := signInForm{Reason: signInProblems[why]}
 	if p.provider != nil {
 		form.Issuer, form.Begin = p.provider.Issuer(), signin.BeginPath
 	}

@@ -51,7 +51,7 @@ func (r row[T]) sortValue(key string) (number uint64, text string) {
 			received = uint64(of.LastReceived.Unix())
 		}
 	case *api.PortStatus:
-		name, waiting = of.Name, uint64(of.Retrying)
+		name, waiting = of.Name, uint64(of.Waiting)
 	case *api.HostStatus:
 		name = of.Name
 	case *api.QueueDetail:

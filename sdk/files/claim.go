@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -315,15 +316,15 @@ func parseClaim(base string) (c claim, ok bool) {
 
 // original returns a file's name before it was claimed, or the reason why this location must not
 // pick it up. The name of an unclaimed file is returned unchanged.
-func (c *Claims) original(base string) (name, why string) {
+func (c *Claims) original(base string) (name string, why rejection) {
 	made, ok := parseClaim(base)
 	switch {
 	case !ok:
-		return base, ""
+		return base, rejection{}
 	case c == nil || !c.owns(made):
-		return base, "claimed by another receive location or another cluster"
+		return base, ignored("claimed by another receive location or another cluster")
 	case made.location == c.location && made.epoch > c.epoch && c.epoch != 0:
-		return base, fmt.Sprintf("claimed under epoch %d by a later owner; this owner's epoch is %d", made.epoch, c.epoch)
+		return base, rejection{reasons.Claimed, fmt.Sprintf("claimed under epoch %d by a later owner; this owner's epoch is %d", made.epoch, c.epoch)}
 	}
-	return made.name, ""
+	return made.name, rejection{}
 }

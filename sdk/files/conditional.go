@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"path"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 )
 
 // Tagged is an [fs.FileInfo] of a [Conditional] file system.
@@ -50,13 +52,13 @@ func (s *source) ifMatch(tag string) FileSystem {
 
 // skipUnreadable reports an entry of dir. It raises an alert only if the location would read it.
 func (s *source) skipUnreadable(dir string, entry Unreadable) {
-	reason := "cannot be read: " + entry.Reason
+	reason := rejection{reasons.Unreadable, "cannot be read: " + entry.Reason}
 	name := strings.TrimPrefix(dir+"/", "/") + entry.Name() // path.Join would resolve ".."
 	switch {
 	case entry.IsDir() && !s.filter.Recursive():
 	case entry.IsDir() || path.Join(dir, entry.Name()) != name:
-		s.filter.Skip(name, reason)
+		s.filter.reject(name, reason)
 	default:
-		s.filter.Skip(name, cmp.Or(s.filter.RejectsName(name), reason))
+		s.filter.reject(name, cmp.Or(s.filter.rejectsName(name), reason))
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"path"
 	"strings"
 	"sync"
+
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 )
 
 const (
@@ -54,12 +56,8 @@ func (d *doneFiles) of(base string) string {
 }
 
 // missing returns the reason for rejecting a file that has no done file.
-func (d *doneFiles) missing(base string) string {
-	return fmt.Sprintf("done_file %q is missing", d.of(base))
-}
-
-func lacksDoneFile(reason string) bool {
-	return strings.HasPrefix(reason, "done_file") && strings.HasSuffix(reason, "is missing")
+func (d *doneFiles) missing(base string) rejection {
+	return rejection{reasons.NoDoneFile, fmt.Sprintf("done_file %q is missing", d.of(base))}
 }
 
 // is reports whether base names a done file, whether or not the matching data file exists.

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/leftout"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 )
 
 // Reasons for holding a file that its done file does not release.
-const (
-	reasonStaleDone = leftout.StaleDone
-	reasonRewriting = "still being written after its done file; waiting for a new done file"
+var (
+	reasonStaleDone = rejection{reasons.StaleDone, reasons.StaleDoneText}
+	reasonRewriting = rejection{reasons.Other, "still being written after its done file; waiting for a new done file"}
 )
 
 // timeResolution is the precision of most servers' timestamps.
@@ -90,13 +90,13 @@ func (s *source) applyDoneFiles(ctx context.Context, dir string, entries []fs.Fi
 			if s.doneHistory.wasHeld(l.name) { // its done file was retired with a sibling
 				reason = s.doneHistory.hold(*l)
 			}
-			s.filter.Skip(l.name, reason)
+			s.filter.reject(l.name, reason)
 			l.pending = true
 		case s.Taking.AfterDelivery == AfterKeep && !s.env.Examining:
 			// Omitting a held file would erase the record of its delivery, so Open refuses it instead.
 			l.group = nil
 		case l.held:
-			s.filter.Skip(l.name, s.doneHistory.hold(*l))
+			s.filter.reject(l.name, s.doneHistory.hold(*l))
 			l.pending = true
 		}
 	}

@@ -54,7 +54,7 @@ func (h *doneHistory) useOf(done listed, kept bool, times string) *doneUse {
 }
 
 // hold records a held file and returns why it waits. An upload in progress needs no early alert.
-func (h *doneHistory) hold(l listed) string {
+func (h *doneHistory) hold(l listed) rejection {
 	h.held[l.name] = l
 	if was, known := h.heldBefore[l.name]; known && !was.sameVersion(l) {
 		return reasonRewriting

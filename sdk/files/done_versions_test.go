@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/leftout"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
@@ -201,7 +201,7 @@ func TestHeldFileIsStaleWhileItIsUnchanged(t *testing.T) {
 		for _, want := range []bool{false, true} {
 			d.list(src, 0)
 			omitted := slices.Collect(src.(sdk.Omitter).Omitted())
-			if slices.Contains(omitted, sdk.Omission{Name: "a.xml", Reason: leftout.StaleDone}) != want {
+			if slices.Contains(omitted, sdk.Omission{Name: "a.xml", Code: reasons.StaleDone, Reason: reasons.StaleDoneText}) != want {
 				t.Errorf("claim %t: got %v, want stale to be %t", claim, omitted, want)
 			}
 		}

@@ -42,17 +42,18 @@ func (f *Filter) Examine(ctx context.Context, x *sdk.Examination, prefix string,
 }
 
 // Skip reports an entry that is never picked up, such as one that is not a regular file.
-func (f *Filter) Skip(name, reason string) { f.reject(name, reason) }
+func (f *Filter) Skip(name, reason string) { f.reject(name, ignored(reason)) }
 
-// reject records a rejection, unless reason is empty, and returns reason.
-func (f *Filter) reject(name, reason string) string {
-	if reason != "" {
-		f.rejected.add(name, reason)
+// reject records a rejection, unless it is the zero value, and returns its text.
+func (f *Filter) reject(name string, why rejection) string {
+	if why.code == "" {
+		return ""
 	}
-	if f.onReject != nil && reason != "" {
-		f.onReject(name, reason)
+	f.rejected.add(name, why)
+	if f.onReject != nil {
+		f.onReject(name, why.text)
 	}
-	return reason
+	return why.text
 }
 
 // Fixed returns the part of a directory path that precedes the first element with a placeholder.

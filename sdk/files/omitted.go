@@ -9,23 +9,35 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // maxRejections limits the number of rejected names that a filter remembers per listing.
 const maxRejections = 10_000
 
+// rejection is why a file is not picked up. The zero value accepts the file.
+type rejection struct{ code, text string }
+
+// ignored returns the rejection of an entry that is no message, or the zero value without a text.
+func ignored(text string) rejection {
+	if text == "" {
+		return rejection{}
+	}
+	return rejection{reasons.Ignored, text}
+}
+
 // rejections holds the names rejected since the last call to Omitted, with the reasons.
 type rejections struct {
 	mu    sync.Mutex
-	names map[string]string
+	names map[string]rejection
 }
 
-func (l *rejections) add(name, reason string) {
+func (l *rejections) add(name string, reason rejection) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.names == nil {
-		l.names = map[string]string{}
+		l.names = map[string]rejection{}
 	}
 	if len(l.names) < maxRejections {
 		l.names[name] = reason
@@ -44,8 +56,7 @@ func (f *Filter) Omitted() iter.Seq[sdk.Omission] {
 			if f.excludes(name) {
 				continue
 			}
-			reason, unwanted := f.kind(name, reason)
-			if !yield(sdk.Omission{Name: Text(name), Reason: reason, Unwanted: unwanted}) {
+			if !yield(f.omission(name, reason)) {
 				return
 			}
 		}
@@ -66,36 +77,27 @@ func (f *Filter) folded(name string) string {
 	return strings.ToLower(path.Base(name))
 }
 
-// kind rewrites a rejection reason without per-file details, so that files can be grouped by
-// reason. unwanted reports whether the settings reject the file permanently. It matches on the
-// text of the reasons.
-func (f *Filter) kind(name, reason string) (same string, unwanted bool) {
-	base := f.folded(name)
-	for _, suffix := range partialSuffixes {
-		if whole, ok := strings.CutSuffix(base, suffix); ok && strings.Contains(reason, "being written") {
-			// a.edi.part is wanted if a.edi would be.
-			return "still being written, or abandoned by its writer (" + suffix + ")", !matches(f.pattern, whole)
-		}
-	}
-	switch {
-	case lacksDoneFile(reason):
-		return fmt.Sprintf("waiting for the done file (done_file %q)", f.selection.DoneFile), false
-	case strings.Contains(reason, "max_size is"):
-		return fmt.Sprintf("larger than max_size (%d bytes)", f.selection.MaxSize), false
-	case strings.Contains(reason, "min_age is"):
-		return fmt.Sprintf("newer than min_age (%v) according to the server, or modification time unknown", f.selection.MinAge.D()), false
-	case strings.HasPrefix(reason, "claimed under epoch"):
+// omission describes a rejection without the details of one file, so that files can be grouped by reason.
+func (f *Filter) omission(name string, why rejection) sdk.Omission {
+	o := sdk.Omission{Name: Text(name), Code: why.code, Reason: why.text}
+	switch why.code {
+	case reasons.Ignored, reasons.Unmatched:
+		o.Unwanted = true
+	case reasons.Incomplete:
+		base := f.folded(name)
+		o.Reason = "still being written, or abandoned by its writer (" + path.Ext(base) + ")"
+		o.Unwanted = !matches(f.pattern, strings.TrimSuffix(base, path.Ext(base))) // a.edi.part is wanted if a.edi would be
+	case reasons.NoDoneFile:
+		o.Reason = fmt.Sprintf("waiting for the done file (done_file %q)", f.selection.DoneFile)
+	case reasons.TooLarge:
+		o.Reason = fmt.Sprintf("larger than max_size (%d bytes)", f.selection.MaxSize)
+	case reasons.TooNew:
+		o.Reason = fmt.Sprintf("newer than min_age (%v) according to the server, or modification time unknown", f.selection.MinAge.D())
+	case reasons.Claimed:
 		// A former owner stops within its lease, so if this persists, the ledger was rolled back.
-		return "claimed under a later epoch than the ledger's, which happens after a restore from backup; check the destination, then delete the file or restore its original name", false
-	case reason == reasonStaleDone, reason == reasonRewriting:
-		return reason, false
-	case reason == reasonHidden:
-		// The file may be a message that was hidden by accident, so it must not stay unnoticed.
-		return reason, false
-	case strings.Contains(reason, "cannot be read"), strings.HasPrefix(reason, "claimed under earlier settings"):
-		return reason, false
+		o.Reason = "claimed under a later epoch than the ledger's, which happens after a restore from backup; check the destination, then delete the file or restore its original name"
 	}
-	return reason, true
+	return o
 }
 
 var _ sdk.Omitter = (*source)(nil)

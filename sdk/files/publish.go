@@ -345,14 +345,14 @@ func (k *sink) releaseMarker(ctx context.Context, s *staged) error {
 	switch {
 	case err == nil:
 		if k.refusedReleases.Swap(0) >= maxRefusedReleases {
-			k.env.Warn("")
+			k.env.WarnAbout("markers-undeletable", "")
 		}
 		return nil
 	case sdk.IsDisconnected(err), !isRefusal(err), sdk.IsBusy(err), sdk.IsNotSent(err):
 	case k.Near && !errors.Is(err, fs.ErrPermission): // a local file system reports every failure as a refusal
 	case k.refusedReleases.Add(1) >= maxRefusedReleases:
-		k.env.Warn("exactly-once delivery is off: the server does not allow this user to delete marker files, so the port has stopped creating them; after a crash, a message " +
-			"that a consumer has already taken will be in doubt; allow deletes in " + Text(s.temporary) + ", then restart the host")
+		k.env.WarnAbout("markers-undeletable", "exactly-once delivery is off: the server does not allow this user to delete marker files, so the port has stopped creating them; after a crash, a message "+
+			"that a consumer has already taken will be in doubt; allow deletes in "+Text(s.temporary)+", then restart the host")
 	}
 	return explainRemoval("release", s, err)
 }

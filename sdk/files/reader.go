@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -31,7 +32,7 @@ func (s *source) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) 
 		return nil, err
 	}
 	if l.held {
-		return nil, sdk.Busy(errors.New(reasonStaleDone))
+		return nil, sdk.Busy(reasons.Mark(reasons.StaleDone, errors.New(reasons.StaleDoneText)))
 	}
 	properties, err := s.doneContext(ctx, l)
 	if err != nil {

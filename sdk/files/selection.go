@@ -25,6 +25,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -195,44 +196,51 @@ func (s Selection) Filter() (*Filter, error) {
 // RejectsName returns the reason why a file is rejected by name alone, or "" if the name is
 // acceptable. Use it to avoid requesting the size and time of files that will be rejected
 // anyway.
-func (f *Filter) RejectsName(name string) string {
+func (f *Filter) RejectsName(name string) string { return f.rejectsName(name).text }
+
+// Knows reports whether a name is that of a file or done file that the filter selects.
+func (f *Filter) Knows(name string) bool {
+	return f.RejectsName(name) == "" || f.done != nil && f.done.is(path.Base(name))
+}
+
+func (f *Filter) rejectsName(name string) rejection {
 	given := path.Base(name)
 	folded := given
 	if f.selection.IgnoreCase {
 		folded = strings.ToLower(given)
 	}
 	if strings.HasPrefix(given, TemporaryPrefix) {
-		return "temporary file that Fairlead is writing (name starts with " + TemporaryPrefix + ")"
+		return ignored("temporary file that Fairlead is writing (name starts with " + TemporaryPrefix + ")")
 	}
 	if short.MatchString(given) {
-		return "temporary file that Fairlead is writing (temporary_names: short)"
+		return ignored("temporary file that Fairlead is writing (temporary_names: short)")
 	}
 	if isWritten(given) {
-		return "temporary file that Fairlead is writing (name starts with " + visiblePrefix + " and ends in " + temporarySuffix + ")"
+		return ignored("temporary file that Fairlead is writing (name starts with " + visiblePrefix + " and ends in " + temporarySuffix + ")")
 	}
 	if why := f.rejectsHiddenName(given); why != "" {
-		return why
+		return ignored(why)
 	}
 	for _, suffix := range partialSuffixes {
 		if strings.HasSuffix(folded, suffix) && !strings.HasSuffix(f.pattern, suffix) {
-			return "still being written: name ends in " + suffix + ", but pattern does not"
+			return rejection{reasons.Incomplete, "still being written: name ends in " + suffix + ", but pattern does not"}
 		}
 	}
 	if !matches(f.pattern, folded) {
-		return fmt.Sprintf("pattern %q", f.selection.Pattern)
+		return rejection{reasons.Unmatched, fmt.Sprintf("pattern %q", f.selection.Pattern)}
 	}
 	if f.regexp != nil && !f.regexp.MatchString(given) {
-		return fmt.Sprintf("regexp %q", f.selection.Regexp)
+		return rejection{reasons.Unmatched, fmt.Sprintf("regexp %q", f.selection.Regexp)}
 	}
 	if f.done != nil && f.done.is(given) {
-		return fmt.Sprintf("done_file %q: this is a done file, not a message", f.selection.DoneFile)
+		return ignored(fmt.Sprintf("done_file %q: this is a done file, not a message", f.selection.DoneFile))
 	}
 	for i, pattern := range f.exclude {
 		if matches(pattern, folded) {
-			return fmt.Sprintf("exclude %q", f.selection.Exclude[i])
+			return ignored(fmt.Sprintf("exclude %q", f.selection.Exclude[i]))
 		}
 	}
-	return ""
+	return rejection{}
 }
 
 func matches(pattern, name string) bool {
@@ -245,24 +253,24 @@ func (f *Filter) Rejects(file File, now time.Time) string {
 	return f.reject(file.Name, f.rejects(file, now))
 }
 
-func (f *Filter) rejects(file File, now time.Time) string {
-	if why := f.RejectsName(file.Name); why != "" {
+func (f *Filter) rejects(file File, now time.Time) rejection {
+	if why := f.rejectsName(file.Name); why.code != "" {
 		return why
 	}
 	if f.tooLarge(file.Size) {
-		return fmt.Sprintf("size is %d bytes, and max_size is %d", file.Size, f.Limit())
+		return rejection{reasons.TooLarge, fmt.Sprintf("size is %d bytes, and max_size is %d", file.Size, f.Limit())}
 	}
 	least := f.selection.MinAge.D()
 	if least == 0 {
-		return ""
+		return rejection{}
 	}
 	if file.Modified.IsZero() {
-		return fmt.Sprintf("modification time is unknown, and min_age is %v", least)
+		return rejection{reasons.TooNew, fmt.Sprintf("modification time is unknown, and min_age is %v", least)}
 	}
 	if age := now.Sub(file.Modified); age < least {
-		return fmt.Sprintf("modified %v ago, and min_age is %v", age.Round(time.Second), least)
+		return rejection{reasons.TooNew, fmt.Sprintf("modified %v ago, and min_age is %v", age.Round(time.Second), least)}
 	}
-	return ""
+	return rejection{}
 }
 
 func (f *Filter) tooLarge(size int64) bool { return f.Limit() > 0 && size > f.Limit() }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -149,7 +150,7 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 	}
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
 	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}, alone: map[string]bool{}}
-	s.rewrites = rewrites{warn: env.Warn}
+	s.rewrites = rewrites{warn: func(text string) { env.WarnAbout("file-rewritten", text) }}
 	hasFacts := filter.done != nil || l.Wait(env) > shortWait
 	s.facts = factStore{env: env, enabled: l.Checkpoint && env.Epoch > 0 && hasFacts}
 	s.claims.readsHandovers = filter.done != nil && filter.done.own
@@ -441,11 +442,11 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 	var possible []Name
 	infos := regular[:0]
 	for i, n := range s.filter.Sift(dir, names, s.claims) {
-		watched := lacksDoneFile(n.Rejected) && (s.env.Ordered || s.doneHistory.wasHeld(n.Path))
+		watched := n.Code == reasons.NoDoneFile && (s.env.Ordered || s.doneHistory.wasHeld(n.Path))
 		if n.Rejected == "" || watched {
 			possible, infos = append(possible, n), append(infos, regular[i])
 		} else if err := s.releaseClaim(ctx, n); err != nil {
-			s.filter.Skip(n.Path, "claimed under earlier settings, and the claim cannot be released; restore the file's original name manually")
+			s.filter.reject(n.Path, rejection{reasons.Other, "claimed under earlier settings, and the claim cannot be released; restore the file's original name manually"})
 			s.env.Log.Debug("cannot release claim", "file", Text(n.At), "error", err)
 		}
 	}
@@ -458,7 +459,7 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 			continue // removed or replaced since the listing
 		}
 		if s.filter.hidesFile(n, info) {
-			s.filter.Skip(n.Path, reasonHidden)
+			s.filter.reject(n.Path, rejection{reasons.Hidden, reasonHidden})
 			continue
 		}
 		if info.Size() > 0 {

@@ -252,10 +252,10 @@ func (k *sink) noteMarker(s *staged) {
 	switch {
 	case s.markerErr != nil:
 		k.markerRefused.Store(true)
-		k.env.Warn("exactly-once delivery is off: the server refuses empty marker files, so after a crash, a message that a consumer has already taken will be in doubt; allow this user to create empty files")
+		k.env.WarnAbout("markers-refused", "exactly-once delivery is off: the server refuses empty marker files, so after a crash, a message that a consumer has already taken will be in doubt; allow this user to create empty files")
 		k.env.Log.Debug("marker refused", "error", s.markerErr)
 	case (s.state == stateMarked || s.batch != nil) && k.markerRefused.CompareAndSwap(true, false):
-		k.env.Warn("")
+		k.env.WarnAbout("markers-refused", "")
 	}
 }
 

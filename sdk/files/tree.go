@@ -22,6 +22,8 @@ type Name struct {
 	At string
 	// Rejected is the reason why the file is not picked up, or "".
 	Rejected string
+	// Code identifies that reason.
+	Code string
 }
 
 // Sift filters the regular files of one directory by name, and returns the results in the same
@@ -42,23 +44,22 @@ func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
 	}
 	for i, base := range names {
 		original, why := claims.original(base)
-		n := Name{Path: prefix + original, At: prefix + base, Rejected: why}
-		if why == "" {
-			n.Rejected = f.RejectsName(original)
+		if why.code == "" {
+			why = f.rejectsName(original)
 		}
 		// A claimed file had its done file when it was claimed.
 		needsDone := f.done != nil && original == base
-		if n.Rejected == "" && needsDone {
+		if why.code == "" && needsDone {
 			_, ok := index.by(base)
 			if !ok && readsHandovers {
 				ok = len(index.usedBy(base)) > 0 // the source checks the file's version
 			}
 			if !ok {
-				n.Rejected = f.done.missing(base)
+				why = f.done.missing(base)
 			}
 		}
-		f.reject(n.Path, n.Rejected)
-		sifted[i] = n
+		sifted[i] = Name{Path: prefix + original, At: prefix + base, Rejected: why.text, Code: why.code}
+		f.reject(sifted[i].Path, why)
 	}
 	return sifted
 }

@@ -301,7 +301,7 @@ func (x Mark_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Mark_Action.Descriptor instead.
 func (Mark_Action) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{63, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{64, 0}
 }
 
 type EndpointState_State int32
@@ -359,7 +359,7 @@ func (x EndpointState_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EndpointState_State.Descriptor instead.
 func (EndpointState_State) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{69, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{70, 0}
 }
 
 type Error_Kind int32
@@ -421,7 +421,7 @@ func (x Error_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Kind.Descriptor instead.
 func (Error_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{75, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{76, 0}
 }
 
 type Error_Check int32
@@ -470,7 +470,7 @@ func (x Error_Check) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Check.Descriptor instead.
 func (Error_Check) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{75, 1}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{76, 1}
 }
 
 type DescribeRequest struct {
@@ -2156,6 +2156,7 @@ type FromAdapter struct {
 	//	*FromAdapter_PositionSet
 	//	*FromAdapter_SourceFull
 	//	*FromAdapter_SenderLeft
+	//	*FromAdapter_Backlog
 	Kind          isFromAdapter_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2387,6 +2388,15 @@ func (x *FromAdapter) GetSenderLeft() *SenderLeft {
 	return nil
 }
 
+func (x *FromAdapter) GetBacklog() *Backlog {
+	if x != nil {
+		if x, ok := x.Kind.(*FromAdapter_Backlog); ok {
+			return x.Backlog
+		}
+	}
+	return nil
+}
+
 type isFromAdapter_Kind interface {
 	isFromAdapter_Kind()
 }
@@ -2475,6 +2485,10 @@ type FromAdapter_SenderLeft struct {
 	SenderLeft *SenderLeft `protobuf:"bytes,30,opt,name=sender_left,json=senderLeft,proto3,oneof"`
 }
 
+type FromAdapter_Backlog struct {
+	Backlog *Backlog `protobuf:"bytes,31,opt,name=backlog,proto3,oneof"`
+}
+
 func (*FromAdapter_Ready) isFromAdapter_Kind() {}
 
 func (*FromAdapter_Listing) isFromAdapter_Kind() {}
@@ -2516,6 +2530,8 @@ func (*FromAdapter_PositionSet) isFromAdapter_Kind() {}
 func (*FromAdapter_SourceFull) isFromAdapter_Kind() {}
 
 func (*FromAdapter_SenderLeft) isFromAdapter_Kind() {}
+
+func (*FromAdapter_Backlog) isFromAdapter_Kind() {}
 
 // Configure lists the endpoints that this handler starts with. It is sent first, once.
 type Configure struct {
@@ -4279,9 +4295,11 @@ func (x *PositionSet) GetError() *Error {
 // the previous one, and is sent only when something has changed. Older runtimes ignore
 // it.
 type LeftOut struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
-	Groups        []*LeftOut_Group       `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	Groups   []*LeftOut_Group       `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`
+	// The report is about the first listing since the location was opened.
+	First         bool `protobuf:"varint,3,opt,name=first,proto3" json:"first,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4330,6 +4348,86 @@ func (x *LeftOut) GetGroups() []*LeftOut_Group {
 	return nil
 }
 
+func (x *LeftOut) GetFirst() bool {
+	if x != nil {
+		return x.First
+	}
+	return false
+}
+
+// Backlog reports how many messages wait at the broker of a pushed source. It is optional, and is sent
+// when it changes. Older runtimes ignore it.
+type Backlog struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	// The messages that the location has yet to settle on any node, or -1 if that is unknown.
+	Count int64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// count omits the messages that consumers hold.
+	OnlyUnfetched bool `protobuf:"varint,3,opt,name=only_unfetched,json=onlyUnfetched,proto3" json:"only_unfetched,omitempty"`
+	// A running total of the messages that have left the backlog, or 0 if that is unknown.
+	Consumed      int64 `protobuf:"varint,4,opt,name=consumed,proto3" json:"consumed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Backlog) Reset() {
+	*x = Backlog{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Backlog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Backlog) ProtoMessage() {}
+
+func (x *Backlog) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
+func (*Backlog) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *Backlog) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *Backlog) GetCount() int64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *Backlog) GetOnlyUnfetched() bool {
+	if x != nil {
+		return x.OnlyUnfetched
+	}
+	return false
+}
+
+func (x *Backlog) GetConsumed() int64 {
+	if x != nil {
+		return x.Consumed
+	}
+	return 0
+}
+
 // Offer is one item of a pushed source.
 type Offer struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -4356,7 +4454,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4368,7 +4466,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4381,7 +4479,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Offer) GetLocation() string {
@@ -4454,7 +4552,7 @@ type Widen struct {
 
 func (x *Widen) Reset() {
 	*x = Widen{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4466,7 +4564,7 @@ func (x *Widen) String() string {
 func (*Widen) ProtoMessage() {}
 
 func (x *Widen) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4479,7 +4577,7 @@ func (x *Widen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Widen.ProtoReflect.Descriptor instead.
 func (*Widen) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Widen) GetLocation() string {
@@ -4508,7 +4606,7 @@ type SourceFull struct {
 
 func (x *SourceFull) Reset() {
 	*x = SourceFull{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4520,7 +4618,7 @@ func (x *SourceFull) String() string {
 func (*SourceFull) ProtoMessage() {}
 
 func (x *SourceFull) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4533,7 +4631,7 @@ func (x *SourceFull) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceFull.ProtoReflect.Descriptor instead.
 func (*SourceFull) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SourceFull) GetLocation() string {
@@ -4562,14 +4660,16 @@ type Take struct {
 	// Reading more than this fails with a retryable error.
 	MaxBytes int64 `protobuf:"varint,5,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
 	// For a request: its Request.serial.
-	Serial        uint64 `protobuf:"varint,6,opt,name=serial,proto3" json:"serial,omitempty"`
+	Serial uint64 `protobuf:"varint,6,opt,name=serial,proto3" json:"serial,omitempty"`
+	// An operator wants to see or correct a suspended item. The content goes to no port.
+	Inspection    bool `protobuf:"varint,7,opt,name=inspection,proto3" json:"inspection,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Take) Reset() {
 	*x = Take{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4581,7 +4681,7 @@ func (x *Take) String() string {
 func (*Take) ProtoMessage() {}
 
 func (x *Take) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4594,7 +4694,7 @@ func (x *Take) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Take.ProtoReflect.Descriptor instead.
 func (*Take) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Take) GetLocation() string {
@@ -4639,6 +4739,13 @@ func (x *Take) GetSerial() uint64 {
 	return 0
 }
 
+func (x *Take) GetInspection() bool {
+	if x != nil {
+		return x.Inspection
+	}
+	return false
+}
+
 type Content struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
@@ -4663,7 +4770,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4675,7 +4782,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4688,7 +4795,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Content) GetLocation() string {
@@ -4759,7 +4866,7 @@ type Dropped struct {
 
 func (x *Dropped) Reset() {
 	*x = Dropped{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4771,7 +4878,7 @@ func (x *Dropped) String() string {
 func (*Dropped) ProtoMessage() {}
 
 func (x *Dropped) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4784,7 +4891,7 @@ func (x *Dropped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dropped.ProtoReflect.Descriptor instead.
 func (*Dropped) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Dropped) GetName() string {
@@ -4820,7 +4927,7 @@ type Reading struct {
 
 func (x *Reading) Reset() {
 	*x = Reading{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4832,7 +4939,7 @@ func (x *Reading) String() string {
 func (*Reading) ProtoMessage() {}
 
 func (x *Reading) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4845,7 +4952,7 @@ func (x *Reading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reading.ProtoReflect.Descriptor instead.
 func (*Reading) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{51}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Reading) GetLocation() string {
@@ -4904,7 +5011,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4916,7 +5023,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4929,7 +5036,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{52}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Part) GetName() string {
@@ -5027,7 +5134,7 @@ type ReadFailed struct {
 
 func (x *ReadFailed) Reset() {
 	*x = ReadFailed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5039,7 +5146,7 @@ func (x *ReadFailed) String() string {
 func (*ReadFailed) ProtoMessage() {}
 
 func (x *ReadFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5052,7 +5159,7 @@ func (x *ReadFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadFailed.ProtoReflect.Descriptor instead.
 func (*ReadFailed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ReadFailed) GetLocation() string {
@@ -5097,7 +5204,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5109,7 +5216,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5122,7 +5229,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{54}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Settle) GetLocation() string {
@@ -5185,7 +5292,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5197,7 +5304,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5210,7 +5317,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{55}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Answer) GetMessageId() string {
@@ -5266,7 +5373,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5278,7 +5385,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5291,7 +5398,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Settled) GetLocation() string {
@@ -5353,7 +5460,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5365,7 +5472,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5378,7 +5485,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{57}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Message) GetId() string {
@@ -5462,7 +5569,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5474,7 +5581,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5487,7 +5594,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Send) GetCall() uint64 {
@@ -5566,7 +5673,7 @@ type Publish struct {
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5578,7 +5685,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5591,7 +5698,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{59}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Publish) GetCall() uint64 {
@@ -5644,7 +5751,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5656,7 +5763,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5669,7 +5776,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{60}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Abort) GetCall() uint64 {
@@ -5706,7 +5813,7 @@ type Release struct {
 
 func (x *Release) Reset() {
 	*x = Release{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5718,7 +5825,7 @@ func (x *Release) String() string {
 func (*Release) ProtoMessage() {}
 
 func (x *Release) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5731,7 +5838,7 @@ func (x *Release) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Release.ProtoReflect.Descriptor instead.
 func (*Release) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{61}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Release) GetCall() uint64 {
@@ -5771,7 +5878,7 @@ type Staging struct {
 
 func (x *Staging) Reset() {
 	*x = Staging{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5783,7 +5890,7 @@ func (x *Staging) String() string {
 func (*Staging) ProtoMessage() {}
 
 func (x *Staging) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5796,7 +5903,7 @@ func (x *Staging) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Staging.ProtoReflect.Descriptor instead.
 func (*Staging) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{62}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Staging) GetMarker() string {
@@ -5836,7 +5943,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5848,7 +5955,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5861,7 +5968,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{63}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Mark) GetCall() uint64 {
@@ -5918,7 +6025,7 @@ type Resolved struct {
 
 func (x *Resolved) Reset() {
 	*x = Resolved{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5930,7 +6037,7 @@ func (x *Resolved) String() string {
 func (*Resolved) ProtoMessage() {}
 
 func (x *Resolved) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5943,7 +6050,7 @@ func (x *Resolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolved.ProtoReflect.Descriptor instead.
 func (*Resolved) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{64}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Resolved) GetCall() uint64 {
@@ -6005,7 +6112,7 @@ type Growth struct {
 
 func (x *Growth) Reset() {
 	*x = Growth{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6017,7 +6124,7 @@ func (x *Growth) String() string {
 func (*Growth) ProtoMessage() {}
 
 func (x *Growth) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6030,7 +6137,7 @@ func (x *Growth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Growth.ProtoReflect.Descriptor instead.
 func (*Growth) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{65}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Growth) GetCall() uint64 {
@@ -6083,7 +6190,7 @@ type Sent struct {
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6095,7 +6202,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6108,7 +6215,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{66}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Sent) GetCall() uint64 {
@@ -6177,7 +6284,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6189,7 +6296,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6202,7 +6309,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{67}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Probe) GetCall() uint64 {
@@ -6246,7 +6353,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6258,7 +6365,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6271,7 +6378,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{68}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Probed) GetCall() uint64 {
@@ -6315,7 +6422,7 @@ type EndpointState struct {
 
 func (x *EndpointState) Reset() {
 	*x = EndpointState{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6327,7 +6434,7 @@ func (x *EndpointState) String() string {
 func (*EndpointState) ProtoMessage() {}
 
 func (x *EndpointState) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6340,7 +6447,7 @@ func (x *EndpointState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointState.ProtoReflect.Descriptor instead.
 func (*EndpointState) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{69}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *EndpointState) GetEndpoint() string {
@@ -6380,7 +6487,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6392,7 +6499,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6405,7 +6512,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{70}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{71}
 }
 
 type Drained struct {
@@ -6416,7 +6523,7 @@ type Drained struct {
 
 func (x *Drained) Reset() {
 	*x = Drained{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6428,7 +6535,7 @@ func (x *Drained) String() string {
 func (*Drained) ProtoMessage() {}
 
 func (x *Drained) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6441,7 +6548,7 @@ func (x *Drained) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drained.ProtoReflect.Descriptor instead.
 func (*Drained) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{71}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{72}
 }
 
 // Ping requests a Pong with the same number from the handler's main loop.
@@ -6454,7 +6561,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6466,7 +6573,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6479,7 +6586,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{72}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -6501,7 +6608,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6513,7 +6620,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6526,7 +6633,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{73}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -6560,7 +6667,7 @@ type Metric struct {
 
 func (x *Metric) Reset() {
 	*x = Metric{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6572,7 +6679,7 @@ func (x *Metric) String() string {
 func (*Metric) ProtoMessage() {}
 
 func (x *Metric) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6585,7 +6692,7 @@ func (x *Metric) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metric.ProtoReflect.Descriptor instead.
 func (*Metric) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{74}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Metric) GetEndpoint() string {
@@ -6644,14 +6751,17 @@ type Error struct {
 	NotSent bool `protobuf:"varint,8,opt,name=not_sent,json=notSent,proto3" json:"not_sent,omitempty"`
 	// With unanswered: the protocol expects a client to repeat the send once it has reconnected, so the
 	// runtime does not wait for the retry interval. in_doubt still applies.
-	Interrupted   bool `protobuf:"varint,9,opt,name=interrupted,proto3" json:"interrupted,omitempty"`
+	Interrupted bool `protobuf:"varint,9,opt,name=interrupted,proto3" json:"interrupted,omitempty"`
+	// Identifies the cause; see docs/reference/reasons.md. Optional. The warning of an idle endpoint has
+	// the codes of all its warnings, separated by commas.
+	Code          string `protobuf:"bytes,10,opt,name=code,proto3" json:"code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6663,7 +6773,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6676,7 +6786,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{75}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Error) GetKind() Error_Kind {
@@ -6742,6 +6852,13 @@ func (x *Error) GetInterrupted() bool {
 	return false
 }
 
+func (x *Error) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
 type CheckResponse_Problem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the property, empty for the endpoint as a whole.
@@ -6753,7 +6870,7 @@ type CheckResponse_Problem struct {
 
 func (x *CheckResponse_Problem) Reset() {
 	*x = CheckResponse_Problem{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6765,7 +6882,7 @@ func (x *CheckResponse_Problem) String() string {
 func (*CheckResponse_Problem) ProtoMessage() {}
 
 func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6809,7 +6926,7 @@ type Examination_Step struct {
 
 func (x *Examination_Step) Reset() {
 	*x = Examination_Step{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6821,7 +6938,7 @@ func (x *Examination_Step) String() string {
 func (*Examination_Step) ProtoMessage() {}
 
 func (x *Examination_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6871,7 +6988,7 @@ type Examination_Item struct {
 
 func (x *Examination_Item) Reset() {
 	*x = Examination_Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6883,7 +7000,7 @@ func (x *Examination_Item) String() string {
 func (*Examination_Item) ProtoMessage() {}
 
 func (x *Examination_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6931,7 +7048,7 @@ type Examination_Rejected struct {
 
 func (x *Examination_Rejected) Reset() {
 	*x = Examination_Rejected{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6943,7 +7060,7 @@ func (x *Examination_Rejected) String() string {
 func (*Examination_Rejected) ProtoMessage() {}
 
 func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6990,14 +7107,19 @@ type LeftOut_Group struct {
 	// When the oldest entry was first skipped, as Unix time in milliseconds.
 	SinceMs int64 `protobuf:"varint,4,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	// The location's settings, such as pattern, exclude these entries permanently.
-	Unwanted      bool `protobuf:"varint,5,opt,name=unwanted,proto3" json:"unwanted,omitempty"`
+	Unwanted bool `protobuf:"varint,5,opt,name=unwanted,proto3" json:"unwanted,omitempty"`
+	// Identifies the reason; see docs/reference/reasons.md. Optional.
+	Code string `protobuf:"bytes,6,opt,name=code,proto3" json:"code,omitempty"`
+	// With the code "unmatched": the names of all entries, so that the runtime can find the new ones.
+	// Empty if they are too many.
+	AllNames      []string `protobuf:"bytes,7,rep,name=all_names,json=allNames,proto3" json:"all_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LeftOut_Group) Reset() {
 	*x = LeftOut_Group{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[85]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7009,7 +7131,7 @@ func (x *LeftOut_Group) String() string {
 func (*LeftOut_Group) ProtoMessage() {}
 
 func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[85]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7058,6 +7180,20 @@ func (x *LeftOut_Group) GetUnwanted() bool {
 		return x.Unwanted
 	}
 	return false
+}
+
+func (x *LeftOut_Group) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *LeftOut_Group) GetAllNames() []string {
+	if x != nil {
+		return x.AllNames
+	}
+	return nil
 }
 
 var File_sdk_proto_adapter_proto protoreflect.FileDescriptor
@@ -7218,7 +7354,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x0eToAdapterFrame\x12:\n" +
 	"\bmessages\x18\x01 \x03(\v2\x1e.fairlead.adapter.v1.ToAdapterR\bmessages\"P\n" +
 	"\x10FromAdapterFrame\x12<\n" +
-	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\xfe\t\n" +
+	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\xb8\n" +
+	"\n" +
 	"\vFromAdapter\x122\n" +
 	"\x05ready\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ReadyH\x00R\x05ready\x128\n" +
 	"\alisting\x18\x02 \x01(\v2\x1c.fairlead.adapter.v1.ListingH\x00R\alisting\x122\n" +
@@ -7246,7 +7383,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\vsource_full\x18\x15 \x01(\v2\x1f.fairlead.adapter.v1.SourceFullH\x00R\n" +
 	"sourceFull\x12B\n" +
 	"\vsender_left\x18\x1e \x01(\v2\x1f.fairlead.adapter.v1.SenderLeftH\x00R\n" +
-	"senderLeftB\x06\n" +
+	"senderLeft\x128\n" +
+	"\abacklog\x18\x1f \x01(\v2\x1c.fairlead.adapter.v1.BacklogH\x00R\abacklogB\x06\n" +
 	"\x04kind\"\xe2\x02\n" +
 	"\tConfigure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
@@ -7391,16 +7529,24 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\vPositionSet\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x120\n" +
-	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xe6\x01\n" +
+	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xad\x02\n" +
 	"\aLeftOut\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12:\n" +
-	"\x06groups\x18\x02 \x03(\v2\".fairlead.adapter.v1.LeftOut.GroupR\x06groups\x1a\x82\x01\n" +
+	"\x06groups\x18\x02 \x03(\v2\".fairlead.adapter.v1.LeftOut.GroupR\x06groups\x12\x14\n" +
+	"\x05first\x18\x03 \x01(\bR\x05first\x1a\xb3\x01\n" +
 	"\x05Group\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +
 	"\x05names\x18\x03 \x03(\tR\x05names\x12\x19\n" +
 	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12\x1a\n" +
-	"\bunwanted\x18\x05 \x01(\bR\bunwanted\"\xa2\x02\n" +
+	"\bunwanted\x18\x05 \x01(\bR\bunwanted\x12\x12\n" +
+	"\x04code\x18\x06 \x01(\tR\x04code\x12\x1b\n" +
+	"\tall_names\x18\a \x03(\tR\ballNames\"~\n" +
+	"\aBacklog\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x03R\x05count\x12%\n" +
+	"\x0eonly_unfetched\x18\x03 \x01(\bR\ronlyUnfetched\x12\x1a\n" +
+	"\bconsumed\x18\x04 \x01(\x03R\bconsumed\"\xa2\x02\n" +
 	"\x05Offer\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12-\n" +
 	"\x04item\x18\x02 \x01(\v2\x19.fairlead.adapter.v1.ItemR\x04item\x126\n" +
@@ -7418,7 +7564,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\n" +
 	"SourceFull\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x12\n" +
-	"\x04full\x18\x02 \x01(\bR\x04full\"\xa5\x01\n" +
+	"\x04full\x18\x02 \x01(\bR\x04full\"\xc5\x01\n" +
 	"\x04Take\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1b\n" +
@@ -7426,7 +7572,10 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\n" +
 	"inline_max\x18\x04 \x01(\x03R\tinlineMax\x12\x1b\n" +
 	"\tmax_bytes\x18\x05 \x01(\x03R\bmaxBytes\x12\x16\n" +
-	"\x06serial\x18\x06 \x01(\x04R\x06serial\"\xef\x02\n" +
+	"\x06serial\x18\x06 \x01(\x04R\x06serial\x12\x1e\n" +
+	"\n" +
+	"inspection\x18\a \x01(\bR\n" +
+	"inspection\"\xef\x02\n" +
 	"\aContent\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12C\n" +
@@ -7596,7 +7745,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x18\n" +
 	"\acounter\x18\x04 \x01(\bR\acounter\x12\x14\n" +
-	"\x05value\x18\x05 \x01(\x01R\x05value\"\xc4\x03\n" +
+	"\x05value\x18\x05 \x01(\x01R\x05value\"\xd8\x03\n" +
 	"\x05Error\x123\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1f.fairlead.adapter.v1.Error.KindR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
@@ -7608,7 +7757,9 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"unanswered\x12\x1c\n" +
 	"\tthrottled\x18\a \x01(\bR\tthrottled\x12\x19\n" +
 	"\bnot_sent\x18\b \x01(\bR\anotSent\x12 \n" +
-	"\vinterrupted\x18\t \x01(\bR\vinterrupted\"J\n" +
+	"\vinterrupted\x18\t \x01(\bR\vinterrupted\x12\x12\n" +
+	"\x04code\x18\n" +
+	" \x01(\tR\x04code\"J\n" +
 	"\x04Kind\x12\r\n" +
 	"\tRETRYABLE\x10\x00\x12\r\n" +
 	"\tPERMANENT\x10\x01\x12\x10\n" +
@@ -7658,7 +7809,7 @@ func file_sdk_proto_adapter_proto_rawDescGZIP() []byte {
 }
 
 var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 89)
+var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 90)
 var file_sdk_proto_adapter_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: fairlead.adapter.v1.Verdict
 	(Arrival)(0),                  // 1: fairlead.adapter.v1.Arrival
@@ -7712,187 +7863,189 @@ var file_sdk_proto_adapter_proto_goTypes = []any{
 	(*SetPosition)(nil),           // 49: fairlead.adapter.v1.SetPosition
 	(*PositionSet)(nil),           // 50: fairlead.adapter.v1.PositionSet
 	(*LeftOut)(nil),               // 51: fairlead.adapter.v1.LeftOut
-	(*Offer)(nil),                 // 52: fairlead.adapter.v1.Offer
-	(*Widen)(nil),                 // 53: fairlead.adapter.v1.Widen
-	(*SourceFull)(nil),            // 54: fairlead.adapter.v1.SourceFull
-	(*Take)(nil),                  // 55: fairlead.adapter.v1.Take
-	(*Content)(nil),               // 56: fairlead.adapter.v1.Content
-	(*Dropped)(nil),               // 57: fairlead.adapter.v1.Dropped
-	(*Reading)(nil),               // 58: fairlead.adapter.v1.Reading
-	(*Part)(nil),                  // 59: fairlead.adapter.v1.Part
-	(*ReadFailed)(nil),            // 60: fairlead.adapter.v1.ReadFailed
-	(*Settle)(nil),                // 61: fairlead.adapter.v1.Settle
-	(*Answer)(nil),                // 62: fairlead.adapter.v1.Answer
-	(*Settled)(nil),               // 63: fairlead.adapter.v1.Settled
-	(*Message)(nil),               // 64: fairlead.adapter.v1.Message
-	(*Send)(nil),                  // 65: fairlead.adapter.v1.Send
-	(*Publish)(nil),               // 66: fairlead.adapter.v1.Publish
-	(*Abort)(nil),                 // 67: fairlead.adapter.v1.Abort
-	(*Release)(nil),               // 68: fairlead.adapter.v1.Release
-	(*Staging)(nil),               // 69: fairlead.adapter.v1.Staging
-	(*Mark)(nil),                  // 70: fairlead.adapter.v1.Mark
-	(*Resolved)(nil),              // 71: fairlead.adapter.v1.Resolved
-	(*Growth)(nil),                // 72: fairlead.adapter.v1.Growth
-	(*Sent)(nil),                  // 73: fairlead.adapter.v1.Sent
-	(*Probe)(nil),                 // 74: fairlead.adapter.v1.Probe
-	(*Probed)(nil),                // 75: fairlead.adapter.v1.Probed
-	(*EndpointState)(nil),         // 76: fairlead.adapter.v1.EndpointState
-	(*Drain)(nil),                 // 77: fairlead.adapter.v1.Drain
-	(*Drained)(nil),               // 78: fairlead.adapter.v1.Drained
-	(*Ping)(nil),                  // 79: fairlead.adapter.v1.Ping
-	(*Pong)(nil),                  // 80: fairlead.adapter.v1.Pong
-	(*Metric)(nil),                // 81: fairlead.adapter.v1.Metric
-	(*Error)(nil),                 // 82: fairlead.adapter.v1.Error
-	nil,                           // 83: fairlead.adapter.v1.StepConfig.FilesEntry
-	nil,                           // 84: fairlead.adapter.v1.StepResult.ContextEntry
-	(*CheckResponse_Problem)(nil), // 85: fairlead.adapter.v1.CheckResponse.Problem
-	(*Examination_Step)(nil),      // 86: fairlead.adapter.v1.Examination.Step
-	(*Examination_Item)(nil),      // 87: fairlead.adapter.v1.Examination.Item
-	(*Examination_Rejected)(nil),  // 88: fairlead.adapter.v1.Examination.Rejected
-	nil,                           // 89: fairlead.adapter.v1.Item.ContextEntry
-	nil,                           // 90: fairlead.adapter.v1.Response.ContextEntry
-	nil,                           // 91: fairlead.adapter.v1.Response.SummaryEntry
-	(*LeftOut_Group)(nil),         // 92: fairlead.adapter.v1.LeftOut.Group
-	nil,                           // 93: fairlead.adapter.v1.Content.ContextEntry
-	nil,                           // 94: fairlead.adapter.v1.Reading.ContextEntry
-	nil,                           // 95: fairlead.adapter.v1.Message.ContextEntry
+	(*Backlog)(nil),               // 52: fairlead.adapter.v1.Backlog
+	(*Offer)(nil),                 // 53: fairlead.adapter.v1.Offer
+	(*Widen)(nil),                 // 54: fairlead.adapter.v1.Widen
+	(*SourceFull)(nil),            // 55: fairlead.adapter.v1.SourceFull
+	(*Take)(nil),                  // 56: fairlead.adapter.v1.Take
+	(*Content)(nil),               // 57: fairlead.adapter.v1.Content
+	(*Dropped)(nil),               // 58: fairlead.adapter.v1.Dropped
+	(*Reading)(nil),               // 59: fairlead.adapter.v1.Reading
+	(*Part)(nil),                  // 60: fairlead.adapter.v1.Part
+	(*ReadFailed)(nil),            // 61: fairlead.adapter.v1.ReadFailed
+	(*Settle)(nil),                // 62: fairlead.adapter.v1.Settle
+	(*Answer)(nil),                // 63: fairlead.adapter.v1.Answer
+	(*Settled)(nil),               // 64: fairlead.adapter.v1.Settled
+	(*Message)(nil),               // 65: fairlead.adapter.v1.Message
+	(*Send)(nil),                  // 66: fairlead.adapter.v1.Send
+	(*Publish)(nil),               // 67: fairlead.adapter.v1.Publish
+	(*Abort)(nil),                 // 68: fairlead.adapter.v1.Abort
+	(*Release)(nil),               // 69: fairlead.adapter.v1.Release
+	(*Staging)(nil),               // 70: fairlead.adapter.v1.Staging
+	(*Mark)(nil),                  // 71: fairlead.adapter.v1.Mark
+	(*Resolved)(nil),              // 72: fairlead.adapter.v1.Resolved
+	(*Growth)(nil),                // 73: fairlead.adapter.v1.Growth
+	(*Sent)(nil),                  // 74: fairlead.adapter.v1.Sent
+	(*Probe)(nil),                 // 75: fairlead.adapter.v1.Probe
+	(*Probed)(nil),                // 76: fairlead.adapter.v1.Probed
+	(*EndpointState)(nil),         // 77: fairlead.adapter.v1.EndpointState
+	(*Drain)(nil),                 // 78: fairlead.adapter.v1.Drain
+	(*Drained)(nil),               // 79: fairlead.adapter.v1.Drained
+	(*Ping)(nil),                  // 80: fairlead.adapter.v1.Ping
+	(*Pong)(nil),                  // 81: fairlead.adapter.v1.Pong
+	(*Metric)(nil),                // 82: fairlead.adapter.v1.Metric
+	(*Error)(nil),                 // 83: fairlead.adapter.v1.Error
+	nil,                           // 84: fairlead.adapter.v1.StepConfig.FilesEntry
+	nil,                           // 85: fairlead.adapter.v1.StepResult.ContextEntry
+	(*CheckResponse_Problem)(nil), // 86: fairlead.adapter.v1.CheckResponse.Problem
+	(*Examination_Step)(nil),      // 87: fairlead.adapter.v1.Examination.Step
+	(*Examination_Item)(nil),      // 88: fairlead.adapter.v1.Examination.Item
+	(*Examination_Rejected)(nil),  // 89: fairlead.adapter.v1.Examination.Rejected
+	nil,                           // 90: fairlead.adapter.v1.Item.ContextEntry
+	nil,                           // 91: fairlead.adapter.v1.Response.ContextEntry
+	nil,                           // 92: fairlead.adapter.v1.Response.SummaryEntry
+	(*LeftOut_Group)(nil),         // 93: fairlead.adapter.v1.LeftOut.Group
+	nil,                           // 94: fairlead.adapter.v1.Content.ContextEntry
+	nil,                           // 95: fairlead.adapter.v1.Reading.ContextEntry
+	nil,                           // 96: fairlead.adapter.v1.Message.ContextEntry
 }
 var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	19,  // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
 	19,  // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
 	9,   // 2: fairlead.adapter.v1.Description.steps:type_name -> fairlead.adapter.v1.StepDescription
-	83,  // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
-	82,  // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
-	64,  // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
-	59,  // 6: fairlead.adapter.v1.ProcessRequest.request:type_name -> fairlead.adapter.v1.Part
+	84,  // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
+	83,  // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
+	65,  // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
+	60,  // 6: fairlead.adapter.v1.ProcessRequest.request:type_name -> fairlead.adapter.v1.Part
 	16,  // 7: fairlead.adapter.v1.ProcessResponse.results:type_name -> fairlead.adapter.v1.StepResult
 	2,   // 8: fairlead.adapter.v1.StepResult.kind:type_name -> fairlead.adapter.v1.StepResult.Kind
-	59,  // 9: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
-	84,  // 10: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
+	60,  // 9: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
+	85,  // 10: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
 	17,  // 11: fairlead.adapter.v1.StepResult.format:type_name -> fairlead.adapter.v1.Format
 	18,  // 12: fairlead.adapter.v1.StepResult.records:type_name -> fairlead.adapter.v1.RecordCounts
-	85,  // 13: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
+	86,  // 13: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
 	31,  // 14: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	86,  // 15: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
-	87,  // 16: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
-	88,  // 17: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
+	87,  // 15: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
+	88,  // 16: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
+	89,  // 17: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
 	28,  // 18: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
 	37,  // 19: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
 	38,  // 20: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
-	55,  // 21: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
-	61,  // 22: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
-	65,  // 23: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
-	74,  // 24: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
-	77,  // 25: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
-	79,  // 26: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
+	56,  // 21: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
+	62,  // 22: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
+	66,  // 23: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
+	75,  // 24: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
+	78,  // 25: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
+	80,  // 26: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
 	39,  // 27: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
 	40,  // 28: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
-	72,  // 29: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
-	66,  // 30: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
-	67,  // 31: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
-	68,  // 32: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
+	73,  // 29: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
+	67,  // 30: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
+	68,  // 31: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
+	69,  // 32: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
 	33,  // 33: fairlead.adapter.v1.ToAdapter.open:type_name -> fairlead.adapter.v1.Open
 	35,  // 34: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
 	48,  // 35: fairlead.adapter.v1.ToAdapter.checkpointed:type_name -> fairlead.adapter.v1.Checkpointed
 	49,  // 36: fairlead.adapter.v1.ToAdapter.set_position:type_name -> fairlead.adapter.v1.SetPosition
-	53,  // 37: fairlead.adapter.v1.ToAdapter.widen:type_name -> fairlead.adapter.v1.Widen
+	54,  // 37: fairlead.adapter.v1.ToAdapter.widen:type_name -> fairlead.adapter.v1.Widen
 	29,  // 38: fairlead.adapter.v1.ToAdapter.listeners:type_name -> fairlead.adapter.v1.Listeners
-	70,  // 39: fairlead.adapter.v1.ToAdapter.mark:type_name -> fairlead.adapter.v1.Mark
+	71,  // 39: fairlead.adapter.v1.ToAdapter.mark:type_name -> fairlead.adapter.v1.Mark
 	24,  // 40: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
 	27,  // 41: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
 	32,  // 42: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
 	46,  // 43: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
-	52,  // 44: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
-	56,  // 45: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
-	60,  // 46: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
-	63,  // 47: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
-	73,  // 48: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
-	75,  // 49: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
-	76,  // 50: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
-	78,  // 51: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
-	80,  // 52: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
+	53,  // 44: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
+	57,  // 45: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
+	61,  // 46: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
+	64,  // 47: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
+	74,  // 48: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
+	76,  // 49: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
+	77,  // 50: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
+	79,  // 51: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
+	81,  // 52: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
 	41,  // 53: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
-	58,  // 54: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
+	59,  // 54: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
 	51,  // 55: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
-	71,  // 56: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
+	72,  // 56: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
 	34,  // 57: fairlead.adapter.v1.FromAdapter.opened:type_name -> fairlead.adapter.v1.Opened
 	36,  // 58: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
 	47,  // 59: fairlead.adapter.v1.FromAdapter.checkpoint:type_name -> fairlead.adapter.v1.Checkpoint
 	50,  // 60: fairlead.adapter.v1.FromAdapter.position_set:type_name -> fairlead.adapter.v1.PositionSet
-	54,  // 61: fairlead.adapter.v1.FromAdapter.source_full:type_name -> fairlead.adapter.v1.SourceFull
+	55,  // 61: fairlead.adapter.v1.FromAdapter.source_full:type_name -> fairlead.adapter.v1.SourceFull
 	44,  // 62: fairlead.adapter.v1.FromAdapter.sender_left:type_name -> fairlead.adapter.v1.SenderLeft
-	31,  // 63: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
-	29,  // 64: fairlead.adapter.v1.Configure.listeners:type_name -> fairlead.adapter.v1.Listeners
-	30,  // 65: fairlead.adapter.v1.Listeners.deployed:type_name -> fairlead.adapter.v1.Listener
-	76,  // 66: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
-	31,  // 67: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	32,  // 68: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
-	82,  // 69: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
-	89,  // 70: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
-	43,  // 71: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
-	90,  // 72: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
-	59,  // 73: fairlead.adapter.v1.Response.spooled:type_name -> fairlead.adapter.v1.Part
-	91,  // 74: fairlead.adapter.v1.Response.summary:type_name -> fairlead.adapter.v1.Response.SummaryEntry
-	42,  // 75: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
-	42,  // 76: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
-	82,  // 77: fairlead.adapter.v1.Checkpointed.error:type_name -> fairlead.adapter.v1.Error
-	82,  // 78: fairlead.adapter.v1.PositionSet.error:type_name -> fairlead.adapter.v1.Error
-	92,  // 79: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
-	42,  // 80: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
-	56,  // 81: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	93,  // 82: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
-	59,  // 83: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
-	57,  // 84: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
-	94,  // 85: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
-	59,  // 86: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
-	17,  // 87: fairlead.adapter.v1.Part.format:type_name -> fairlead.adapter.v1.Format
-	82,  // 88: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
-	0,   // 89: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
-	62,  // 90: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
-	45,  // 91: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
-	82,  // 92: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	95,  // 93: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
-	59,  // 94: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
-	69,  // 95: fairlead.adapter.v1.Message.staging:type_name -> fairlead.adapter.v1.Staging
-	64,  // 96: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
-	64,  // 97: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
-	3,   // 98: fairlead.adapter.v1.Mark.action:type_name -> fairlead.adapter.v1.Mark.Action
-	1,   // 99: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
-	82,  // 100: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
-	82,  // 101: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
-	57,  // 102: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
-	45,  // 103: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
-	64,  // 104: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
-	1,   // 105: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	82,  // 106: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
-	4,   // 107: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	82,  // 108: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	81,  // 109: fairlead.adapter.v1.Pong.metrics:type_name -> fairlead.adapter.v1.Metric
-	5,   // 110: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	6,   // 111: fairlead.adapter.v1.Error.check:type_name -> fairlead.adapter.v1.Error.Check
-	7,   // 112: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	20,  // 113: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	22,  // 114: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	24,  // 115: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	25,  // 116: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	10,  // 117: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
-	10,  // 118: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
-	12,  // 119: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
-	14,  // 120: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
-	8,   // 121: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	21,  // 122: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	23,  // 123: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	27,  // 124: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	26,  // 125: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	21,  // 126: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
-	11,  // 127: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
-	13,  // 128: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
-	15,  // 129: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
-	121, // [121:130] is the sub-list for method output_type
-	112, // [112:121] is the sub-list for method input_type
-	112, // [112:112] is the sub-list for extension type_name
-	112, // [112:112] is the sub-list for extension extendee
-	0,   // [0:112] is the sub-list for field type_name
+	52,  // 63: fairlead.adapter.v1.FromAdapter.backlog:type_name -> fairlead.adapter.v1.Backlog
+	31,  // 64: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
+	29,  // 65: fairlead.adapter.v1.Configure.listeners:type_name -> fairlead.adapter.v1.Listeners
+	30,  // 66: fairlead.adapter.v1.Listeners.deployed:type_name -> fairlead.adapter.v1.Listener
+	77,  // 67: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
+	31,  // 68: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
+	32,  // 69: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
+	83,  // 70: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
+	90,  // 71: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
+	43,  // 72: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
+	91,  // 73: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
+	60,  // 74: fairlead.adapter.v1.Response.spooled:type_name -> fairlead.adapter.v1.Part
+	92,  // 75: fairlead.adapter.v1.Response.summary:type_name -> fairlead.adapter.v1.Response.SummaryEntry
+	42,  // 76: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
+	42,  // 77: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
+	83,  // 78: fairlead.adapter.v1.Checkpointed.error:type_name -> fairlead.adapter.v1.Error
+	83,  // 79: fairlead.adapter.v1.PositionSet.error:type_name -> fairlead.adapter.v1.Error
+	93,  // 80: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	42,  // 81: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
+	57,  // 82: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
+	94,  // 83: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	60,  // 84: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
+	58,  // 85: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
+	95,  // 86: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	60,  // 87: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
+	17,  // 88: fairlead.adapter.v1.Part.format:type_name -> fairlead.adapter.v1.Format
+	83,  // 89: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	0,   // 90: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
+	63,  // 91: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
+	45,  // 92: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
+	83,  // 93: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	96,  // 94: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	60,  // 95: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
+	70,  // 96: fairlead.adapter.v1.Message.staging:type_name -> fairlead.adapter.v1.Staging
+	65,  // 97: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
+	65,  // 98: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
+	3,   // 99: fairlead.adapter.v1.Mark.action:type_name -> fairlead.adapter.v1.Mark.Action
+	1,   // 100: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
+	83,  // 101: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	83,  // 102: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	58,  // 103: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
+	45,  // 104: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
+	65,  // 105: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
+	1,   // 106: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
+	83,  // 107: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	4,   // 108: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
+	83,  // 109: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	82,  // 110: fairlead.adapter.v1.Pong.metrics:type_name -> fairlead.adapter.v1.Metric
+	5,   // 111: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	6,   // 112: fairlead.adapter.v1.Error.check:type_name -> fairlead.adapter.v1.Error.Check
+	7,   // 113: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	20,  // 114: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	22,  // 115: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	24,  // 116: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	25,  // 117: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	10,  // 118: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
+	10,  // 119: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
+	12,  // 120: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
+	14,  // 121: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
+	8,   // 122: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	21,  // 123: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	23,  // 124: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	27,  // 125: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	26,  // 126: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	21,  // 127: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
+	11,  // 128: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
+	13,  // 129: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
+	15,  // 130: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
+	122, // [122:131] is the sub-list for method output_type
+	113, // [113:122] is the sub-list for method input_type
+	113, // [113:113] is the sub-list for extension type_name
+	113, // [113:113] is the sub-list for extension extendee
+	0,   // [0:113] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }
@@ -7946,8 +8099,9 @@ func file_sdk_proto_adapter_proto_init() {
 		(*FromAdapter_PositionSet)(nil),
 		(*FromAdapter_SourceFull)(nil),
 		(*FromAdapter_SenderLeft)(nil),
+		(*FromAdapter_Backlog)(nil),
 	}
-	file_sdk_proto_adapter_proto_msgTypes[52].OneofWrappers = []any{
+	file_sdk_proto_adapter_proto_msgTypes[53].OneofWrappers = []any{
 		(*Part_Inline)(nil),
 		(*Part_Spooled)(nil),
 	}
@@ -7957,7 +8111,7 @@ func file_sdk_proto_adapter_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sdk_proto_adapter_proto_rawDesc), len(file_sdk_proto_adapter_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   89,
+			NumMessages:   90,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

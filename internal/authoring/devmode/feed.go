@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
-	"github.com/fairlead-io/fairlead/internal/contract/leftout"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -211,7 +211,7 @@ func waitingItems(l *api.LocationStatus) (lines []string) {
 			continue
 		}
 		for _, name := range group.Names {
-			lines = append(lines, fmt.Sprintf("%s/%s: %s", appname.Local(l.Name), name, leftout.Brief(group.Reason)))
+			lines = append(lines, fmt.Sprintf("%s/%s: %s", appname.Local(l.Name), name, reasons.Brief(group.Reason)))
 		}
 	}
 	return lines

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/leftout"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -61,7 +61,7 @@ func TestSkippedItemsArePrintedOnce(t *testing.T) {
 	locations := []api.LocationStatus{{Name: "shop.inbox", Left: []api.Left{
 		{Reason: "no match", Count: 3, Names: []string{"a.csv"}, Unwanted: true},
 		{Reason: "still growing", Count: 1, Names: []string{"b.txt"}, Since: time.Now()},
-		{Reason: leftout.Unstable(30 * time.Second), Count: 1, Names: []string{"c.txt"}, Since: time.Now().Add(-waitGrace)},
+		{Reason: reasons.UnstableText(30 * time.Second), Count: 1, Names: []string{"c.txt"}, Since: time.Now().Add(-waitGrace)},
 	}}}
 	f.reportSkipped(locations)
 	f.reportSkipped(locations)

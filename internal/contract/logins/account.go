@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/lib/filelock"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
@@ -160,22 +161,18 @@ func (r record) isTrusted() bool {
 	return r.Failures == 0 && time.Since(time.UnixMilli(r.At)).Abs() < trustedFor
 }
 
-const pauseText = "; logins are paused until "
-
 // WithoutPause removes the next attempt and the remedy from an error's text. They do not apply to a
 // store that lasts for one command.
 func WithoutPause(text string) string {
-	cause, _, _ := strings.Cut(text, pauseText)
+	cause, _, _ := strings.Cut(text, reasons.LoginPausedText)
 	return cause
 }
 
-// SaysPaused reports whether an error's text has the time of the next login.
-func SaysPaused(text string) bool { return strings.Contains(text, pauseText) }
-
 // explain adds the next attempt and the remedy to a refusal.
 func (r record) explain(err error, caller endpoint) error {
-	return fmt.Errorf("%w"+pauseText+"%s UTC to avoid an account lockout; to retry sooner, %s",
+	err = fmt.Errorf("%w"+reasons.LoginPausedText+"%s UTC to avoid an account lockout; to retry sooner, %s",
 		err, time.UnixMilli(r.Until).UTC().Format(time.TimeOnly), caller.remedy())
+	return reasons.Mark(reasons.LoginPaused, err)
 }
 
 type refusal struct {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -32,7 +33,7 @@ func (l *list) location(s *api.LocationStatus) {
 		l.add(of, alert{
 			typ: typeLocationFailing, id: idLocationOutage, title: name + " is failing", cause: s.LastError,
 			action: "retrying automatically; for details", command: show,
-			symptomOf: l.attribute(name+" is not receiving", nil, awaitedPort(s, s.LastError)...),
+			symptomOf: l.attribute(name+" is not receiving", nil, awaitedPort(s, reasons.OfFailure(s.ErrorCode, s.ErrorSubject, s.LastError))...),
 		})
 	}
 	if s.ListingSince != nil {
@@ -129,7 +130,7 @@ func (l *list) undelivered(s *api.LocationStatus) {
 		case !g.Late:
 		case g.Unwanted:
 			excluded = cmp.Or(excluded, g)
-		case s.Held > 0 && strings.HasSuffix(g.Reason, behindSuspended): // items-held reports them
+		case s.Held > 0 && reasonOf(g).Code == reasons.BehindSuspended: // items-held reports them
 		case len(outages) > 0:
 			waiting[outages[0]] += g.Count
 			absorbed.add(g)
@@ -154,8 +155,12 @@ func (l *list) undelivered(s *api.LocationStatus) {
 		})
 	}
 	if excluded != nil {
+		title := name + " has received nothing with its current settings"
+		if excluded.Code == reasons.NewUnmatched {
+			title = name + " is skipping new items"
+		}
 		l.add(of, alert{
-			typ: typeItemsExcluded, id: "unwanted", since: &excluded.Since, title: name + " has received nothing with its current settings",
+			typ: typeItemsExcluded, id: "unwanted", since: &excluded.Since, title: title,
 			cause:  fmt.Sprintf("it skips %s, such as %s, because of %s", Count(excluded.Count, "item"), example(excluded), excluded.Reason),
 			action: "change that setting, or list the items under exclude; for details", command: show,
 		})
@@ -175,7 +180,7 @@ func (b *backlog) add(g *api.Left) {
 
 func example(g *api.Left) string {
 	if len(g.Names) == 0 {
-		return "an unnamed item"
+		return "the oldest item"
 	}
 	return g.Names[0]
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -15,7 +16,7 @@ const portStartGrace = 10 * time.Second
 // isStarting reports whether a port is down only because a message reached it before it had opened.
 func isStarting(p *api.PortStatus) bool {
 	recent := p.DownSince != nil && time.Since(*p.DownSince) < portStartGrace
-	return recent && strings.Contains(p.LastError, "send port "+p.Name+" is not running")
+	return recent && reasons.OfFailure(p.ErrorCode, "", p.LastError).Code == reasons.PortNotRunning
 }
 
 // hostOutageOf returns the key of the host's alert that explains why a port runs nowhere, or "".
@@ -83,7 +84,7 @@ func (l *list) port(p *api.PortStatus) {
 	case p.State == "stopped" && p.LastError == "" && p.Retrying == 0: // the host's alert covers it
 	case l.hostOutageOf(p) != "", onlyBlocked:
 		if p.Retrying > 0 {
-			title := "port " + p.Name + " has " + Count(p.Retrying, "message") + " waiting"
+			title := "port " + p.Name + " has " + waitingFor(p) + " waiting"
 			l.add(of, alert{
 				typ: typePortFailing, id: idPortOutage, title: title, action: "retrying automatically",
 				symptomOf: l.attribute(title, nil, of),
@@ -98,7 +99,7 @@ func (l *list) port(p *api.PortStatus) {
 		case "stopped":
 			title = "port " + p.Name + " is not running"
 		}
-		cause := Count(p.Retrying, "message") + " waiting"
+		cause := waitingFor(p) + " waiting"
 		action := "retrying automatically"
 		if isDownAndIdle(p) {
 			cause = "no messages are waiting"
@@ -169,4 +170,13 @@ func (l *list) notices(p *api.PortStatus) {
 		add(typeResponseLost, api.NoticeResponseLost, n, "has lost the response to "+Count(n.Messages, "message"),
 			"get the results from the destination, which has processed the messages")
 	}
+}
+
+// waitingFor describes how many messages wait for a port. Releases up to 0.5.0 report only Retrying.
+func waitingFor(p *api.PortStatus) string {
+	text := Count(cmp.Or(p.Waiting, p.Retrying), "message")
+	if p.BacklogUnknown {
+		return "at least " + text
+	}
+	return text
 }

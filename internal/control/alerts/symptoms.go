@@ -3,12 +3,12 @@ package alerts
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
@@ -118,39 +118,24 @@ func subjects(kind string, names []string) (all []subject) {
 	return all
 }
 
-// Package exchange words these reasons, and nodes of earlier versions report nothing else. A reason
-// that is not recognized keeps its own alert.
-var portWaits = []*regexp.Regexp{
-	regexp.MustCompile(`^(?:held behind a message that is )?waiting for send port ([^ :]+)(?:$|: )`),
-	failedSend,
-	regexp.MustCompile(`^(?:on \S+: )?not receiving until send port (\S+) recovers`),
-}
+func reasonOf(g *api.Left) reasons.Reason { return reasons.OfWait(g.Code, g.Subject, g.Reason) }
 
-var failedSend = regexp.MustCompile(`^port (\S+) did not accept the message: `)
-
-const (
-	waitsForTurn    = "waiting for their turn"
-	behindSuspended = ", which is suspended"
-)
-
-// awaitedPort returns the port that a location's reason or error waits for, if any. An adapter can
-// write any reason, so the ports of other applications do not count.
-func awaitedPort(s *api.LocationStatus, reason string) []subject {
-	for _, pattern := range portWaits {
-		found := pattern.FindStringSubmatch(reason)
-		if found != nil && appname.Of(found[1]) == appname.Of(s.Name) {
-			return subjects("port", found[1:])
-		}
+// awaitedPort returns the port that a location's items or error wait for, if any. An adapter can
+// report any reason, so the ports of other applications do not count.
+func awaitedPort(s *api.LocationStatus, why reasons.Reason) []subject {
+	waits := why.Code == reasons.Port || why.Code == reasons.BehindPort || why.Code == reasons.SendFailed
+	if waits && appname.Of(why.Subject) == appname.Of(s.Name) {
+		return []subject{{"port", why.Subject}}
 	}
 	return nil
 }
 
 // awaitedByItems returns the steps or the port that a group of items waits for, if any.
 func (l *list) awaitedByItems(s *api.LocationStatus, g *api.Left) []subject {
-	if hasFailed(s.Steps) && g.Reason == s.Steps.Error {
+	if hasFailed(s.Steps) && (g.Code == reasons.Steps || g.Code == "" && g.Reason == s.Steps.Error) {
 		return []subject{{"steps", s.Name}}
 	}
-	return slices.DeleteFunc(awaitedPort(s, g.Reason), func(port subject) bool {
+	return slices.DeleteFunc(awaitedPort(s, reasonOf(g)), func(port subject) bool {
 		down := l.downSince[port]
 		return down != nil && time.Since(*down) < briefOutage && down.Sub(g.Since) > briefOutage
 	})
@@ -159,10 +144,11 @@ func (l *list) awaitedByItems(s *api.LocationStatus, g *api.Left) []subject {
 // awaitedByLateItems returns the objects that a group of late items waits for. Items that wait for
 // their turn are behind the location's other late items.
 func (l *list) awaitedByLateItems(s *api.LocationStatus, g *api.Left) (objects []subject) {
-	if failedSend.MatchString(g.Reason) {
+	code := reasonOf(g).Code
+	if code == reasons.SendFailed {
 		return l.orRetries(l.awaitedByItems(s, g))
 	}
-	if g.Reason != waitsForTurn {
+	if code != reasons.Turn && code != reasons.AtBroker {
 		return l.awaitedByItems(s, g)
 	}
 	for _, other := range s.Left {

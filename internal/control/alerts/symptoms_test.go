@@ -110,10 +110,10 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 		faults     []fault
 		want, text string
 	}{
-		"items wait for a port":    {[]fault{portDown, waiting, late(waitsForTurn)}, "port-failing[hr]", "as a result, location hr.in has not delivered 4 items"},
+		"items wait for a port":    {[]fault{portDown, waiting, late("waiting for their turn")}, "port-failing[hr]", "as a result, location hr.in has not delivered 4 items"},
 		"an unreadable file too":   {[]fault{portDown, waiting, late("permission denied")}, both, "has not delivered 2 items"},
 		"another port is slow":     {[]fault{portDown, late("waiting for send port hr.out2")}, both, ""},
-		"the location is slow":     {[]fault{portDown, late(waitsForTurn)}, both, ""},
+		"the location is slow":     {[]fault{portDown, late("waiting for their turn")}, both, ""},
 		"a forgotten port":         {[]fault{portDown, portStopped, waiting}, "port-stopped[hr] items-undelivered[hr]", ""},
 		"a forgotten host":         {[]fault{hostIs("stopped", ""), stoppedFor("host", "hr.h", 2*time.Hour), waiting}, "host-stopped[hr] items-undelivered[hr]", ""},
 		"doubt at that port":       {[]fault{portDown, inDoubtAt("hr.out")}, "port-failing[hr]", "1 message in doubt"},
@@ -124,10 +124,10 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 		"the port is opening":      {[]fault{portDown, notOpenFor(-time.Hour)}, "", ""},
 		"the port does not open":   {[]fault{portDown, notOpenFor(time.Hour)}, "port-failing[hr]", ""},
 		"a retrying port":          {[]fault{portRetries, failed, inDoubtAt("hr.out")}, "port-failing[hr]", "2 items"},
-		"a backlog behind retries": {[]fault{portRetries, failed, waiting, late(waitsForTurn)}, both, "4 items"},
+		"a backlog behind retries": {[]fault{portRetries, failed, waiting, late("waiting for their turn")}, both, "4 items"},
 		"a flapping port":          {[]fault{portDown, downFor(-time.Hour), waiting}, both, ""},
 		"a lasting outage":         {[]fault{portDown, downFor(time.Hour), waiting}, "port-failing[hr]", ""},
-		"a location's step":        {[]fault{locationStepFails, late("no key"), late(waitsForTurn)}, "step-failing[hr]", "4 items"},
+		"a location's step":        {[]fault{locationStepFails, late("no key"), late("waiting for their turn")}, "step-failing[hr]", "4 items"},
 		"a step and a locked file": {[]fault{locationStepFails, late("locked")}, "step-failing[hr] items-undelivered[hr]", ""},
 		"a port's step":            {[]fault{portStepFails, portRetries, blocked}, "step-failing[hr]", "2 items"},
 		"a step and a destination": {[]fault{portStepFails, portDown}, "port-failing[hr] step-failing[hr]", ""},

@@ -145,9 +145,9 @@ func (b *builder) undelivered(location string) int {
 	return 0
 }
 
-func (b *builder) retrying(port string) int {
+func (b *builder) waiting(port string) int {
 	if p := b.ports[port]; p != nil {
-		return p.Retrying
+		return cmp.Or(p.Waiting, p.Retrying) // releases up to 0.5.0 report only the latter
 	}
 	return 0
 }
@@ -158,7 +158,7 @@ func (b *builder) addDirectEdges() {
 		for _, port := range l.To {
 			e := Edge{PerMinute: b.rates[[2]string{name, port}], Waiting: b.undelivered(name)}
 			if len(l.To) > 1 { // the other items may wait for another port
-				e.Waiting = min(e.Waiting, b.retrying(port))
+				e.Waiting = min(e.Waiting, b.waiting(port))
 			}
 			b.connect(b.node(Location, name), b.node(Port, port), e)
 		}
@@ -202,7 +202,7 @@ func (b *builder) addRoutes() {
 		only := r.OnlyLocation()
 		n := b.add(&Node{Kind: Route, Name: strconv.Itoa(i), Title: cmp.Or(r.Name, fmt.Sprintf("route %d", i+1)), Detail: cmp.Or(r.When, "every message")})
 		for _, port := range r.To {
-			b.connect(n, b.node(Port, port), Edge{PerMinute: b.rate(only, port), Waiting: b.retrying(port)})
+			b.connect(n, b.node(Port, port), Edge{PerMinute: b.rate(only, port), Waiting: b.waiting(port)})
 		}
 		if only == "" {
 			open[r.Application()] = append(open[r.Application()], i)

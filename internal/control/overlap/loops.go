@@ -87,12 +87,14 @@ type Flows struct {
 	// loops has the shortest loop from each location that is in one, preferring a certain loop.
 	loops map[string]Loop
 	// batches has the hops of loops through ports with batches, by the location that picks up the closed batches.
-	batches map[string]hop
+	batches   map[string]hop
+	neighbors map[string]*neighbors // by location
 }
 
 // NewFlows connects the ports to the locations. sends returns the ports that a location sends to.
 func NewFlows(locations []Location, ports []Port, sends func(location string) map[string]Trigger) *Flows {
 	f := &Flows{hops: map[string][]hop{}, loops: map[string]Loop{}, batches: map[string]hop{}}
+	f.neighbors = neighborsByLocation(locations, ports)
 	readers, readersOf := findReaders(locations, ports)
 	for _, from := range readers {
 		triggers := sends(from.Name)

@@ -416,31 +416,39 @@ func (d *splitSource) Open(ctx context.Context, item sdk.Item) (*sdk.Content, er
 	mail, whole := h.mail.mail, h.mail.Whole
 	h.mail.mu.Unlock()
 	uid := mail.Context["mail.uid"]
-	if whole == unmatched && d.Unmatched == UnmatchedSuspend {
-		return nil, sdk.Permanent(errors.New(whole + "; discard it, or set unmatched"))
+	if whole == unmatched && d.Unmatched == UnmatchedSuspend && !sdk.IsInspection(ctx) {
+		return nil, sdk.Permanent(errors.New(whole + ", so it has no attachment to deliver; discard or replace it, or set unmatched"))
 	}
 	text, err := d.read(ctx, h.mail, mail)
 	switch {
 	case err != nil:
 		return nil, err
 	case whole != "":
-		out, err := openRaw(io.NopCloser(io.NewSectionReader(text.at, 0, text.size)), uid)
-		if err != nil {
-			return nil, errors.Join(err, text.Close())
-		}
-		out.Close = text.Close
-		out.Context["mail.parse_error"] = cut(whole, valueMax)
-		out.Context["mail.attachment"] = mailName(out.Context["mail.subject"])
-		return out, nil
+		return openWhole(text, uid, whole)
 	case h.number == "": // earlier reads of this email failed
 		d.learn(h.mail, text.parsed)
 		return nil, errors.Join(sdk.Gone(errors.New("the email is now readable; its parts will appear in the next listing")), text.Close())
 	}
 	out, err := d.openPart(text.parsed, h.number, mail)
+	if sdk.IsPermanent(err) && sdk.IsInspection(ctx) {
+		return openWhole(text, uid, err.Error())
+	}
 	if err != nil {
 		return nil, errors.Join(err, text.Close())
 	}
 	out.Close = text.Close
+	return out, nil
+}
+
+// openWhole returns an email without splitting it, for the given reason.
+func openWhole(text *bufferedMail, uid, why string) (*sdk.Content, error) {
+	out, err := openRaw(io.NopCloser(io.NewSectionReader(text.at, 0, text.size)), uid)
+	if err != nil {
+		return nil, errors.Join(err, text.Close())
+	}
+	out.Close = text.Close
+	out.Context["mail.parse_error"] = cut(why, valueMax)
+	out.Context["mail.attachment"] = mailName(out.Context["mail.subject"])
 	return out, nil
 }
 

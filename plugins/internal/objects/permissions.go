@@ -39,7 +39,8 @@ func (s Service) StartSink(ctx context.Context, p Port, store Store, env sdk.Env
 	opened := s.NewSink(p, store, env)
 	if k, stages := opened.(*sink); stages && !env.Examining {
 		ctx, k.stopWatching = context.WithCancel(context.WithoutCancel(ctx))
-		k.watching.Go(func() { k.watchPermissions(ctx, env.Warn) })
+		warn := func(text string) { env.WarnAbout("permissions", text) }
+		k.watching.Go(func() { k.watchPermissions(ctx, warn) })
 	}
 	return opened
 }

@@ -10,6 +10,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // consumerTag names the channel's first consumer.
@@ -123,6 +124,15 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 	m := w.pending[0]
 	w.pending = slices.Delete(w.pending, 0, 1)
 	return m, nil
+}
+
+// Backlog implements sdk.BacklogCounter.
+func (r *receiver) Backlog(ctx context.Context) (sdk.Backlog, error) {
+	// A canceled request ends the connection, which a pause must leave to the deliveries in flight.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.timeout)
+	defer cancel()
+	q, err := r.c.findQueue(ctx, r.queue)
+	return sdk.Backlog{Count: int64(q.Messages), OnlyUnfetched: true}, err
 }
 
 // failure closes the connection after a consumer has ended, and returns the reason.

@@ -14,6 +14,7 @@ import (
 
 // receiver reads a topic's partitions, groups their records into messages, and commits offsets.
 type receiver struct {
+	broker  *broker
 	c       *kgo.Client
 	monitor *monitor
 	stalls  stalls
@@ -61,7 +62,7 @@ var (
 // Receive implements mq.Broker.
 func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, error) {
 	r := &receiver{
-		topic: b.cfg.Topic, timeout: b.cfg.Servers.Timeout, batch: b.cfg.Batch, limit: limit, parts: map[int32]*partitionState{},
+		broker: b, topic: b.cfg.Topic, timeout: b.cfg.Servers.Timeout, batch: b.cfg.Batch, limit: limit, parts: map[int32]*partitionState{},
 		roomCh: make(chan struct{}, 1), readyCh: make(chan struct{}, 1), dueCh: make(chan struct{}, 1),
 	}
 	r.monitor, r.stalls.report, r.stalls.grace = b.newMonitor(), b.cfg.ReportError, r.timeout

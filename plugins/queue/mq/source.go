@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/workers"
@@ -45,7 +46,8 @@ type Source struct {
 	deadLetterOut *publisher // publishes dead letters
 	deadLetters   deadLetterIndex
 	// sessions end with their last delivery.
-	sessions sync.WaitGroup
+	sessions  sync.WaitGroup
+	receiving atomic.Pointer[session] // nil between sessions
 
 	mu     sync.Mutex
 	extra  int     // see Widen
@@ -86,7 +88,9 @@ func (s *Source) Run(ctx context.Context, deliver sdk.Deliver) error {
 	ses.leases, _ = in.(LeaseReceiver)
 	ses.up, ses.down = context.WithCancelCause(context.WithoutCancel(ctx))
 	s.sessions.Go(ses.watch)
+	s.receiving.Store(ses)
 	err = ses.receive(ctx, deliver)
+	s.receiving.Store(nil)
 	end := func() {
 		ses.deliveries.Wait()
 		in.Close()

@@ -34,6 +34,9 @@ type LocationStatus struct {
 	Suspended int    `json:"suspended"`
 	LastItem  string `json:"last_item"`
 	LastError string `json:"last_error"`
+	// ErrorCode identifies LastError, and ErrorSubject names the port that it refers to, if any.
+	ErrorCode    string `json:"error_code,omitempty"`
+	ErrorSubject string `json:"error_subject,omitempty"`
 	// LastReceived is when any node last picked up a message; nil if that is unknown.
 	LastReceived *time.Time `json:"last_received,omitempty"`
 	// Settling is the number of delivered or discarded messages whose removal the source has not
@@ -67,6 +70,14 @@ type LocationStatus struct {
 	// oldest appeared, as far as the current owner knows.
 	Undelivered      int        `json:"undelivered"`
 	UndeliveredSince *time.Time `json:"undelivered_since,omitempty"`
+	// BacklogUnknown is true if the source has not told how many items wait. Undelivered then counts
+	// only the known ones.
+	BacklogUnknown bool `json:"backlog_unknown,omitempty"`
+	// Broker is the broker's latest count, which Undelivered includes; nil if there is none.
+	Broker *BrokerBacklog `json:"broker,omitempty"`
+	// PickedUp is the number of undelivered items whose ports are known. WaitingFor counts them by port.
+	PickedUp   int            `json:"picked_up,omitempty"`
+	WaitingFor map[string]int `json:"waiting_for,omitempty"`
 	// Left groups undelivered and excluded items by reason, oldest first.
 	Left []Left `json:"left,omitempty"`
 	// NotRemoved describes delivered items that the source still lists although it confirmed their
@@ -83,6 +94,8 @@ type LocationStatus struct {
 	Note string `json:"note,omitempty"`
 	// Warning is the adapter's warning about the location, which raises an alert.
 	Warning string `json:"warning,omitempty"`
+	// WarningCodes identifies the warnings in Warning, separated by commas.
+	WarningCodes string `json:"warning_codes,omitempty"`
 	// Steps describes the problems with the location's steps; nil if there are none.
 	Steps *StepsStatus `json:"steps,omitempty"`
 }
@@ -90,7 +103,10 @@ type LocationStatus struct {
 // Left is a group of items that are undelivered for the same reason.
 type Left struct {
 	Reason string `json:"reason"`
-	Count  int    `json:"count"`
+	// Code identifies Reason, and Subject names the port that it refers to, if any.
+	Code    string `json:"code,omitempty"`
+	Subject string `json:"subject,omitempty"`
+	Count   int    `json:"count"`
 	// Names has a few examples.
 	Names []string  `json:"names"`
 	Since time.Time `json:"since"`
@@ -128,6 +144,12 @@ type PortStatus struct {
 	// RetryError is the last error of the message that is retried next. Unlike LastError, it remains
 	// when other messages are delivered.
 	RetryError string `json:"retry_error,omitempty"`
+	// ErrorCode identifies LastError.
+	ErrorCode string `json:"error_code,omitempty"`
+	// Waiting is the number of undelivered messages for the port, including those that are still at their
+	// sources. BacklogUnknown is true if a source may have more.
+	Waiting        int  `json:"waiting"`
+	BacklogUnknown bool `json:"backlog_unknown,omitempty"`
 	// Down is true if the destination as a whole is unavailable. Sends are paused, and messages
 	// do not use up their attempts, until a trial send succeeds.
 	Down bool `json:"down"`
@@ -159,8 +181,19 @@ type PortStatus struct {
 	Note string `json:"note,omitempty"`
 	// Warning is the adapter's warning about the port, which raises an alert.
 	Warning string `json:"warning,omitempty"`
+	// WarningCodes identifies the warnings in Warning, separated by commas.
+	WarningCodes string `json:"warning_codes,omitempty"`
 	// Numbering has the port's counters; nil if it has none.
 	Numbering *CounterList `json:"numbering,omitempty"`
 	// Steps describes the problems with the port's steps; nil if there are none.
 	Steps *StepsStatus `json:"steps,omitempty"`
+}
+
+// BrokerBacklog is a broker's count of the messages that a location has yet to settle.
+type BrokerBacklog struct {
+	Count int `json:"count"`
+	// OnlyUnfetched is true if Count omits the messages in flight.
+	OnlyUnfetched bool `json:"only_unfetched,omitempty"`
+	// Since is an estimate of when the oldest message arrived.
+	Since *time.Time `json:"since,omitempty"`
 }

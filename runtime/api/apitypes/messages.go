@@ -37,6 +37,14 @@ type Message struct {
 	Delivered []string `json:"delivered"`
 	// Reason says why the message is suspended or held.
 	Reason string `json:"reason"`
+	// ReasonCode identifies why the message is suspended, and ReasonSubject names the port, step or node
+	// that it refers to, if any.
+	ReasonCode    string `json:"reason_code,omitempty"`
+	ReasonSubject string `json:"reason_subject,omitempty"`
+	// Gone is true if a suspended message's item has left its source.
+	Gone bool `json:"gone,omitempty"`
+	// OpenPart is true for an unfinished part of an item. It is internal to the node.
+	OpenPart bool `json:"-"`
 	// Since is when the message entered its current state or, if that is unknown, the time of
 	// the first attempt.
 	Since time.Time `json:"since"`

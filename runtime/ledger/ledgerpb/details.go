@@ -12,6 +12,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 )
 
 // A fate's details are its rarely used fields. To save memory, they stay encoded as a FateDetails
@@ -36,6 +38,7 @@ const (
 	gapNumber         = 33
 	numbersNumber     = 35
 	correctionNumber  = 36
+	codeNumber        = 50
 )
 
 // Details decodes the fate's details. Changing the result does not change the fate.
@@ -223,6 +226,18 @@ func (x *Fate) GetCorrection() (c *Correction) {
 		c = decodeDetail(b, &Correction{})
 	}
 	return c
+}
+
+// Suspension returns why the item is suspended, or the zero value.
+func (x *Fate) Suspension() reasons.Reason {
+	if x.GetState() != Fate_SUSPENDED {
+		return reasons.Reason{}
+	}
+	var c *ReasonCode
+	for b := range x.detail(codeNumber) {
+		c = decodeDetail(b, &ReasonCode{})
+	}
+	return reasons.OfSuspension(reasons.Reason{Code: c.GetCode(), Subject: c.GetSubject(), Unlisted: c.GetUnlisted(), Text: x.Reason})
 }
 
 // IsRequest is GetRequest() != nil without decoding.

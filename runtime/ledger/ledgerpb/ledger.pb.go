@@ -239,7 +239,7 @@ func (x OrderItems_Order) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OrderItems_Order.Descriptor instead.
 func (OrderItems_Order) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62, 0}
 }
 
 type Fate_State int32
@@ -297,7 +297,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{109, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110, 0}
 }
 
 type FateDetails_Gap int32
@@ -348,7 +348,7 @@ func (x FateDetails_Gap) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FateDetails_Gap.Descriptor instead.
 func (FateDetails_Gap) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111, 0}
 }
 
 type EditCounter_Action int32
@@ -397,7 +397,7 @@ func (x EditCounter_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EditCounter_Action.Descriptor instead.
 func (EditCounter_Action) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{122, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{123, 0}
 }
 
 type Command struct {
@@ -1515,7 +1515,9 @@ type Placement struct {
 	Incarnation string                 `protobuf:"bytes,3,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	Reason      string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// In Assign: the placement is skipped unless the group is unowned and still has this epoch.
-	Epoch         uint64 `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Epoch uint64 `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// Since version 8, in a Release after a failure: see Failure.code.
+	Code          string `protobuf:"bytes,6,opt,name=code,proto3" json:"code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1583,6 +1585,13 @@ func (x *Placement) GetEpoch() uint64 {
 		return x.Epoch
 	}
 	return 0
+}
+
+func (x *Placement) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
 }
 
 // Assign assigns unowned groups to nodes. Groups that have changed in the meantime are skipped.
@@ -5414,7 +5423,9 @@ type Suspend struct {
 	// Since version 5: see FateDetails.
 	Outstanding bool `protobuf:"varint,7,opt,name=outstanding,proto3" json:"outstanding,omitempty"`
 	// Since version 6, for a request: a destination has refused it.
-	Refused       bool `protobuf:"varint,10,opt,name=refused,proto3" json:"refused,omitempty"`
+	Refused bool `protobuf:"varint,10,opt,name=refused,proto3" json:"refused,omitempty"`
+	// Since version 8.
+	Code          *ReasonCode `protobuf:"bytes,11,opt,name=code,proto3" json:"code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5505,6 +5516,74 @@ func (x *Suspend) GetRefused() bool {
 	return false
 }
 
+func (x *Suspend) GetCode() *ReasonCode {
+	if x != nil {
+		return x.Code
+	}
+	return nil
+}
+
+// ReasonCode classifies a reason. Package reasons defines the values.
+type ReasonCode struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Subject       string                 `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	Unlisted      bool                   `protobuf:"varint,3,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReasonCode) Reset() {
+	*x = ReasonCode{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReasonCode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReasonCode) ProtoMessage() {}
+
+func (x *ReasonCode) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReasonCode.ProtoReflect.Descriptor instead.
+func (*ReasonCode) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *ReasonCode) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *ReasonCode) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *ReasonCode) GetUnlisted() bool {
+	if x != nil {
+		return x.Unlisted
+	}
+	return false
+}
+
 // Acknowledged means that a pushed source has confirmed a verdict on its offer of an item.
 type Acknowledged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5514,7 +5593,7 @@ type Acknowledged struct {
 
 func (x *Acknowledged) Reset() {
 	*x = Acknowledged{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5526,7 +5605,7 @@ func (x *Acknowledged) String() string {
 func (*Acknowledged) ProtoMessage() {}
 
 func (x *Acknowledged) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5539,7 +5618,7 @@ func (x *Acknowledged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acknowledged.ProtoReflect.Descriptor instead.
 func (*Acknowledged) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 // Attempt is one failed send attempt.
@@ -5554,7 +5633,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5566,7 +5645,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5579,7 +5658,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Attempt) GetAtMs() int64 {
@@ -5615,7 +5694,7 @@ type Adopt struct {
 
 func (x *Adopt) Reset() {
 	*x = Adopt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5627,7 +5706,7 @@ func (x *Adopt) String() string {
 func (*Adopt) ProtoMessage() {}
 
 func (x *Adopt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5640,7 +5719,7 @@ func (x *Adopt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adopt.ProtoReflect.Descriptor instead.
 func (*Adopt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Adopt) GetMessageId() string {
@@ -5672,7 +5751,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5684,7 +5763,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5697,7 +5776,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 type Forget struct {
@@ -5708,7 +5787,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5720,7 +5799,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5733,7 +5812,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 // OrderItems is an operator's decision about suspended items. Each item is handled independently:
@@ -5752,7 +5831,7 @@ type OrderItems struct {
 
 func (x *OrderItems) Reset() {
 	*x = OrderItems{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5764,7 +5843,7 @@ func (x *OrderItems) String() string {
 func (*OrderItems) ProtoMessage() {}
 
 func (x *OrderItems) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5777,7 +5856,7 @@ func (x *OrderItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderItems.ProtoReflect.Descriptor instead.
 func (*OrderItems) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OrderItems) GetOrder() OrderItems_Order {
@@ -5819,7 +5898,7 @@ type ItemRef struct {
 
 func (x *ItemRef) Reset() {
 	*x = ItemRef{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5831,7 +5910,7 @@ func (x *ItemRef) String() string {
 func (*ItemRef) ProtoMessage() {}
 
 func (x *ItemRef) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5844,7 +5923,7 @@ func (x *ItemRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemRef.ProtoReflect.Descriptor instead.
 func (*ItemRef) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ItemRef) GetLocation() string {
@@ -5880,7 +5959,7 @@ type SetEndpoint struct {
 
 func (x *SetEndpoint) Reset() {
 	*x = SetEndpoint{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5892,7 +5971,7 @@ func (x *SetEndpoint) String() string {
 func (*SetEndpoint) ProtoMessage() {}
 
 func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5905,7 +5984,7 @@ func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEndpoint.ProtoReflect.Descriptor instead.
 func (*SetEndpoint) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SetEndpoint) GetName() string {
@@ -5949,7 +6028,7 @@ type ReleaseLocation struct {
 
 func (x *ReleaseLocation) Reset() {
 	*x = ReleaseLocation{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5961,7 +6040,7 @@ func (x *ReleaseLocation) String() string {
 func (*ReleaseLocation) ProtoMessage() {}
 
 func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5974,7 +6053,7 @@ func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLocation.ProtoReflect.Descriptor instead.
 func (*ReleaseLocation) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ReleaseLocation) GetLocation() string {
@@ -6037,7 +6116,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6049,7 +6128,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6062,7 +6141,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Hold) GetBackupMs() int64 {
@@ -6121,7 +6200,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6133,7 +6212,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6146,7 +6225,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Backup) GetAtMs() int64 {
@@ -6223,7 +6302,7 @@ type PauseFates struct {
 
 func (x *PauseFates) Reset() {
 	*x = PauseFates{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6235,7 +6314,7 @@ func (x *PauseFates) String() string {
 func (*PauseFates) ProtoMessage() {}
 
 func (x *PauseFates) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6248,7 +6327,7 @@ func (x *PauseFates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseFates.ProtoReflect.Descriptor instead.
 func (*PauseFates) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PauseFates) GetResume() bool {
@@ -6281,7 +6360,7 @@ type QueueImport struct {
 
 func (x *QueueImport) Reset() {
 	*x = QueueImport{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6293,7 +6372,7 @@ func (x *QueueImport) String() string {
 func (*QueueImport) ProtoMessage() {}
 
 func (x *QueueImport) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6306,7 +6385,7 @@ func (x *QueueImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueImport.ProtoReflect.Descriptor instead.
 func (*QueueImport) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *QueueImport) GetGeneration() string {
@@ -6369,7 +6448,7 @@ type DecideQueueImport struct {
 
 func (x *DecideQueueImport) Reset() {
 	*x = DecideQueueImport{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6381,7 +6460,7 @@ func (x *DecideQueueImport) String() string {
 func (*DecideQueueImport) ProtoMessage() {}
 
 func (x *DecideQueueImport) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6394,7 +6473,7 @@ func (x *DecideQueueImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideQueueImport.ProtoReflect.Descriptor instead.
 func (*DecideQueueImport) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *DecideQueueImport) GetGeneration() string {
@@ -6414,7 +6493,7 @@ type FinishQueueImport struct {
 
 func (x *FinishQueueImport) Reset() {
 	*x = FinishQueueImport{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6426,7 +6505,7 @@ func (x *FinishQueueImport) String() string {
 func (*FinishQueueImport) ProtoMessage() {}
 
 func (x *FinishQueueImport) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6439,7 +6518,7 @@ func (x *FinishQueueImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishQueueImport.ProtoReflect.Descriptor instead.
 func (*FinishQueueImport) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *FinishQueueImport) GetLost() []string {
@@ -6462,7 +6541,7 @@ type BackupSource struct {
 
 func (x *BackupSource) Reset() {
 	*x = BackupSource{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6474,7 +6553,7 @@ func (x *BackupSource) String() string {
 func (*BackupSource) ProtoMessage() {}
 
 func (x *BackupSource) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6487,7 +6566,7 @@ func (x *BackupSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupSource.ProtoReflect.Descriptor instead.
 func (*BackupSource) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *BackupSource) GetTls() bool {
@@ -6527,7 +6606,7 @@ type SetSecret struct {
 
 func (x *SetSecret) Reset() {
 	*x = SetSecret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6539,7 +6618,7 @@ func (x *SetSecret) String() string {
 func (*SetSecret) ProtoMessage() {}
 
 func (x *SetSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6552,7 +6631,7 @@ func (x *SetSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSecret.ProtoReflect.Descriptor instead.
 func (*SetSecret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SetSecret) GetName() string {
@@ -6598,7 +6677,7 @@ type SetKey struct {
 
 func (x *SetKey) Reset() {
 	*x = SetKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6610,7 +6689,7 @@ func (x *SetKey) String() string {
 func (*SetKey) ProtoMessage() {}
 
 func (x *SetKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6623,7 +6702,7 @@ func (x *SetKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetKey.ProtoReflect.Descriptor instead.
 func (*SetKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SetKey) GetRecipient() string {
@@ -6665,7 +6744,7 @@ type ShareKey struct {
 
 func (x *ShareKey) Reset() {
 	*x = ShareKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6677,7 +6756,7 @@ func (x *ShareKey) String() string {
 func (*ShareKey) ProtoMessage() {}
 
 func (x *ShareKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6690,7 +6769,7 @@ func (x *ShareKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareKey.ProtoReflect.Descriptor instead.
 func (*ShareKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ShareKey) GetRecipient() string {
@@ -6718,7 +6797,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6730,7 +6809,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6743,7 +6822,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Note) GetKind() string {
@@ -6774,7 +6853,7 @@ type SetToken struct {
 
 func (x *SetToken) Reset() {
 	*x = SetToken{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6786,7 +6865,7 @@ func (x *SetToken) String() string {
 func (*SetToken) ProtoMessage() {}
 
 func (x *SetToken) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6799,7 +6878,7 @@ func (x *SetToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetToken.ProtoReflect.Descriptor instead.
 func (*SetToken) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SetToken) GetName() string {
@@ -6842,7 +6921,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6854,7 +6933,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6867,7 +6946,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Token) GetRole() string {
@@ -6952,7 +7031,7 @@ type EditGrants struct {
 
 func (x *EditGrants) Reset() {
 	*x = EditGrants{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6964,7 +7043,7 @@ func (x *EditGrants) String() string {
 func (*EditGrants) ProtoMessage() {}
 
 func (x *EditGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6977,7 +7056,7 @@ func (x *EditGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditGrants.ProtoReflect.Descriptor instead.
 func (*EditGrants) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *EditGrants) GetApplication() string {
@@ -7011,7 +7090,7 @@ type ApplicationGrants struct {
 
 func (x *ApplicationGrants) Reset() {
 	*x = ApplicationGrants{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7023,7 +7102,7 @@ func (x *ApplicationGrants) String() string {
 func (*ApplicationGrants) ProtoMessage() {}
 
 func (x *ApplicationGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7036,7 +7115,7 @@ func (x *ApplicationGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplicationGrants.ProtoReflect.Descriptor instead.
 func (*ApplicationGrants) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ApplicationGrants) GetEntries() []string {
@@ -7059,7 +7138,7 @@ type Vault struct {
 
 func (x *Vault) Reset() {
 	*x = Vault{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7071,7 +7150,7 @@ func (x *Vault) String() string {
 func (*Vault) ProtoMessage() {}
 
 func (x *Vault) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7084,7 +7163,7 @@ func (x *Vault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vault.ProtoReflect.Descriptor instead.
 func (*Vault) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Vault) GetRecipient() string {
@@ -7126,7 +7205,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7138,7 +7217,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7151,7 +7230,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Share) GetRecipient() string {
@@ -7179,7 +7258,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7191,7 +7270,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7204,7 +7283,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -7280,7 +7359,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7292,7 +7371,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7305,7 +7384,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *State) GetSessions() map[string]*Session {
@@ -7556,7 +7635,7 @@ type ItemLocks struct {
 
 func (x *ItemLocks) Reset() {
 	*x = ItemLocks{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7568,7 +7647,7 @@ func (x *ItemLocks) String() string {
 func (*ItemLocks) ProtoMessage() {}
 
 func (x *ItemLocks) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7581,7 +7660,7 @@ func (x *ItemLocks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemLocks.ProtoReflect.Descriptor instead.
 func (*ItemLocks) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ItemLocks) GetByKey() map[string]*ItemLock {
@@ -7603,7 +7682,7 @@ type ItemLock struct {
 
 func (x *ItemLock) Reset() {
 	*x = ItemLock{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7615,7 +7694,7 @@ func (x *ItemLock) String() string {
 func (*ItemLock) ProtoMessage() {}
 
 func (x *ItemLock) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7628,7 +7707,7 @@ func (x *ItemLock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemLock.ProtoReflect.Descriptor instead.
 func (*ItemLock) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ItemLock) GetIncarnation() string {
@@ -7656,7 +7735,7 @@ type Notices struct {
 
 func (x *Notices) Reset() {
 	*x = Notices{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7668,7 +7747,7 @@ func (x *Notices) String() string {
 func (*Notices) ProtoMessage() {}
 
 func (x *Notices) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7681,7 +7760,7 @@ func (x *Notices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notices.ProtoReflect.Descriptor instead.
 func (*Notices) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Notices) GetRecorded() []*RecordedNotice {
@@ -7704,7 +7783,7 @@ type RecordedNotice struct {
 
 func (x *RecordedNotice) Reset() {
 	*x = RecordedNotice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7716,7 +7795,7 @@ func (x *RecordedNotice) String() string {
 func (*RecordedNotice) ProtoMessage() {}
 
 func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7729,7 +7808,7 @@ func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedNotice.ProtoReflect.Descriptor instead.
 func (*RecordedNotice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *RecordedNotice) GetAtMs() int64 {
@@ -7776,7 +7855,7 @@ type Expecting struct {
 
 func (x *Expecting) Reset() {
 	*x = Expecting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7788,7 +7867,7 @@ func (x *Expecting) String() string {
 func (*Expecting) ProtoMessage() {}
 
 func (x *Expecting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7801,7 +7880,7 @@ func (x *Expecting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expecting.ProtoReflect.Descriptor instead.
 func (*Expecting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Expecting) GetByText() map[string]*Expected {
@@ -7826,7 +7905,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7838,7 +7917,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7851,7 +7930,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Expected) GetSinceMs() int64 {
@@ -7899,7 +7978,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7911,7 +7990,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7924,7 +8003,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Draft) GetCommand() string {
@@ -7985,7 +8064,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7997,7 +8076,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8010,7 +8089,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Record) GetLocation() string {
@@ -8158,7 +8237,7 @@ type NameSpan struct {
 
 func (x *NameSpan) Reset() {
 	*x = NameSpan{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8170,7 +8249,7 @@ func (x *NameSpan) String() string {
 func (*NameSpan) ProtoMessage() {}
 
 func (x *NameSpan) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8183,7 +8262,7 @@ func (x *NameSpan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameSpan.ProtoReflect.Descriptor instead.
 func (*NameSpan) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *NameSpan) GetName() string {
@@ -8242,7 +8321,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8254,7 +8333,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8267,7 +8346,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Node) GetOrder() SetNode_Order {
@@ -8308,7 +8387,7 @@ type Host struct {
 
 func (x *Host) Reset() {
 	*x = Host{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8320,7 +8399,7 @@ func (x *Host) String() string {
 func (*Host) ProtoMessage() {}
 
 func (x *Host) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8333,7 +8412,7 @@ func (x *Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host.ProtoReflect.Descriptor instead.
 func (*Host) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Host) GetStopped() bool {
@@ -8363,7 +8442,7 @@ type RecordDrill struct {
 
 func (x *RecordDrill) Reset() {
 	*x = RecordDrill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8375,7 +8454,7 @@ func (x *RecordDrill) String() string {
 func (*RecordDrill) ProtoMessage() {}
 
 func (x *RecordDrill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8388,7 +8467,7 @@ func (x *RecordDrill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDrill.ProtoReflect.Descriptor instead.
 func (*RecordDrill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *RecordDrill) GetHost() string {
@@ -8431,7 +8510,7 @@ type Drill struct {
 
 func (x *Drill) Reset() {
 	*x = Drill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8443,7 +8522,7 @@ func (x *Drill) String() string {
 func (*Drill) ProtoMessage() {}
 
 func (x *Drill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8456,7 +8535,7 @@ func (x *Drill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drill.ProtoReflect.Descriptor instead.
 func (*Drill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{96}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Drill) GetAtMs() int64 {
@@ -8518,7 +8597,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8530,7 +8609,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8543,7 +8622,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -8705,7 +8784,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8717,7 +8796,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8730,7 +8809,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{98}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -8936,7 +9015,7 @@ type AdapterStore struct {
 
 func (x *AdapterStore) Reset() {
 	*x = AdapterStore{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8948,7 +9027,7 @@ func (x *AdapterStore) String() string {
 func (*AdapterStore) ProtoMessage() {}
 
 func (x *AdapterStore) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8961,7 +9040,7 @@ func (x *AdapterStore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterStore.ProtoReflect.Descriptor instead.
 func (*AdapterStore) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{99}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *AdapterStore) GetPlatform() string {
@@ -9007,7 +9086,7 @@ type PushedAdapter struct {
 
 func (x *PushedAdapter) Reset() {
 	*x = PushedAdapter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9019,7 +9098,7 @@ func (x *PushedAdapter) String() string {
 func (*PushedAdapter) ProtoMessage() {}
 
 func (x *PushedAdapter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9032,7 +9111,7 @@ func (x *PushedAdapter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushedAdapter.ProtoReflect.Descriptor instead.
 func (*PushedAdapter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *PushedAdapter) GetName() string {
@@ -9090,7 +9169,7 @@ type PushAdapter struct {
 
 func (x *PushAdapter) Reset() {
 	*x = PushAdapter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9102,7 +9181,7 @@ func (x *PushAdapter) String() string {
 func (*PushAdapter) ProtoMessage() {}
 
 func (x *PushAdapter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9115,7 +9194,7 @@ func (x *PushAdapter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAdapter.ProtoReflect.Descriptor instead.
 func (*PushAdapter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *PushAdapter) GetAdapter() *PushedAdapter {
@@ -9157,7 +9236,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9169,7 +9248,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9182,7 +9261,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -9259,7 +9338,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9271,7 +9350,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9284,7 +9363,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Group) GetName() string {
@@ -9421,7 +9500,7 @@ type SetAddresses struct {
 
 func (x *SetAddresses) Reset() {
 	*x = SetAddresses{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9433,7 +9512,7 @@ func (x *SetAddresses) String() string {
 func (*SetAddresses) ProtoMessage() {}
 
 func (x *SetAddresses) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9446,7 +9525,7 @@ func (x *SetAddresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddresses.ProtoReflect.Descriptor instead.
 func (*SetAddresses) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *SetAddresses) GetIncarnation() string {
@@ -9482,7 +9561,7 @@ type AddressClaim struct {
 
 func (x *AddressClaim) Reset() {
 	*x = AddressClaim{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9494,7 +9573,7 @@ func (x *AddressClaim) String() string {
 func (*AddressClaim) ProtoMessage() {}
 
 func (x *AddressClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9507,7 +9586,7 @@ func (x *AddressClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddressClaim.ProtoReflect.Descriptor instead.
 func (*AddressClaim) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *AddressClaim) GetIncarnation() string {
@@ -9537,13 +9616,14 @@ type Failure struct {
 	AtMs          int64                  `protobuf:"varint,1,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
 	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Code          string                 `protobuf:"bytes,4,opt,name=code,proto3" json:"code,omitempty"` // since version 8; see ReasonCode
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9555,7 +9635,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9568,7 +9648,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{106}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -9588,6 +9668,13 @@ func (x *Failure) GetNode() string {
 func (x *Failure) GetReason() string {
 	if x != nil {
 		return x.Reason
+	}
+	return ""
+}
+
+func (x *Failure) GetCode() string {
+	if x != nil {
+		return x.Code
 	}
 	return ""
 }
@@ -9622,7 +9709,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9634,7 +9721,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9647,7 +9734,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{107}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -9764,7 +9851,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9776,7 +9863,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9789,7 +9876,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{108}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -9829,7 +9916,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9841,7 +9928,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9854,7 +9941,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{109}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -9987,14 +10074,16 @@ type FateDetails struct {
 	// Since version 7.
 	Correction *Correction `protobuf:"bytes,36,opt,name=correction,proto3" json:"correction,omitempty"`
 	// Since version 8: the latest Result.kept_on of any result inside this fate.
-	ResponseOn    string `protobuf:"bytes,40,opt,name=response_on,json=responseOn,proto3" json:"response_on,omitempty"`
+	ResponseOn string `protobuf:"bytes,40,opt,name=response_on,json=responseOn,proto3" json:"response_on,omitempty"`
+	// Since version 8: set for a suspended item, as in Suspend.
+	Code          *ReasonCode `protobuf:"bytes,50,opt,name=code,proto3" json:"code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10006,7 +10095,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10019,7 +10108,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -10176,6 +10265,13 @@ func (x *FateDetails) GetResponseOn() string {
 	return ""
 }
 
+func (x *FateDetails) GetCode() *ReasonCode {
+	if x != nil {
+		return x.Code
+	}
+	return nil
+}
+
 // Correction links a message that an operator has replaced with its replacement.
 type Correction struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -10189,7 +10285,7 @@ type Correction struct {
 
 func (x *Correction) Reset() {
 	*x = Correction{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10201,7 +10297,7 @@ func (x *Correction) String() string {
 func (*Correction) ProtoMessage() {}
 
 func (x *Correction) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10214,7 +10310,7 @@ func (x *Correction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Correction.ProtoReflect.Descriptor instead.
 func (*Correction) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Correction) GetReplaces() string {
@@ -10259,7 +10355,7 @@ type ReplaceItem struct {
 
 func (x *ReplaceItem) Reset() {
 	*x = ReplaceItem{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10271,7 +10367,7 @@ func (x *ReplaceItem) String() string {
 func (*ReplaceItem) ProtoMessage() {}
 
 func (x *ReplaceItem) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10284,7 +10380,7 @@ func (x *ReplaceItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceItem.ProtoReflect.Descriptor instead.
 func (*ReplaceItem) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ReplaceItem) GetIncarnation() string {
@@ -10353,7 +10449,7 @@ type DeliverySeeds struct {
 
 func (x *DeliverySeeds) Reset() {
 	*x = DeliverySeeds{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10365,7 +10461,7 @@ func (x *DeliverySeeds) String() string {
 func (*DeliverySeeds) ProtoMessage() {}
 
 func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10378,7 +10474,7 @@ func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *DeliverySeeds) GetOverrides() []*DeliverySeeds_Override {
@@ -10403,7 +10499,7 @@ type BeforeRedirect struct {
 
 func (x *BeforeRedirect) Reset() {
 	*x = BeforeRedirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10415,7 +10511,7 @@ func (x *BeforeRedirect) String() string {
 func (*BeforeRedirect) ProtoMessage() {}
 
 func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10428,7 +10524,7 @@ func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeforeRedirect.ProtoReflect.Descriptor instead.
 func (*BeforeRedirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *BeforeRedirect) GetPending() []string {
@@ -10470,7 +10566,7 @@ type SetDependencies struct {
 
 func (x *SetDependencies) Reset() {
 	*x = SetDependencies{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10482,7 +10578,7 @@ func (x *SetDependencies) String() string {
 func (*SetDependencies) ProtoMessage() {}
 
 func (x *SetDependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10495,7 +10591,7 @@ func (x *SetDependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDependencies.ProtoReflect.Descriptor instead.
 func (*SetDependencies) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *SetDependencies) GetIncarnation() string {
@@ -10525,7 +10621,7 @@ type DependencyState struct {
 
 func (x *DependencyState) Reset() {
 	*x = DependencyState{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10537,7 +10633,7 @@ func (x *DependencyState) String() string {
 func (*DependencyState) ProtoMessage() {}
 
 func (x *DependencyState) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10550,7 +10646,7 @@ func (x *DependencyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DependencyState.ProtoReflect.Descriptor instead.
 func (*DependencyState) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{116}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *DependencyState) GetHost() string {
@@ -10595,7 +10691,7 @@ type Counter struct {
 
 func (x *Counter) Reset() {
 	*x = Counter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10607,7 +10703,7 @@ func (x *Counter) String() string {
 func (*Counter) ProtoMessage() {}
 
 func (x *Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10620,7 +10716,7 @@ func (x *Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counter.ProtoReflect.Descriptor instead.
 func (*Counter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Counter) GetSettings() *CounterSettings {
@@ -10663,7 +10759,7 @@ type CounterSettings struct {
 
 func (x *CounterSettings) Reset() {
 	*x = CounterSettings{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10675,7 +10771,7 @@ func (x *CounterSettings) String() string {
 func (*CounterSettings) ProtoMessage() {}
 
 func (x *CounterSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10688,7 +10784,7 @@ func (x *CounterSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterSettings.ProtoReflect.Descriptor instead.
 func (*CounterSettings) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *CounterSettings) GetPer() string {
@@ -10732,7 +10828,7 @@ type Number struct {
 
 func (x *Number) Reset() {
 	*x = Number{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10744,7 +10840,7 @@ func (x *Number) String() string {
 func (*Number) ProtoMessage() {}
 
 func (x *Number) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10757,7 +10853,7 @@ func (x *Number) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Number.ProtoReflect.Descriptor instead.
 func (*Number) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{119}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Number) GetPort() string {
@@ -10801,7 +10897,7 @@ type Draw struct {
 
 func (x *Draw) Reset() {
 	*x = Draw{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10813,7 +10909,7 @@ func (x *Draw) String() string {
 func (*Draw) ProtoMessage() {}
 
 func (x *Draw) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10826,7 +10922,7 @@ func (x *Draw) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draw.ProtoReflect.Descriptor instead.
 func (*Draw) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{120}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Draw) GetMessageId() string {
@@ -10867,7 +10963,7 @@ type Mute struct {
 
 func (x *Mute) Reset() {
 	*x = Mute{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10879,7 +10975,7 @@ func (x *Mute) String() string {
 func (*Mute) ProtoMessage() {}
 
 func (x *Mute) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10892,7 +10988,7 @@ func (x *Mute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mute.ProtoReflect.Descriptor instead.
 func (*Mute) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{121}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Mute) GetKind() string {
@@ -10959,7 +11055,7 @@ type EditCounter struct {
 
 func (x *EditCounter) Reset() {
 	*x = EditCounter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10971,7 +11067,7 @@ func (x *EditCounter) String() string {
 func (*EditCounter) ProtoMessage() {}
 
 func (x *EditCounter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10984,7 +11080,7 @@ func (x *EditCounter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditCounter.ProtoReflect.Descriptor instead.
 func (*EditCounter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{122}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *EditCounter) GetAction() EditCounter_Action {
@@ -11033,7 +11129,7 @@ type DeliverySeeds_Override struct {
 
 func (x *DeliverySeeds_Override) Reset() {
 	*x = DeliverySeeds_Override{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[178]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11045,7 +11141,7 @@ func (x *DeliverySeeds_Override) String() string {
 func (*DeliverySeeds_Override) ProtoMessage() {}
 
 func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[178]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11058,7 +11154,7 @@ func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds_Override.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds_Override) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114, 0}
 }
 
 func (x *DeliverySeeds_Override) GetPort() string {
@@ -11163,13 +11259,14 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x1a9\n" +
 	"\vValuesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x85\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x99\x01\n" +
 	"\tPlacement\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x03 \x01(\tR\vincarnation\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\"G\n" +
+	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\x12\x12\n" +
+	"\x04code\x18\x06 \x01(\tR\x04code\"G\n" +
 	"\x06Assign\x12=\n" +
 	"\n" +
 	"placements\x18\x01 \x03(\v2\x1d.fairlead.ledger.v1.PlacementR\n" +
@@ -11531,7 +11628,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05reply\x18\x03 \x01(\v2\x19.fairlead.ledger.v1.ReplyR\x05reply\"@\n" +
 	"\bDelivery\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x12 \n" +
-	"\vdestination\x18\x02 \x01(\x06R\vdestination\"\xed\x02\n" +
+	"\vdestination\x18\x02 \x01(\x06R\vdestination\"\xa1\x03\n" +
 	"\aSuspend\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12B\n" +
@@ -11541,10 +11638,16 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x0fkeep_deliveries\x18\x06 \x01(\bR\x0ekeepDeliveries\x12 \n" +
 	"\voutstanding\x18\a \x01(\bR\voutstanding\x12\x18\n" +
 	"\arefused\x18\n" +
-	" \x01(\bR\arefused\x1a:\n" +
+	" \x01(\bR\arefused\x122\n" +
+	"\x04code\x18\v \x01(\v2\x1e.fairlead.ledger.v1.ReasonCodeR\x04code\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x0e\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"V\n" +
+	"\n" +
+	"ReasonCode\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x1a\n" +
+	"\bunlisted\x18\x03 \x01(\bR\bunlisted\"\x0e\n" +
 	"\fAcknowledged\"H\n" +
 	"\aAttempt\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
@@ -12001,11 +12104,12 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\fAddressClaim\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
-	"\x05index\x18\x03 \x01(\x04R\x05index\"J\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\"^\n" +
 	"\aFailure\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x90\x05\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04code\x18\x04 \x01(\tR\x04code\"\x90\x05\n" +
 	"\n" +
 	"Deployment\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12\x12\n" +
@@ -12057,7 +12161,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tDELIVERED\x10\x02\x12\r\n" +
 	"\tSUSPENDED\x10\x03\x12\v\n" +
 	"\aSETTLED\x10\x04\x12\r\n" +
-	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xf1\b\n" +
+	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xa5\t\n" +
 	"\vFateDetails\x12\x1b\n" +
 	"\torder_key\x18\b \x01(\tR\borderKey\x12\x12\n" +
 	"\x04name\x18\v \x01(\tR\x04name\x12F\n" +
@@ -12085,7 +12189,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"correction\x18$ \x01(\v2\x1e.fairlead.ledger.v1.CorrectionR\n" +
 	"correction\x12\x1f\n" +
 	"\vresponse_on\x18( \x01(\tR\n" +
-	"responseOn\x1a:\n" +
+	"responseOn\x122\n" +
+	"\x04code\x182 \x01(\v2\x1e.fairlead.ledger.v1.ReasonCodeR\x04code\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"*\n" +
@@ -12194,7 +12299,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 181)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 182)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
@@ -12259,131 +12364,132 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*Delivered)(nil),              // 60: fairlead.ledger.v1.Delivered
 	(*Delivery)(nil),               // 61: fairlead.ledger.v1.Delivery
 	(*Suspend)(nil),                // 62: fairlead.ledger.v1.Suspend
-	(*Acknowledged)(nil),           // 63: fairlead.ledger.v1.Acknowledged
-	(*Attempt)(nil),                // 64: fairlead.ledger.v1.Attempt
-	(*Adopt)(nil),                  // 65: fairlead.ledger.v1.Adopt
-	(*Settled)(nil),                // 66: fairlead.ledger.v1.Settled
-	(*Forget)(nil),                 // 67: fairlead.ledger.v1.Forget
-	(*OrderItems)(nil),             // 68: fairlead.ledger.v1.OrderItems
-	(*ItemRef)(nil),                // 69: fairlead.ledger.v1.ItemRef
-	(*SetEndpoint)(nil),            // 70: fairlead.ledger.v1.SetEndpoint
-	(*ReleaseLocation)(nil),        // 71: fairlead.ledger.v1.ReleaseLocation
-	(*Hold)(nil),                   // 72: fairlead.ledger.v1.Hold
-	(*Backup)(nil),                 // 73: fairlead.ledger.v1.Backup
-	(*PauseFates)(nil),             // 74: fairlead.ledger.v1.PauseFates
-	(*QueueImport)(nil),            // 75: fairlead.ledger.v1.QueueImport
-	(*DecideQueueImport)(nil),      // 76: fairlead.ledger.v1.DecideQueueImport
-	(*FinishQueueImport)(nil),      // 77: fairlead.ledger.v1.FinishQueueImport
-	(*BackupSource)(nil),           // 78: fairlead.ledger.v1.BackupSource
-	(*SetSecret)(nil),              // 79: fairlead.ledger.v1.SetSecret
-	(*SetKey)(nil),                 // 80: fairlead.ledger.v1.SetKey
-	(*ShareKey)(nil),               // 81: fairlead.ledger.v1.ShareKey
-	(*Note)(nil),                   // 82: fairlead.ledger.v1.Note
-	(*SetToken)(nil),               // 83: fairlead.ledger.v1.SetToken
-	(*Token)(nil),                  // 84: fairlead.ledger.v1.Token
-	(*EditGrants)(nil),             // 85: fairlead.ledger.v1.EditGrants
-	(*ApplicationGrants)(nil),      // 86: fairlead.ledger.v1.ApplicationGrants
-	(*Vault)(nil),                  // 87: fairlead.ledger.v1.Vault
-	(*Share)(nil),                  // 88: fairlead.ledger.v1.Share
-	(*Secret)(nil),                 // 89: fairlead.ledger.v1.Secret
-	(*State)(nil),                  // 90: fairlead.ledger.v1.State
-	(*ItemLocks)(nil),              // 91: fairlead.ledger.v1.ItemLocks
-	(*ItemLock)(nil),               // 92: fairlead.ledger.v1.ItemLock
-	(*Notices)(nil),                // 93: fairlead.ledger.v1.Notices
-	(*RecordedNotice)(nil),         // 94: fairlead.ledger.v1.RecordedNotice
-	(*Expecting)(nil),              // 95: fairlead.ledger.v1.Expecting
-	(*Expected)(nil),               // 96: fairlead.ledger.v1.Expected
-	(*Draft)(nil),                  // 97: fairlead.ledger.v1.Draft
-	(*Record)(nil),                 // 98: fairlead.ledger.v1.Record
-	(*NameSpan)(nil),               // 99: fairlead.ledger.v1.NameSpan
-	(*Node)(nil),                   // 100: fairlead.ledger.v1.Node
-	(*Host)(nil),                   // 101: fairlead.ledger.v1.Host
-	(*RecordDrill)(nil),            // 102: fairlead.ledger.v1.RecordDrill
-	(*Drill)(nil),                  // 103: fairlead.ledger.v1.Drill
-	(*Event)(nil),                  // 104: fairlead.ledger.v1.Event
-	(*Session)(nil),                // 105: fairlead.ledger.v1.Session
-	(*AdapterStore)(nil),           // 106: fairlead.ledger.v1.AdapterStore
-	(*PushedAdapter)(nil),          // 107: fairlead.ledger.v1.PushedAdapter
-	(*PushAdapter)(nil),            // 108: fairlead.ledger.v1.PushAdapter
-	(*AdapterInfo)(nil),            // 109: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),                  // 110: fairlead.ledger.v1.Group
-	(*SetAddresses)(nil),           // 111: fairlead.ledger.v1.SetAddresses
-	(*AddressClaim)(nil),           // 112: fairlead.ledger.v1.AddressClaim
-	(*Failure)(nil),                // 113: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),             // 114: fairlead.ledger.v1.Deployment
-	(*Location)(nil),               // 115: fairlead.ledger.v1.Location
-	(*Fate)(nil),                   // 116: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),            // 117: fairlead.ledger.v1.FateDetails
-	(*Correction)(nil),             // 118: fairlead.ledger.v1.Correction
-	(*ReplaceItem)(nil),            // 119: fairlead.ledger.v1.ReplaceItem
-	(*DeliverySeeds)(nil),          // 120: fairlead.ledger.v1.DeliverySeeds
-	(*BeforeRedirect)(nil),         // 121: fairlead.ledger.v1.BeforeRedirect
-	(*SetDependencies)(nil),        // 122: fairlead.ledger.v1.SetDependencies
-	(*DependencyState)(nil),        // 123: fairlead.ledger.v1.DependencyState
-	(*Counter)(nil),                // 124: fairlead.ledger.v1.Counter
-	(*CounterSettings)(nil),        // 125: fairlead.ledger.v1.CounterSettings
-	(*Number)(nil),                 // 126: fairlead.ledger.v1.Number
-	(*Draw)(nil),                   // 127: fairlead.ledger.v1.Draw
-	(*Mute)(nil),                   // 128: fairlead.ledger.v1.Mute
-	(*EditCounter)(nil),            // 129: fairlead.ledger.v1.EditCounter
-	nil,                            // 130: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                            // 131: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                            // 132: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                            // 133: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                            // 134: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                            // 135: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                            // 136: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                            // 137: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                            // 138: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                            // 139: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                            // 140: fairlead.ledger.v1.Deploy.CountersEntry
-	nil,                            // 141: fairlead.ledger.v1.Layout.LocationHostsEntry
-	nil,                            // 142: fairlead.ledger.v1.Layout.PortHostsEntry
-	nil,                            // 143: fairlead.ledger.v1.Layout.HostGroupsEntry
-	nil,                            // 144: fairlead.ledger.v1.Telling.RevisionsEntry
-	nil,                            // 145: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                            // 146: fairlead.ledger.v1.Reply.SummaryEntry
-	nil,                            // 147: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                            // 148: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                            // 149: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                            // 150: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                            // 151: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                            // 152: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                            // 153: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                            // 154: fairlead.ledger.v1.State.SessionsEntry
-	nil,                            // 155: fairlead.ledger.v1.State.GroupsEntry
-	nil,                            // 156: fairlead.ledger.v1.State.LocationsEntry
-	nil,                            // 157: fairlead.ledger.v1.State.NodesEntry
-	nil,                            // 158: fairlead.ledger.v1.State.HostsEntry
-	nil,                            // 159: fairlead.ledger.v1.State.HoldersEntry
-	nil,                            // 160: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                            // 161: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                            // 162: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                            // 163: fairlead.ledger.v1.State.HeldEntry
-	nil,                            // 164: fairlead.ledger.v1.State.RecordsEntry
-	nil,                            // 165: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                            // 166: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                            // 167: fairlead.ledger.v1.State.DrillsEntry
-	nil,                            // 168: fairlead.ledger.v1.State.AddressesEntry
-	nil,                            // 169: fairlead.ledger.v1.State.GrantsEntry
-	nil,                            // 170: fairlead.ledger.v1.State.CountersEntry
-	nil,                            // 171: fairlead.ledger.v1.State.TokensEntry
-	nil,                            // 172: fairlead.ledger.v1.State.PortsEntry
-	nil,                            // 173: fairlead.ledger.v1.State.NoticesEntry
-	nil,                            // 174: fairlead.ledger.v1.State.LocksEntry
-	nil,                            // 175: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                            // 176: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                            // 177: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                            // 178: fairlead.ledger.v1.Session.DependenciesEntry
-	nil,                            // 179: fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	nil,                            // 180: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                            // 181: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                            // 182: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                            // 183: fairlead.ledger.v1.Location.FatesEntry
-	nil,                            // 184: fairlead.ledger.v1.FateDetails.ContextEntry
-	(*DeliverySeeds_Override)(nil), // 185: fairlead.ledger.v1.DeliverySeeds.Override
-	nil,                            // 186: fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	nil,                            // 187: fairlead.ledger.v1.Counter.NextEntry
+	(*ReasonCode)(nil),             // 63: fairlead.ledger.v1.ReasonCode
+	(*Acknowledged)(nil),           // 64: fairlead.ledger.v1.Acknowledged
+	(*Attempt)(nil),                // 65: fairlead.ledger.v1.Attempt
+	(*Adopt)(nil),                  // 66: fairlead.ledger.v1.Adopt
+	(*Settled)(nil),                // 67: fairlead.ledger.v1.Settled
+	(*Forget)(nil),                 // 68: fairlead.ledger.v1.Forget
+	(*OrderItems)(nil),             // 69: fairlead.ledger.v1.OrderItems
+	(*ItemRef)(nil),                // 70: fairlead.ledger.v1.ItemRef
+	(*SetEndpoint)(nil),            // 71: fairlead.ledger.v1.SetEndpoint
+	(*ReleaseLocation)(nil),        // 72: fairlead.ledger.v1.ReleaseLocation
+	(*Hold)(nil),                   // 73: fairlead.ledger.v1.Hold
+	(*Backup)(nil),                 // 74: fairlead.ledger.v1.Backup
+	(*PauseFates)(nil),             // 75: fairlead.ledger.v1.PauseFates
+	(*QueueImport)(nil),            // 76: fairlead.ledger.v1.QueueImport
+	(*DecideQueueImport)(nil),      // 77: fairlead.ledger.v1.DecideQueueImport
+	(*FinishQueueImport)(nil),      // 78: fairlead.ledger.v1.FinishQueueImport
+	(*BackupSource)(nil),           // 79: fairlead.ledger.v1.BackupSource
+	(*SetSecret)(nil),              // 80: fairlead.ledger.v1.SetSecret
+	(*SetKey)(nil),                 // 81: fairlead.ledger.v1.SetKey
+	(*ShareKey)(nil),               // 82: fairlead.ledger.v1.ShareKey
+	(*Note)(nil),                   // 83: fairlead.ledger.v1.Note
+	(*SetToken)(nil),               // 84: fairlead.ledger.v1.SetToken
+	(*Token)(nil),                  // 85: fairlead.ledger.v1.Token
+	(*EditGrants)(nil),             // 86: fairlead.ledger.v1.EditGrants
+	(*ApplicationGrants)(nil),      // 87: fairlead.ledger.v1.ApplicationGrants
+	(*Vault)(nil),                  // 88: fairlead.ledger.v1.Vault
+	(*Share)(nil),                  // 89: fairlead.ledger.v1.Share
+	(*Secret)(nil),                 // 90: fairlead.ledger.v1.Secret
+	(*State)(nil),                  // 91: fairlead.ledger.v1.State
+	(*ItemLocks)(nil),              // 92: fairlead.ledger.v1.ItemLocks
+	(*ItemLock)(nil),               // 93: fairlead.ledger.v1.ItemLock
+	(*Notices)(nil),                // 94: fairlead.ledger.v1.Notices
+	(*RecordedNotice)(nil),         // 95: fairlead.ledger.v1.RecordedNotice
+	(*Expecting)(nil),              // 96: fairlead.ledger.v1.Expecting
+	(*Expected)(nil),               // 97: fairlead.ledger.v1.Expected
+	(*Draft)(nil),                  // 98: fairlead.ledger.v1.Draft
+	(*Record)(nil),                 // 99: fairlead.ledger.v1.Record
+	(*NameSpan)(nil),               // 100: fairlead.ledger.v1.NameSpan
+	(*Node)(nil),                   // 101: fairlead.ledger.v1.Node
+	(*Host)(nil),                   // 102: fairlead.ledger.v1.Host
+	(*RecordDrill)(nil),            // 103: fairlead.ledger.v1.RecordDrill
+	(*Drill)(nil),                  // 104: fairlead.ledger.v1.Drill
+	(*Event)(nil),                  // 105: fairlead.ledger.v1.Event
+	(*Session)(nil),                // 106: fairlead.ledger.v1.Session
+	(*AdapterStore)(nil),           // 107: fairlead.ledger.v1.AdapterStore
+	(*PushedAdapter)(nil),          // 108: fairlead.ledger.v1.PushedAdapter
+	(*PushAdapter)(nil),            // 109: fairlead.ledger.v1.PushAdapter
+	(*AdapterInfo)(nil),            // 110: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),                  // 111: fairlead.ledger.v1.Group
+	(*SetAddresses)(nil),           // 112: fairlead.ledger.v1.SetAddresses
+	(*AddressClaim)(nil),           // 113: fairlead.ledger.v1.AddressClaim
+	(*Failure)(nil),                // 114: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),             // 115: fairlead.ledger.v1.Deployment
+	(*Location)(nil),               // 116: fairlead.ledger.v1.Location
+	(*Fate)(nil),                   // 117: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),            // 118: fairlead.ledger.v1.FateDetails
+	(*Correction)(nil),             // 119: fairlead.ledger.v1.Correction
+	(*ReplaceItem)(nil),            // 120: fairlead.ledger.v1.ReplaceItem
+	(*DeliverySeeds)(nil),          // 121: fairlead.ledger.v1.DeliverySeeds
+	(*BeforeRedirect)(nil),         // 122: fairlead.ledger.v1.BeforeRedirect
+	(*SetDependencies)(nil),        // 123: fairlead.ledger.v1.SetDependencies
+	(*DependencyState)(nil),        // 124: fairlead.ledger.v1.DependencyState
+	(*Counter)(nil),                // 125: fairlead.ledger.v1.Counter
+	(*CounterSettings)(nil),        // 126: fairlead.ledger.v1.CounterSettings
+	(*Number)(nil),                 // 127: fairlead.ledger.v1.Number
+	(*Draw)(nil),                   // 128: fairlead.ledger.v1.Draw
+	(*Mute)(nil),                   // 129: fairlead.ledger.v1.Mute
+	(*EditCounter)(nil),            // 130: fairlead.ledger.v1.EditCounter
+	nil,                            // 131: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                            // 132: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                            // 133: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                            // 134: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                            // 135: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                            // 136: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                            // 137: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                            // 138: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                            // 139: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                            // 140: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                            // 141: fairlead.ledger.v1.Deploy.CountersEntry
+	nil,                            // 142: fairlead.ledger.v1.Layout.LocationHostsEntry
+	nil,                            // 143: fairlead.ledger.v1.Layout.PortHostsEntry
+	nil,                            // 144: fairlead.ledger.v1.Layout.HostGroupsEntry
+	nil,                            // 145: fairlead.ledger.v1.Telling.RevisionsEntry
+	nil,                            // 146: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                            // 147: fairlead.ledger.v1.Reply.SummaryEntry
+	nil,                            // 148: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                            // 149: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 150: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 151: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 152: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 153: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 154: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 155: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 156: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 157: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 158: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 159: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 160: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 161: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 162: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 163: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 164: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 165: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 166: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 167: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 168: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 169: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 170: fairlead.ledger.v1.State.GrantsEntry
+	nil,                            // 171: fairlead.ledger.v1.State.CountersEntry
+	nil,                            // 172: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 173: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 174: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 175: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 176: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 177: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 178: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 179: fairlead.ledger.v1.Session.DependenciesEntry
+	nil,                            // 180: fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	nil,                            // 181: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 182: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 183: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 184: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 185: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 186: fairlead.ledger.v1.DeliverySeeds.Override
+	nil,                            // 187: fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	nil,                            // 188: fairlead.ledger.v1.Counter.NextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	8,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -12401,67 +12507,67 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	22,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
 	23,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
 	41,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
-	68,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
-	119, // 16: fairlead.ledger.v1.Command.replace_item:type_name -> fairlead.ledger.v1.ReplaceItem
-	70,  // 17: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
+	69,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
+	120, // 16: fairlead.ledger.v1.Command.replace_item:type_name -> fairlead.ledger.v1.ReplaceItem
+	71,  // 17: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
 	26,  // 18: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
 	21,  // 19: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
 	33,  // 20: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
 	37,  // 21: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
-	79,  // 22: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
-	80,  // 23: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
-	81,  // 24: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
-	83,  // 25: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
-	71,  // 26: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
-	102, // 27: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
-	74,  // 28: fairlead.ledger.v1.Command.pause_fates:type_name -> fairlead.ledger.v1.PauseFates
-	77,  // 29: fairlead.ledger.v1.Command.finish_queue_import:type_name -> fairlead.ledger.v1.FinishQueueImport
-	76,  // 30: fairlead.ledger.v1.Command.decide_queue_import:type_name -> fairlead.ledger.v1.DecideQueueImport
-	82,  // 31: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
+	80,  // 22: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
+	81,  // 23: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
+	82,  // 24: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
+	84,  // 25: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
+	72,  // 26: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
+	103, // 27: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
+	75,  // 28: fairlead.ledger.v1.Command.pause_fates:type_name -> fairlead.ledger.v1.PauseFates
+	78,  // 29: fairlead.ledger.v1.Command.finish_queue_import:type_name -> fairlead.ledger.v1.FinishQueueImport
+	77,  // 30: fairlead.ledger.v1.Command.decide_queue_import:type_name -> fairlead.ledger.v1.DecideQueueImport
+	83,  // 31: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
 	11,  // 32: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
-	85,  // 33: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
-	108, // 34: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
-	129, // 35: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
-	128, // 36: fairlead.ledger.v1.Command.set_mute:type_name -> fairlead.ledger.v1.Mute
+	86,  // 33: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
+	109, // 34: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
+	130, // 35: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
+	129, // 36: fairlead.ledger.v1.Command.set_mute:type_name -> fairlead.ledger.v1.Mute
 	13,  // 37: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	111, // 38: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
-	122, // 39: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
-	105, // 40: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	112, // 38: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	123, // 39: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
+	106, // 40: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
 	14,  // 41: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	130, // 42: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	131, // 43: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	131, // 42: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	132, // 43: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
 	14,  // 44: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
 	14,  // 45: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
 	1,   // 46: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
 	24,  // 47: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	132, // 48: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	133, // 49: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	134, // 50: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	135, // 51: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	136, // 52: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	137, // 53: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	138, // 54: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	139, // 55: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	133, // 48: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	134, // 49: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	135, // 50: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	136, // 51: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	137, // 52: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	138, // 53: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	139, // 54: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	140, // 55: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
 	29,  // 56: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
 	29,  // 57: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
-	140, // 58: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
-	141, // 59: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
-	142, // 60: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
-	143, // 61: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
+	141, // 58: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
+	142, // 59: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
+	143, // 60: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
+	144, // 61: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
 	30,  // 62: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
 	36,  // 63: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
 	34,  // 64: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
 	35,  // 65: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
 	39,  // 66: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
 	38,  // 67: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	144, // 68: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
-	145, // 69: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	145, // 68: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
+	146, // 69: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
 	43,  // 70: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
 	47,  // 71: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
 	60,  // 72: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
 	62,  // 73: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	66,  // 74: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	67,  // 75: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	67,  // 74: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	68,  // 75: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
 	59,  // 76: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
 	55,  // 77: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
 	58,  // 78: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
@@ -12469,152 +12575,154 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	57,  // 80: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
 	54,  // 81: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
 	45,  // 82: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	63,  // 83: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
-	65,  // 84: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	64,  // 83: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
+	66,  // 84: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
 	0,   // 85: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
-	127, // 86: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
+	128, // 86: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
 	44,  // 87: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
 	50,  // 88: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
 	51,  // 89: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
 	48,  // 90: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	120, // 91: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	121, // 91: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
 	5,   // 92: fairlead.ledger.v1.Intend.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
 	49,  // 93: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
-	146, // 94: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
+	147, // 94: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
 	53,  // 95: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	116, // 96: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	117, // 96: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
 	52,  // 97: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
 	2,   // 98: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
 	50,  // 99: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
 	56,  // 100: fairlead.ledger.v1.Progress.result:type_name -> fairlead.ledger.v1.Result
-	116, // 101: fairlead.ledger.v1.Result.fate:type_name -> fairlead.ledger.v1.Fate
-	116, // 102: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	117, // 101: fairlead.ledger.v1.Result.fate:type_name -> fairlead.ledger.v1.Fate
+	117, // 102: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
 	51,  // 103: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
 	49,  // 104: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
-	147, // 105: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	64,  // 106: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	3,   // 107: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	69,  // 108: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	78,  // 109: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	148, // 110: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	149, // 111: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	150, // 112: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	151, // 113: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	84,  // 114: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	152, // 115: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	153, // 116: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	154, // 117: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	155, // 118: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	156, // 119: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	114, // 120: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	157, // 121: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	158, // 122: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	104, // 123: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	104, // 124: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	159, // 125: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	160, // 126: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	161, // 127: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	162, // 128: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	163, // 129: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	164, // 130: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	97,  // 131: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	165, // 132: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	166, // 133: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	167, // 134: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	168, // 135: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	87,  // 136: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	75,  // 137: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
-	169, // 138: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	107, // 139: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
-	170, // 140: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
-	128, // 141: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
-	171, // 142: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	12,  // 143: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	99,  // 144: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
-	172, // 145: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	173, // 146: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	174, // 147: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	175, // 148: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	94,  // 149: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	58,  // 150: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	176, // 151: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	35,  // 152: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	46,  // 153: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	45,  // 154: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 155: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	109, // 156: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	177, // 157: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	178, // 158: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	106, // 159: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
-	109, // 160: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
-	179, // 161: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	107, // 162: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
-	113, // 163: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	180, // 164: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	181, // 165: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	182, // 166: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	183, // 167: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 168: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	184, // 169: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	64,  // 170: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	55,  // 171: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	61,  // 172: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	50,  // 173: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	121, // 174: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	51,  // 175: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	52,  // 176: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	48,  // 177: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	120, // 178: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 179: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	126, // 180: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
-	118, // 181: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
-	69,  // 182: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
-	116, // 183: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
-	185, // 184: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	186, // 185: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	125, // 186: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
-	187, // 187: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
-	126, // 188: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
-	6,   // 189: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
-	25,  // 190: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	25,  // 191: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	32,  // 192: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	30,  // 193: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	30,  // 194: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	125, // 195: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
-	40,  // 196: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	88,  // 197: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	88,  // 198: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	88,  // 199: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	89,  // 200: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	105, // 201: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	110, // 202: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	115, // 203: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	100, // 204: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	101, // 205: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	72,  // 206: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	98,  // 207: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	95,  // 208: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	39,  // 209: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	103, // 210: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	112, // 211: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	86,  // 212: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	124, // 213: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
-	84,  // 214: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	31,  // 215: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	93,  // 216: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	91,  // 217: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	92,  // 218: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	96,  // 219: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	123, // 220: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	25,  // 221: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	116, // 222: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	123, // 223: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	224, // [224:224] is the sub-list for method output_type
-	224, // [224:224] is the sub-list for method input_type
-	224, // [224:224] is the sub-list for extension type_name
-	224, // [224:224] is the sub-list for extension extendee
-	0,   // [0:224] is the sub-list for field type_name
+	148, // 105: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	65,  // 106: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	63,  // 107: fairlead.ledger.v1.Suspend.code:type_name -> fairlead.ledger.v1.ReasonCode
+	3,   // 108: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	70,  // 109: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	79,  // 110: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	149, // 111: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	150, // 112: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	151, // 113: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	152, // 114: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	85,  // 115: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	153, // 116: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	154, // 117: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	155, // 118: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	156, // 119: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	157, // 120: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	115, // 121: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	158, // 122: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	159, // 123: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	105, // 124: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	105, // 125: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	160, // 126: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	161, // 127: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	162, // 128: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	163, // 129: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	164, // 130: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	165, // 131: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	98,  // 132: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	166, // 133: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	167, // 134: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	168, // 135: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	169, // 136: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	88,  // 137: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	76,  // 138: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
+	170, // 139: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	108, // 140: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
+	171, // 141: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
+	129, // 142: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
+	172, // 143: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	12,  // 144: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	100, // 145: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
+	173, // 146: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	174, // 147: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	175, // 148: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	176, // 149: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	95,  // 150: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	58,  // 151: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	177, // 152: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	35,  // 153: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	46,  // 154: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	45,  // 155: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 156: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	110, // 157: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	178, // 158: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	179, // 159: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	107, // 160: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
+	110, // 161: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
+	180, // 162: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	108, // 163: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
+	114, // 164: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	181, // 165: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	182, // 166: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	183, // 167: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	184, // 168: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 169: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	185, // 170: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	65,  // 171: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	55,  // 172: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	61,  // 173: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	50,  // 174: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	122, // 175: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	51,  // 176: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	52,  // 177: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	48,  // 178: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	121, // 179: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 180: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	127, // 181: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
+	119, // 182: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
+	63,  // 183: fairlead.ledger.v1.FateDetails.code:type_name -> fairlead.ledger.v1.ReasonCode
+	70,  // 184: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
+	117, // 185: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
+	186, // 186: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	187, // 187: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	126, // 188: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
+	188, // 189: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
+	127, // 190: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
+	6,   // 191: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
+	25,  // 192: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	25,  // 193: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	32,  // 194: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	30,  // 195: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	30,  // 196: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	126, // 197: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
+	40,  // 198: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	89,  // 199: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	89,  // 200: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	89,  // 201: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	90,  // 202: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	106, // 203: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	111, // 204: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	116, // 205: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	101, // 206: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	102, // 207: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	73,  // 208: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	99,  // 209: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	96,  // 210: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	39,  // 211: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	104, // 212: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	113, // 213: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	87,  // 214: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	125, // 215: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
+	85,  // 216: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	31,  // 217: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	94,  // 218: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	92,  // 219: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	93,  // 220: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	97,  // 221: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	124, // 222: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	25,  // 223: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	117, // 224: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	124, // 225: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	226, // [226:226] is the sub-list for method output_type
+	226, // [226:226] is the sub-list for method input_type
+	226, // [226:226] is the sub-list for extension type_name
+	226, // [226:226] is the sub-list for extension extendee
+	0,   // [0:226] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -12689,7 +12797,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   181,
+			NumMessages:   182,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

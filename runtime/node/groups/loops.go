@@ -2,7 +2,9 @@ package groups
 
 import (
 	"sync"
+	"sync/atomic"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/control/overlap"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/host"
@@ -14,8 +16,8 @@ import (
 type flowCache struct {
 	mu      sync.Mutex
 	version *deployed.Version
-	rebuilt uint64 // number of adapter reloads
-	flows   *overlap.Flows
+	rebuilt uint64                        // number of adapter reloads
+	flows   atomic.Pointer[overlap.Flows] // may be read without mu
 }
 
 // flows returns the flows of the newest deployment, or nil if there is none. They are not part of
@@ -31,9 +33,9 @@ func (gs *Groups) flows() *overlap.Flows {
 		defer end()
 		c.version = newest
 		c.rebuilt = rebuilt
-		c.flows = newest.Deployment.LoopGraph(facts.Adapters)
+		c.flows.Store(newest.Deployment.LoopGraph(facts.Adapters))
 	}
-	return c.flows
+	return c.flows.Load()
 }
 
 // guardLoops gives a guard to each of the plan's locations that is in a loop.
@@ -94,7 +96,7 @@ func (gs *Groups) reportLoops(to *view.Report, p *plan) {
 	}
 	for name := range p.locations {
 		if warning := gs.trails.Warning(flows, name); warning != "" {
-			to.AddWarning(name, true, warning)
+			to.AddCodedWarning(name, true, reasons.Loop, warning)
 		}
 	}
 }

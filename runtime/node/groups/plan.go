@@ -101,6 +101,7 @@ func (gs *Groups) planFor(group string, running chosenBinaries) *plan {
 	}
 	gs.reopenOnNewGrants(p)
 	gs.guardLoops(p)
+	gs.describeSources(p)
 	next := newPlan(p, rebuilt)
 	next.renewed = renewed
 	next.binaries = chosen
@@ -235,6 +236,23 @@ func (g *group) yield(ctx context.Context, p *plan) {
 		g.log.Debug("cannot yield locations yet; retrying", "locations", p.Foreign, "error", err)
 		if !pause.For(ctx, commitRetry) {
 			return
+		}
+	}
+}
+
+// describeSources tells the plan's locations what they need to know to report their backlogs.
+func (gs *Groups) describeSources(p *planning.Group) {
+	listens := map[string]bool{}
+	for i := range p.Locations {
+		l := &p.Locations[i]
+		if _, known := listens[l.Adapter]; !known {
+			binary, err := gs.cfg.Adapters.Lookup(l.Adapter)
+			listens[l.Adapter] = err == nil && binary.Listens()
+		}
+		l.Listens = listens[l.Adapter]
+		l.BelongsElsewhere = func(name string) bool {
+			flows := gs.flowCache.flows.Load() // every report refreshes it
+			return flows != nil && flows.BelongsElsewhere(l.Name, name)
 		}
 	}
 }

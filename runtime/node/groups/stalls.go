@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/reach"
@@ -76,7 +74,7 @@ func (g *group) downEndpoints() map[reach.Endpoint]string {
 	down := map[reach.Endpoint]string{}
 	for _, h := range g.runningHandlers() {
 		for _, s := range h.Stalled(time.Now()) {
-			if !s.Polling {
+			if !s.Polling && !s.LoginPaused { // another node would repeat the refused login, and might lock the account
 				down[reach.Endpoint{Name: s.Location, Receive: true}] = s.Error
 			}
 		}
@@ -86,8 +84,6 @@ func (g *group) downEndpoints() map[reach.Endpoint]string {
 			down[reach.Endpoint{Name: port}] = text
 		}
 	}
-	// Another node would repeat the refused login, and might lock the account.
-	maps.DeleteFunc(down, func(_ reach.Endpoint, text string) bool { return logins.SaysPaused(text) })
 	return down
 }
 

@@ -3,6 +3,7 @@ package succession
 import (
 	"slices"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/placement"
@@ -40,13 +41,15 @@ func (s *FailoverPlanner) Direct(group, reason, node string) {
 	s.directions.Store(group, direction{reason, node})
 }
 
-// target returns the node that a handover asks for.
-func (s *FailoverPlanner) target(h ownership.Handover) string {
+// target returns the node that a handover asks for, and the code of its reason.
+func (s *FailoverPlanner) target(h ownership.Handover) (node, code string) {
 	stored, _ := s.directions.Load(h.Group)
 	d, ok := stored.(direction)
-	directed := ok && d.reason == h.Reason
-	if directed && slices.Contains(s.Candidates(h.Group), d.node) {
-		return d.node
+	if !ok || d.reason != h.Reason {
+		return h.To, reasons.Other
 	}
-	return h.To
+	if slices.Contains(s.Candidates(h.Group), d.node) {
+		return d.node, reasons.PartnerUnreachable
+	}
+	return h.To, reasons.PartnerUnreachable
 }

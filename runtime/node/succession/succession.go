@@ -77,7 +77,7 @@ func (s *FailoverPlanner) Relief(group string) (node string) {
 // Next chooses the placement after a release; see ownership.LeaseHolderConfig.Successor.
 func (s *FailoverPlanner) Next(h ownership.Handover) (next *pb.Placement, failedUntil int64) {
 	now := time.Now()
-	to := s.target(h)
+	to, code := s.target(h)
 	s.Deployed.View(func(state *pb.State) {
 		p := s.failoverPolicy(state, h.Group)
 		if h.Cause == causeFailure && p.exhausted(state.GetGroups()[h.Group], now) {
@@ -98,6 +98,7 @@ func (s *FailoverPlanner) Next(h ownership.Handover) (next *pb.Placement, failed
 		}
 		next = &pb.Placement{Group: h.Group, Node: d.Node, Incarnation: d.Incarnation, Reason: reason}
 	})
+	next.Code = code
 	return next, failedUntil
 }
 

@@ -53,6 +53,8 @@ from .sink import (
     StagingSink,
 )
 from .source import (
+    Backlog,
+    BacklogCounter,
     Content,
     Deliver,
     Delivery,
@@ -82,4 +84,5 @@ __all__ = [
     "pushed", "reach", "schema", "sends", "serve", "several", "MAX_RECEIPT_BYTES", "Publication", "StagingSink",
     "MAX_STEP_PROPERTY_BYTES", "Step", "StepEnv", "StepError", "StepFileValidator", "StepInput", "StepOutput",
     "StepType", "StepWarner", "Truncated", "step", "Format", "Queue", "pulled", "LoginRefused", "log_in",
+    "Backlog", "BacklogCounter",
 ]  # fmt: skip

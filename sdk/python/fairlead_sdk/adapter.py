@@ -49,6 +49,9 @@ class Env:
     have 32 metrics. Invalid calls are ignored, and the first one is logged."""
     set_gauge: Callable[[str, float], None] = lambda name, value: None
     """Sets a gauge in the node's /metrics. Names and limits are as for add_counter."""
+    warn_about: Callable[[str, str], None] = lambda code, text: None
+    """Raises an alert about an endpoint that works but needs an operator. It replaces the warning with the
+    same code, such as "key-expires", and empty text clears it. An endpoint can have 32 warnings."""
 
 
 @dataclass(frozen=True)

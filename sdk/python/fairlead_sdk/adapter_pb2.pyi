@@ -41,6 +41,18 @@ class Answer(_message.Message):
     serial: int
     def __init__(self, message_id: _Optional[str] = ..., fingerprint: _Optional[int] = ..., response: _Optional[_Union[Response, _Mapping]] = ..., serial: _Optional[int] = ..., partial: bool = ...) -> None: ...
 
+class Backlog(_message.Message):
+    __slots__ = ["consumed", "count", "location", "only_unfetched"]
+    CONSUMED_FIELD_NUMBER: _ClassVar[int]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    LOCATION_FIELD_NUMBER: _ClassVar[int]
+    ONLY_UNFETCHED_FIELD_NUMBER: _ClassVar[int]
+    consumed: int
+    count: int
+    location: str
+    only_unfetched: bool
+    def __init__(self, location: _Optional[str] = ..., count: _Optional[int] = ..., only_unfetched: bool = ..., consumed: _Optional[int] = ...) -> None: ...
+
 class CheckRequest(_message.Message):
     __slots__ = ["properties", "receive"]
     PROPERTIES_FIELD_NUMBER: _ClassVar[int]
@@ -254,7 +266,7 @@ class EndpointState(_message.Message):
     def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ..., state: _Optional[_Union[EndpointState.State, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
 
 class Error(_message.Message):
-    __slots__ = ["check", "interrupted", "kind", "largest", "not_sent", "text", "throttled", "unanswered", "unreached"]
+    __slots__ = ["check", "code", "interrupted", "kind", "largest", "not_sent", "text", "throttled", "unanswered", "unreached"]
     class Check(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
@@ -264,6 +276,7 @@ class Error(_message.Message):
     CHECK_FIELD_NUMBER: _ClassVar[int]
     CHECK_NONE: Error.Check
     CHECK_PASSED: Error.Check
+    CODE_FIELD_NUMBER: _ClassVar[int]
     DISCONNECTED: Error.Kind
     GONE: Error.Kind
     INTERRUPTED_FIELD_NUMBER: _ClassVar[int]
@@ -277,6 +290,7 @@ class Error(_message.Message):
     UNANSWERED_FIELD_NUMBER: _ClassVar[int]
     UNREACHED_FIELD_NUMBER: _ClassVar[int]
     check: Error.Check
+    code: str
     interrupted: bool
     kind: Error.Kind
     largest: int
@@ -285,7 +299,7 @@ class Error(_message.Message):
     throttled: bool
     unanswered: bool
     unreached: bool
-    def __init__(self, kind: _Optional[_Union[Error.Kind, str]] = ..., text: _Optional[str] = ..., largest: _Optional[int] = ..., unreached: bool = ..., check: _Optional[_Union[Error.Check, str]] = ..., unanswered: bool = ..., throttled: bool = ..., not_sent: bool = ..., interrupted: bool = ...) -> None: ...
+    def __init__(self, kind: _Optional[_Union[Error.Kind, str]] = ..., text: _Optional[str] = ..., largest: _Optional[int] = ..., unreached: bool = ..., check: _Optional[_Union[Error.Check, str]] = ..., unanswered: bool = ..., throttled: bool = ..., not_sent: bool = ..., interrupted: bool = ..., code: _Optional[str] = ...) -> None: ...
 
 class Examination(_message.Message):
     __slots__ = ["count", "items", "rejected", "steps", "warnings"]
@@ -359,7 +373,8 @@ class Format(_message.Message):
     def __init__(self, type: _Optional[str] = ..., encoding: _Optional[str] = ..., assumed: bool = ..., delimiter: _Optional[str] = ..., quoting: _Optional[str] = ..., skip_lines: _Optional[int] = ..., header: bool = ..., columns: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class FromAdapter(_message.Message):
-    __slots__ = ["checkpoint", "closed", "content", "drained", "endpoint_state", "left_out", "listing", "offer", "opened", "pong", "position_set", "probed", "read_failed", "reading", "ready", "recalled", "resolved", "sender_left", "sent", "settled", "source_full"]
+    __slots__ = ["backlog", "checkpoint", "closed", "content", "drained", "endpoint_state", "left_out", "listing", "offer", "opened", "pong", "position_set", "probed", "read_failed", "reading", "ready", "recalled", "resolved", "sender_left", "sent", "settled", "source_full"]
+    BACKLOG_FIELD_NUMBER: _ClassVar[int]
     CHECKPOINT_FIELD_NUMBER: _ClassVar[int]
     CLOSED_FIELD_NUMBER: _ClassVar[int]
     CONTENT_FIELD_NUMBER: _ClassVar[int]
@@ -381,6 +396,7 @@ class FromAdapter(_message.Message):
     SENT_FIELD_NUMBER: _ClassVar[int]
     SETTLED_FIELD_NUMBER: _ClassVar[int]
     SOURCE_FULL_FIELD_NUMBER: _ClassVar[int]
+    backlog: Backlog
     checkpoint: Checkpoint
     closed: Closed
     content: Content
@@ -402,7 +418,7 @@ class FromAdapter(_message.Message):
     sent: Sent
     settled: Settled
     source_full: SourceFull
-    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[Closed, _Mapping]] = ..., checkpoint: _Optional[_Union[Checkpoint, _Mapping]] = ..., position_set: _Optional[_Union[PositionSet, _Mapping]] = ..., source_full: _Optional[_Union[SourceFull, _Mapping]] = ..., sender_left: _Optional[_Union[SenderLeft, _Mapping]] = ...) -> None: ...
+    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[Closed, _Mapping]] = ..., checkpoint: _Optional[_Union[Checkpoint, _Mapping]] = ..., position_set: _Optional[_Union[PositionSet, _Mapping]] = ..., source_full: _Optional[_Union[SourceFull, _Mapping]] = ..., sender_left: _Optional[_Union[SenderLeft, _Mapping]] = ..., backlog: _Optional[_Union[Backlog, _Mapping]] = ...) -> None: ...
 
 class FromAdapterFrame(_message.Message):
     __slots__ = ["messages"]
@@ -464,25 +480,31 @@ class Lease(_message.Message):
     def __init__(self, deadline_ns: _Optional[int] = ...) -> None: ...
 
 class LeftOut(_message.Message):
-    __slots__ = ["groups", "location"]
+    __slots__ = ["first", "groups", "location"]
     class Group(_message.Message):
-        __slots__ = ["count", "names", "reason", "since_ms", "unwanted"]
+        __slots__ = ["all_names", "code", "count", "names", "reason", "since_ms", "unwanted"]
+        ALL_NAMES_FIELD_NUMBER: _ClassVar[int]
+        CODE_FIELD_NUMBER: _ClassVar[int]
         COUNT_FIELD_NUMBER: _ClassVar[int]
         NAMES_FIELD_NUMBER: _ClassVar[int]
         REASON_FIELD_NUMBER: _ClassVar[int]
         SINCE_MS_FIELD_NUMBER: _ClassVar[int]
         UNWANTED_FIELD_NUMBER: _ClassVar[int]
+        all_names: _containers.RepeatedScalarFieldContainer[str]
+        code: str
         count: int
         names: _containers.RepeatedScalarFieldContainer[str]
         reason: str
         since_ms: int
         unwanted: bool
-        def __init__(self, reason: _Optional[str] = ..., count: _Optional[int] = ..., names: _Optional[_Iterable[str]] = ..., since_ms: _Optional[int] = ..., unwanted: bool = ...) -> None: ...
+        def __init__(self, reason: _Optional[str] = ..., count: _Optional[int] = ..., names: _Optional[_Iterable[str]] = ..., since_ms: _Optional[int] = ..., unwanted: bool = ..., code: _Optional[str] = ..., all_names: _Optional[_Iterable[str]] = ...) -> None: ...
+    FIRST_FIELD_NUMBER: _ClassVar[int]
     GROUPS_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
+    first: bool
     groups: _containers.RepeatedCompositeFieldContainer[LeftOut.Group]
     location: str
-    def __init__(self, location: _Optional[str] = ..., groups: _Optional[_Iterable[_Union[LeftOut.Group, _Mapping]]] = ...) -> None: ...
+    def __init__(self, location: _Optional[str] = ..., groups: _Optional[_Iterable[_Union[LeftOut.Group, _Mapping]]] = ..., first: bool = ...) -> None: ...
 
 class Listener(_message.Message):
     __slots__ = ["listen", "path"]
@@ -1086,20 +1108,22 @@ class StepState(_message.Message):
     def __init__(self, error: _Optional[_Union[Error, _Mapping]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Take(_message.Message):
-    __slots__ = ["inline_max", "key", "location", "max_bytes", "serial", "spool_dir"]
+    __slots__ = ["inline_max", "inspection", "key", "location", "max_bytes", "serial", "spool_dir"]
     INLINE_MAX_FIELD_NUMBER: _ClassVar[int]
+    INSPECTION_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
     MAX_BYTES_FIELD_NUMBER: _ClassVar[int]
     SERIAL_FIELD_NUMBER: _ClassVar[int]
     SPOOL_DIR_FIELD_NUMBER: _ClassVar[int]
     inline_max: int
+    inspection: bool
     key: str
     location: str
     max_bytes: int
     serial: int
     spool_dir: str
-    def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., spool_dir: _Optional[str] = ..., inline_max: _Optional[int] = ..., max_bytes: _Optional[int] = ..., serial: _Optional[int] = ...) -> None: ...
+    def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., spool_dir: _Optional[str] = ..., inline_max: _Optional[int] = ..., max_bytes: _Optional[int] = ..., serial: _Optional[int] = ..., inspection: bool = ...) -> None: ...
 
 class ToAdapter(_message.Message):
     __slots__ = ["abort", "checkpointed", "close", "configure", "drain", "growth", "lease", "listeners", "mark", "open", "pause", "ping", "poll", "probe", "publish", "recall", "release", "send", "set_position", "settle", "take", "widen"]

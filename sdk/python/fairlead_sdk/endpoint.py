@@ -8,13 +8,13 @@ import time
 from typing import Callable, Iterable, Optional, TypeVar
 
 from . import adapter_pb2 as pb
-from .errors import AdapterError
+from .errors import AdapterError, Permanent
 from .logs import logger
 from .scope import Scope
 from .source import Content
 from .spool import Reading
 from .throttle import Throttle
-from .wire import error_text, wire_error
+from .wire import clean, error_text, wire_error
 from .workers import Workers
 
 T = TypeVar("T")
@@ -26,6 +26,7 @@ STOPPED = pb.EndpointState.STOPPED
 
 # The maximum number of distinct reasons for dropped parts that an endpoint logs.
 _MAX_LOGGED_DROPS = 100
+_MAX_WARNINGS = 32
 
 
 class Backoff:
@@ -56,6 +57,7 @@ class Endpoint:
         self._state = IDLE
         self._text = ""
         self._noted = ""
+        self._warnings: dict[str, str] = {}
         # The error given to Env.report_error overrides a healthy state, so _own keeps the state to return to.
         self._background: Optional[BaseException] = None
         self._own: tuple["pb.EndpointState.State", Optional[BaseException]] = (IDLE, None)
@@ -118,11 +120,21 @@ class Endpoint:
                 if self._state == IDLE:
                     self._report(IDLE, None)
 
+    def set_warnings(self, warnings: dict[str, str]) -> None:
+        """Replaces the warnings, which are keyed by code."""
+        with self._report_lock:
+            if warnings != self._warnings:
+                self._warnings = dict(warnings)
+                self._report(*self._own)
+
     def _report(self, state: "pb.EndpointState.State", err: Optional[BaseException]) -> None:
         self._own = (state, err)
         if self._background is not None and state in (IDLE, POLLING):
             state, err = BACKING_OFF, self._background
-        if err is None and state == IDLE and self._noted and not self.paused:
+        idle = err is None and state == IDLE and not self.paused
+        if idle and self._warnings:
+            err = Permanent("; also, ".join(sorted(self._warnings.values())))
+        elif idle and self._noted:
             err = AdapterError(self._noted)
         text = error_text(err) if err else ""
         if self.paused:
@@ -136,6 +148,8 @@ class Endpoint:
         elif was == BACKING_OFF and state != STOPPED:
             self.log.info("endpoint recovered")
         update = pb.EndpointState(endpoint=self.name, receive=self.receive, state=state, error=wire_error(err))
+        if idle and self._warnings:
+            update.error.code = clean(",".join(sorted(self._warnings)))
         self.session.out.answer(pb.FromAdapter(endpoint_state=update))
 
     def drain(self) -> None:
@@ -157,12 +171,22 @@ class Endpoint:
 
 
 class BackgroundError:
-    """Passes Env.report_error to an endpoint, which does not exist until the adapter has opened it."""
+    """Passes errors and warnings to an endpoint, which does not exist until the adapter has opened it."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._endpoint: Optional[Endpoint] = None
         self._err: Optional[BaseException] = None
+        self._warnings: dict[str, str] = {}
+
+    def warn(self, code: str, text: str) -> None:
+        """Implements Env.warn_about."""
+        with self._lock:
+            self._warnings.pop(code, None)
+            if text and len(self._warnings) < _MAX_WARNINGS:
+                self._warnings[code] = text
+            if self._endpoint is not None:
+                self._endpoint.set_warnings(self._warnings)
 
     def set(self, err: Optional[BaseException]) -> None:
         with self._lock:
@@ -174,6 +198,7 @@ class BackgroundError:
         with self._lock:
             self._endpoint = endpoint
             endpoint.report_error(self._err)
+            endpoint.set_warnings(self._warnings)
 
 
 class Location(Endpoint):

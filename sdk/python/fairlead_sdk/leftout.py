@@ -12,6 +12,7 @@ from .wire import clean
 _MAX_ENTRIES = 10_000  # entries per listing
 _MAX_NAMES = 3  # per reason
 _MAX_GROUPS = 20
+_MAX_NAME_BYTES = 2 << 20  # per report
 
 
 class Omissions:
@@ -21,14 +22,15 @@ class Omissions:
     def __init__(self, location: str) -> None:
         self._location = location
         self._since: dict[str, float] = {}
+        self._listings = 0
         self._reported = pb.LeftOut(location=location)
 
     def next(self, held: list[Item], source: object) -> Optional[pb.LeftOut]:
         """Processes one listing. Returns the report for the runtime, or None if nothing has changed."""
-        # The runtime recognizes this reason by the prefix "not the same for ". Do not change it.
+        # Nodes up to 0.5.0 recognize this reason by the prefix "not the same for ".
         left = [
             Omission(common_name(i), f"not the same for the required {i.stable_for:g}s yet: still being written, "
-                     "or its time or size changes on every poll")
+                     "or its time or size changes on every poll", code="unstable")
             for i in held[:_MAX_ENTRIES]
         ]  # fmt: skip
         if isinstance(source, Omitter):
@@ -36,6 +38,8 @@ class Omissions:
                 if len(left) == _MAX_ENTRIES:
                     break
                 left.append(omission)
+        self._listings += 1
+        complete = len(left) < _MAX_ENTRIES and sum(len(clean(one.name).encode()) for one in left) <= _MAX_NAME_BYTES
         now = time.time()
         self._since = {one.name: self._since.get(one.name, now) for one in left}
         left.sort(key=lambda one: (self._since[one.name], one.name))
@@ -49,13 +53,16 @@ class Omissions:
                     reason=clean(one.reason), since_ms=int(self._since[one.name] * 1000), unwanted=one.unwanted
                 )
             group = groups[one.reason]
+            group.code = clean(one.code or "other")
             group.count += 1
+            if one.code == "unmatched" and complete:
+                group.all_names.append(clean(one.name))
             if len(group.names) < _MAX_NAMES:
                 group.names.append(clean(one.name))
         if message == self._reported:
             return None
         self._reported = message
-        return message
+        return pb.LeftOut(location=self._location, groups=message.groups, first=self._listings == 1)
 
 
 def common_name(item: Item) -> str:

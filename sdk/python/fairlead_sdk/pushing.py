@@ -8,11 +8,12 @@ import time
 from typing import Generic, Optional, TypeVar, Union
 
 from . import adapter_pb2 as pb
+from .backlog import report_backlog
 from .endpoint import BACKING_OFF, IDLE, STOPPED, Backoff, Location
 from .errors import AdapterError, Disconnected, Gone, Permanent
 from .polling import wire_item
 from .scope import Scope
-from .source import Delivery, PushedSource, Queue, Recaller, Verdict
+from .source import BacklogCounter, Delivery, PushedSource, Queue, Recaller, Verdict
 from .spool import INLINE_CAP, Reading, ContentTooLarge
 from .wire import error_text, source_key, wire_key
 from .workers import Workers
@@ -75,6 +76,7 @@ class OfferingLocation(Location, Generic[S]):
         # Recalled items have their own slots, because in an ordered location the items queued behind
         # a recalled one may occupy all the regular slots.
         self._recallers = Workers(f"recall {self.name}", config.max_in_flight, self.log)
+        self._counter = threading.Thread(target=report_backlog, args=(self, source), daemon=True)
 
         # Guards the fields below, and signals free slots and pause changes.
         self._cond = threading.Condition()
@@ -137,6 +139,8 @@ class OfferingLocation(Location, Generic[S]):
         self._source.close()
 
     def end(self, until: float) -> None:
+        if self._counter.is_alive():
+            self._counter.join(max(0.0, until - time.monotonic()))
         self._recallers.close(until)
         super().end(until)
 
@@ -147,6 +151,8 @@ class OfferingLocation(Location, Generic[S]):
             self.report(IDLE)
         if not self.session.await_lease():
             return
+        if isinstance(self._source, BacklogCounter):
+            self._counter.start()
         retry = Backoff()
         while self._await_unpaused():
             started = time.monotonic()

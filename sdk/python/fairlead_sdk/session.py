@@ -176,7 +176,7 @@ class Session(Scope):
             max_in_flight=max(1, e.max_in_flight), former_names=tuple(e.former_names),
             note=lambda text: opened.note(text) if opened else None,
             changed=lambda: opened.changed() if isinstance(opened, PolledLocation) else None,
-            report_error=background.set,
+            report_error=background.set, warn_about=background.warn,
         )  # fmt: skip
         endpoint: Any = side.open(decode(side.properties, e.properties), env)
         if endpoint is None:

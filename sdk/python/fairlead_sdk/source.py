@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import abc
 import enum
 import threading
 from dataclasses import dataclass, field
@@ -131,6 +132,9 @@ class Omission:
     """Why the entry was skipped. Use identical text for the same reason."""
     unwanted: bool = False
     """The location's settings exclude the entry permanently, for example by a pattern."""
+    code: str = ""
+    """Identifies the reason for scripts. "unmatched" is for an unwanted entry that a pattern passes over,
+    and that the user has not excluded explicitly. It raises an alert if it is new and stays too long."""
 
 
 @runtime_checkable
@@ -217,6 +221,26 @@ class Recaller(Protocol):
     def recall(self, key: str) -> Delivery:
         """Finds the suspended item with this key. Settling it with DELIVERED removes it from where it is
         kept; other verdicts leave it there. Raise Gone if it no longer exists."""
+
+
+@dataclass(frozen=True)
+class Backlog:
+    """A broker's count of the messages that a location has yet to settle."""
+
+    count: int
+    only_unfetched: bool = False
+    """count omits the messages that consumers hold. The runtime adds its own."""
+    consumed: int = 0
+    """A running total of the messages that have left the backlog, if the broker has one."""
+
+
+class BacklogCounter(abc.ABC):
+    """The base class of a queue or pushed source that can ask its broker how many messages wait."""
+
+    @abc.abstractmethod
+    def backlog(self) -> Backlog:
+        """Called every few seconds from a thread of its own. It must apply a timeout. An exception only
+        makes the backlog unknown."""
 
 
 Source = Union[PolledSource, PushedSource]

@@ -91,6 +91,7 @@ def classify(err: BaseException) -> pb.Error:
     error.interrupted = isinstance(err, Interrupted)
     if isinstance(err, LoginRefused):
         error.check = pb.Error.CHECK_FAILED  # no message is to blame
+        error.code = "login-paused"
     return error
 
 

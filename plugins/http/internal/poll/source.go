@@ -144,7 +144,7 @@ func (s *source) fetch(ctx context.Context, read func(context.Context, *fetcher)
 	}
 	defer f.buffer.release()
 	if err = read(ctx, f); err == nil || len(f.warnings) > 0 {
-		s.env.Warn(strings.Join(f.warnings, "; "))
+		s.env.WarnAbout("poll", strings.Join(f.warnings, "; "))
 	}
 	return err
 }

@@ -110,25 +110,24 @@ func (q *amqpDriver) problems(c connection) []error {
 func (q *amqpDriver) broker(ctx context.Context, c connection, env sdk.Env, u brokerOptions) (mq.Broker, error) {
 	servers, err := c.servers(ctx)
 	u.name = "fairlead " + env.Endpoint + " on " + env.Node
+	u.warn = func(subject, text string) { env.WarnAbout("queue:"+subject, text) }
 	return q.connect(c, servers, u), err
 }
 
 // openSource implements driver.
 func (q *amqpDriver) openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
-	n := newNotes(env.Warn)
 	b, err := q.broker(ctx, p.connection, env, brokerOptions{
-		note: func(string) {}, warn: n.set, deadLetters: p.DeadLetterQueue, sessions: p.Sessions, idle: p.SessionIdle.D(),
+		note: func(string) {}, deadLetters: p.DeadLetterQueue, sessions: p.Sessions, idle: p.SessionIdle.D(),
 	})
 	if err != nil {
 		return nil, err
 	}
-	return amqpSource{mq.NewSource(b, p.sourceConfig(env), env), n}, nil
+	return mq.NewSource(b, p.sourceConfig(env), env), nil
 }
 
 // openSink implements driver.
 func (q *amqpDriver) openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
-	n := newNotes(env.Warn)
-	b, err := q.broker(ctx, p.connection, env, brokerOptions{note: func(text string) { n.set("", text) }, warn: n.set, keepID: p.KeepMessageID})
+	b, err := q.broker(ctx, p.connection, env, brokerOptions{note: func(text string) { env.WarnAbout("publishers-blocked", text) }, keepID: p.KeepMessageID})
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +144,7 @@ func (q *amqpDriver) openSink(ctx context.Context, p sendProperties, env sdk.Env
 			return p.GroupID.ExpandText(m, time.Unix(id.Time().UnixTime()))
 		}
 	}
-	return amqpSink{mq.NewSink(b, cfg), n}, nil
+	return mq.NewSink(b, cfg), nil
 }
 
 // unsupported returns an error for each of the given properties that is set.

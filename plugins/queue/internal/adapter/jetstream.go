@@ -18,8 +18,7 @@ var _ driver = jetStream{}
 // openSource implements driver.
 func (jetStream) openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
 	cfg := p.streamConfig()
-	n := newNotes(env.Warn)
-	cfg.Warn = func(text string) { n.set("stream", text) }
+	cfg.Warn = func(text string) { env.WarnAbout("stream", text) }
 	broker := natsjs.New(ctx, cfg, env)
 	return mq.NewSource(broker, p.streamSourceConfig(env), env), nil
 }
@@ -51,7 +50,7 @@ func (c connection) streamConfig() natsjs.Config {
 func (jetStream) openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
 	cfg := p.streamConfig()
 	cfg.Subject, cfg.Create, cfg.DuplicateWindow = p.Subject, p.Create, p.DuplicateWindow.D()
-	cfg.Warn = env.Warn
+	cfg.Warn = func(text string) { env.WarnAbout("stream", text) }
 	b := natsjs.New(ctx, cfg, env)
 	b.MonitorLosses()
 	sink := mq.SinkConfig{To: mq.Target{Queue: p.Subject}, Takes: p.selected().includes, Timeout: p.Timeout.D()}

@@ -7,6 +7,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // receiver consumes from one durable consumer. It outlasts reconnects.
@@ -63,6 +64,17 @@ func (r *receiver) Widen(extra int) {
 
 // IsFull implements mq.Widener.
 func (r *receiver) IsFull() bool { return r.puller.isFull() }
+
+// Backlog implements sdk.BacklogCounter.
+func (r *receiver) Backlog(ctx context.Context) (sdk.Backlog, error) {
+	consumer, err := r.ses.c.consumer(ctx, r.ses.cfg)
+	if err != nil {
+		return sdk.Backlog{}, err
+	}
+	info := consumer.CachedInfo()
+	held := int64(info.NumAckPending)
+	return sdk.Backlog{Count: int64(info.NumPending) + held, Consumed: int64(info.Delivered.Consumer) - held}, nil
+}
 
 // take queues a message for Next, unless it is a delete marker or the redelivery of a known
 // message. It does not block.

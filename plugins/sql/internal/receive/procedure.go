@@ -62,7 +62,7 @@ func openProcedure(ctx context.Context, p Properties, env sdk.Env) (sdk.PushedSo
 		return nil, err
 	}
 	s := &procedure{p: p, env: env, db: db, statement: statement, wakeCh: make(chan struct{}, 1), nonce: rand.Text()}
-	s.log.env, s.warnings, s.volatile = env, newWarnings(env.Warn), slices.Concat(p.Volatile, statement.VolatileColumns())
+	s.log.env, s.warnings, s.volatile = env, newWarnings(env.WarnAbout), slices.Concat(p.Volatile, statement.VolatileColumns())
 	db.WatchZone(func(text string) { s.warnings.set("zone", text) }, statement)
 	s.notifications = newNotifications(p, env.Note, func() {
 		select {

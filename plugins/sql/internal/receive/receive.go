@@ -68,8 +68,8 @@ func openPolled(ctx context.Context, p Properties, env sdk.Env) (sdk.PolledSourc
 	}
 	t := &table{
 		p: p, env: env, db: db, query: query,
-		warnings: newWarnings(env.Warn), pages: newPages(), reading: semaphore.NewWeighted(1),
-		notes: newWarnings(env.Note), volatile: slices.Concat(p.Volatile, query.VolatileColumns()),
+		warnings: newWarnings(env.WarnAbout), pages: newPages(), reading: semaphore.NewWeighted(1),
+		notes: newNotes(env.Note), volatile: slices.Concat(p.Volatile, query.VolatileColumns()),
 	}
 	t.notifications = newNotifications(p, func(text string) { t.notes.set("channel", text) }, env.Changed)
 	warnOfZone := func(text string) { t.warnings.set("zone", text) }

@@ -7,16 +7,23 @@ import (
 	"sync"
 )
 
-// warnings combines a location's warnings, because the SDK shows one text. Safe for concurrent use.
+// warnings holds a location's warnings or notes by topic. Safe for concurrent use.
 type warnings struct {
-	show func(text string)
+	show func(topic, text string)
 
 	mu      sync.Mutex
 	byTopic map[string]string
 }
 
-func newWarnings(show func(string)) *warnings {
+func newWarnings(show func(topic, text string)) *warnings {
 	return &warnings{show: show, byTopic: map[string]string{}}
+}
+
+// newNotes combines the topics, because an endpoint has only one note.
+func newNotes(show func(text string)) *warnings {
+	w := newWarnings(nil)
+	w.show = func(_, _ string) { show(strings.Join(slices.Sorted(maps.Values(w.byTopic)), "; also, ")) }
+	return w
 }
 
 // set replaces the warning on a topic. An empty text clears it.
@@ -29,5 +36,5 @@ func (w *warnings) set(topic, text string) {
 	if w.byTopic[topic] = text; text == "" {
 		delete(w.byTopic, topic)
 	}
-	w.show(strings.Join(slices.Sorted(maps.Values(w.byTopic)), "; also, "))
+	w.show(topic, text)
 }

@@ -52,7 +52,7 @@ func open(ctx context.Context, p Properties, env sdk.Env) (sdk.Sink, error) {
 	if s.db, err = database.Open(ctx, p.Connection, max(env.MaxInFlight, 1)); err != nil {
 		return nil, err
 	}
-	s.db.WatchZone(env.Warn, plan.statement)
+	s.db.WatchZone(func(text string) { env.WarnAbout("zone", text) }, plan.statement)
 	if p.IDTable != noIDTable {
 		if s.ids, err = newIDTable(s.db, p.IDTable); err != nil {
 			return nil, errors.Join(err, s.db.Close())

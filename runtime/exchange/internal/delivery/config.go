@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -50,14 +51,14 @@ type Config struct {
 
 // Settings are the fields of exchange.Location that affect a single delivery.
 type Settings struct {
-	Steps                        ports.Pipeline
-	StepsID                      uint64
-	SkipBadParts                 bool
-	FailedTo, ReplyFrom          string
-	SettleAfter                  string
-	Ordered, Hold                bool
-	AtLeastOnce, Shared          bool
-	ArchiveAll, ArchiveSuspended bool
+	Steps                                                ports.Pipeline
+	StepsID                                              uint64
+	SkipBadParts                                         bool
+	FailedTo, ReplyFrom                                  string
+	SettleAfter                                          string
+	Ordered, Hold                                        bool
+	AtLeastOnce, Shared                                  bool
+	ArchiveAll, ArchiveSuspended, ArchiveSuspendedOffers bool
 	// StoresFirst means that requests are answered as soon as they are stored.
 	StoresFirst bool
 }
@@ -145,7 +146,7 @@ type Status interface {
 	// Note records that the named item was received, or has failed with err.
 	Note(name string, err error)
 	SetError(err error)
-	NoteUndelivered(item *adapterpb.Item, why string)
+	NoteUndelivered(item *adapterpb.Item, why reasons.Reason)
 	WaitingForSpool(by int)
 	// WaitingSince returns since when and why an item waits at its source, or the zero time.
 	WaitingSince(key string) (since time.Time, why string)

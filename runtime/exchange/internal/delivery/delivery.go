@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
@@ -116,7 +117,9 @@ func (d *Delivery) SenderLeft() {
 }
 
 // Suspend is like Drain, but suspends the item unless those calls deliver it.
-func (d *Delivery) Suspend(reason string) { d.halt.signal(&suspension{reason: reason, final: true}) }
+func (d *Delivery) Suspend(reason string) {
+	d.halt.signal(&suspension{code: reasons.Operator, reason: reason, final: true})
+}
 
 // Missing tells the delivery that a complete listing lacks its item.
 func (d *Delivery) Missing(ctx context.Context) { d.copy.handleMissing(ctx) }
@@ -185,7 +188,7 @@ func (d *Delivery) prepare(ctx context.Context) error {
 		return err
 	}
 	if d.fate.current().GetUnclear() {
-		return d.suspendFor(ctx, reasonUnclearSource)
+		return d.suspendFor(ctx, because(reasons.InDoubt, reasonUnclearSource))
 	}
 	if d.m == nil {
 		if err := d.renewOvertakenID(ctx); err != nil {
@@ -204,7 +207,7 @@ func (d *Delivery) prepare(ctx context.Context) error {
 		return err
 	}
 	if key, alike := d.deliveredBefore(); alike {
-		return d.suspendFor(ctx, "this item was already delivered under the key "+key+" (a mailbox may have been restored, or files touched); resume the message to send it again, or discard it")
+		return d.suspendFor(ctx, because(reasons.InDoubt, "this item was already delivered under the key "+key+" (a mailbox may have been restored, or files touched); resume the message to send it again, or discard it"))
 	}
 	if d.job.BeforeTurn {
 		if err := d.saveForTurn(ctx); err != nil || len(d.job.FreePorts) == 0 {
@@ -248,7 +251,7 @@ func (d *Delivery) retryInLane(ctx context.Context, err error) error {
 		}
 		d.journal.to.Status.Note(d.journal.name(), err)
 		if !d.fate.isDelivered() {
-			d.journal.noteUndelivered(err.Error())
+			d.journal.noteUndelivered(reasons.OfError(err))
 		}
 		d.journal.log().Warn("item not delivered", "error", err)
 		if !d.blocksLane(err) {

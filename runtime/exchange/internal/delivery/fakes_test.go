@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -272,7 +273,7 @@ func (quietLocation) SetFate(string, *pb.Fate, bool)                     {}
 func (quietLocation) ApplyCommitted(*pb.FateChange)                      {}
 func (quietLocation) ApplyCommand(string) bool                           { return false }
 func (quietLocation) Note(string, error)                                 {}
-func (quietLocation) NoteUndelivered(*adapterpb.Item, string)            {}
+func (quietLocation) NoteUndelivered(*adapterpb.Item, reasons.Reason)    {}
 func (quietLocation) DeliveredAs(*adapterpb.Item, uint64) (string, bool) { return "", false }
 func (quietLocation) IsVerified(string) bool                             { return false }
 func (quietLocation) IsRemovalDeferred(string) bool                      { return false }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -91,7 +92,7 @@ func (j *journal) identify() {
 }
 
 // noteUndelivered shows in the status why the item is still at its source.
-func (j *journal) noteUndelivered(why string) { j.to.Status.NoteUndelivered(j.sourceItem, why) }
+func (j *journal) noteUndelivered(why reasons.Reason) { j.to.Status.NoteUndelivered(j.sourceItem, why) }
 
 // hasHistory reports whether events are recorded for this message.
 func (j *journal) hasHistory() bool {
@@ -188,7 +189,7 @@ func (j *journal) noteAttempt(port string, failed int, err error, wait time.Dura
 	j.log().Warn("send failed", "port", port, "error", err, "again_in", wait, "retries", failed)
 	j.to.Traffic.PortFailed(port)
 	j.addEvent(Event{Kind: "failed", Port: port, Attempt: failed + 1, Text: err.Error()})
-	j.noteUndelivered("port " + port + " did not accept the message: " + err.Error())
+	j.noteUndelivered(reasons.Reason{Code: reasons.SendFailed, Subject: port, Text: "port " + port + " did not accept the message: " + err.Error()})
 	j.addAttempts(&pb.Attempt{AtMs: time.Now().UnixMilli(), Port: port, Error: err.Error()})
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -81,7 +82,7 @@ func (d *Delivery) processCall(ctx context.Context, o *call) error {
 	for {
 		policy, err := d.cfg.calledPort(d.journal.item)
 		if err != nil {
-			return d.suspendFor(ctx, err.Error())
+			return d.suspendFor(ctx, because(reasons.ChainFailed, err.Error()))
 		}
 		d.cfg.useResponseSteps(policy)
 		if err := d.runSteps(ctx); err == nil {
@@ -100,7 +101,7 @@ func (d *Delivery) replyIfLast(ctx context.Context, o *call) error {
 	case s == nil:
 		return nil
 	case split:
-		return d.suspendFor(ctx, "the response steps have split the response, but the sender of the request needs one reply; change the steps and resume the message")
+		return d.suspendFor(ctx, because(reasons.ChainFailed, "the response steps have split the response, but the sender of the request needs one reply; change the steps and resume the message"))
 	case !s.Last:
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -168,7 +169,7 @@ func (s *portSend) suspendRepeat() error {
 		return nil
 	}
 	reason := fmt.Sprintf("send port %q: %s, and in_doubt is suspend; check the destination, then resume or discard the message", s.port, reasonRedelivered)
-	return &suspension{reason: reason, final: true}
+	return &suspension{code: reasons.InDoubt, port: s.port, reason: reason, final: true}
 }
 
 // reportRepeat reports a message that may repeat an original, once.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/growing"
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -229,7 +230,7 @@ func (o *result) load(ctx context.Context, store items.Store) error {
 func (o *result) lost(why string) error {
 	reason := fmt.Sprintf("send port %q has the message, but %s; if the response is lost, discard the message, or repeat the call with `fairlead message resume %s --to %[1]s`",
 		o.send.port, why, o.sends.journal.itemID())
-	return &suspension{reason: reason, final: true}
+	return &suspension{code: reasons.ChainFailed, reason: reason, final: true}
 }
 
 // discard removes the stored response of a finished result. If that fails, the location removes it later.

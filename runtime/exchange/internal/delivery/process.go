@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -74,7 +75,7 @@ func (d *Delivery) runSteps(ctx context.Context) error {
 		var whySuspend string
 		whySuspend, err = d.steps.runEarlier(ctx, d.m, fate)
 		if whySuspend != "" {
-			return d.suspendFor(ctx, whySuspend)
+			return d.suspendFor(ctx, because(reasons.Changed, whySuspend))
 		}
 	}
 	if failure, ok := errors.AsType[*pipeline.Failure](err); ok {
@@ -85,7 +86,7 @@ func (d *Delivery) runSteps(ctx context.Context) error {
 			if d.steps.lookup != nil {
 				resuming = "repeats the lookup"
 			}
-			return d.suspendFor(ctx, fmt.Sprintf("send port %q: response %v; resuming the message %s", port, failure, resuming))
+			return d.suspendFor(ctx, because(reasons.ChainFailed, fmt.Sprintf("send port %q: response %v; resuming the message %s", port, failure, resuming)))
 		}
 		return d.fail(ctx, failureOf(failure))
 	}
@@ -237,7 +238,7 @@ func (r *stepRunner) try(ctx context.Context, steps ports.Pipeline, m *Message, 
 		r.journal.log().Warn("cannot run steps; retrying", "error", err)
 	}
 	r.journal.to.Status.Note(r.journal.name(), err)
-	r.journal.noteUndelivered(err.Error())
+	r.journal.noteUndelivered(because(cmp.Or(reasons.CodeOf(err), reasons.Steps), err.Error()))
 	r.halt.waited.Store(true)
 	return nil, nil, stepsUnavailable{err}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -91,7 +92,7 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 		d.fate.markInDoubt()
 		return err
 	case errors.As(d.halt.err(), &operator):
-		return d.suspend(ctx, &pb.Suspend{Reason: operator.reason})
+		return d.suspend(ctx, d.fate.suspension(operator.why()))
 	case d.halt.err() != nil:
 		d.fate.markInDoubt()
 		return d.halt.err()
@@ -100,7 +101,7 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 	if d.fate.parent == nil && !items.HasOpenChain(d.fate.current()) {
 		reason += "; to correct their content, use `fairlead message replace`"
 	}
-	return d.suspend(ctx, &pb.Suspend{Reason: reason})
+	return d.suspend(ctx, d.fate.suspension(because(reasons.PartsFailed, reason)))
 }
 
 // partLimits returns how many parts may be in flight, and how many may fail before no further one starts.
@@ -354,9 +355,6 @@ func (w *partsInFlight) makeRoom(weight int64) {
 	}
 }
 
-// reasonPrefixEdited starts the reason of a file that was edited after some of its parts were delivered.
-const reasonPrefixEdited = "this file replaces message "
-
 // path returns the hash by which a replacement of the item is recognized, or 0 if there can be none.
 func (d *Delivery) path() uint64 {
 	if !d.origin.Retains() {
@@ -402,10 +400,10 @@ func (d *Delivery) checkReplacement(ctx context.Context) error {
 		return nil
 	}
 	parts := was.GetParts()
-	text := reasonPrefixEdited + fmt.Sprintf("%s, of which %d of %d parts are finished", was.GetMessageId(), parts.Finished(), parts.GetCount())
+	text := reasons.EditedPrefix + fmt.Sprintf("%s, of which %d of %d parts are finished", was.GetMessageId(), parts.Finished(), parts.GetCount())
 	if fate := d.fate.current(); fate == nil || items.IsOnlySaved(fate) {
-		return d.suspendFor(ctx, text+"; resume this message to send all of its parts, including any that were already delivered, "+
-			"or submit only the missing parts under another file name and discard this message; in both cases, discard the earlier message if it is still suspended")
+		return d.suspendFor(ctx, because(reasons.Edited, text+"; resume this message to send all of its parts, including any that were already delivered, "+
+			"or submit only the missing parts under another file name and discard this message; in both cases, discard the earlier message if it is still suspended"))
 	}
 	ports := d.fate.current().GetPending()
 	if len(ports) == 0 {

@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/internal/contract/growing"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
@@ -31,10 +32,11 @@ const (
 
 // reader reads an item's content into memory or the spool.
 type reader struct {
-	journal *journal
-	session *sources.Session
-	spool   *spool.Spool
-	claims  Claims
+	inspection bool // the content is for an operator
+	journal    *journal
+	session    *sources.Session
+	spool      *spool.Spool
+	claims     Claims
 
 	room *spool.Reservation
 	// hash is the hash of the content as the source gave it, or 0 until it has been read.
@@ -134,7 +136,7 @@ func (r *reader) take(ctx context.Context, mayStream func(*adapterpb.Content) bo
 		room = size
 	}
 	err := r.reserve(ctx, min(room, r.journal.item.GetSize()), room)
-	t := &adapterpb.Take{Serial: r.journal.item.GetRequest().GetSerial(), MaxBytes: 2*size + 1<<20}
+	t := &adapterpb.Take{Serial: r.journal.item.GetRequest().GetSerial(), MaxBytes: 2*size + 1<<20, Inspection: r.inspection}
 	var growth *growing.Content
 	switch {
 	case err != nil || size <= unspooledMax:
@@ -219,7 +221,7 @@ func (d *Delivery) handleReadError(ctx context.Context, err error) error {
 		return err
 	}
 	if unreadable, ok := errors.AsType[*suspension](err); ok {
-		return d.suspendFor(ctx, unreadable.reason)
+		return d.suspendFor(ctx, because(reasons.Unreadable, unreadable.reason))
 	}
 	var a *ports.AdapterError
 	if !errors.As(err, &a) {
@@ -229,17 +231,17 @@ func (d *Delivery) handleReadError(ctx context.Context, err error) error {
 	case adapterpb.Error_GONE:
 		return d.fate.handleGone(ctx, err)
 	case adapterpb.Error_PERMANENT:
-		return d.suspendFor(ctx, items.UnreadablePrefix+a.Text)
+		return d.suspendFor(ctx, because(reasons.Unreadable, "cannot read the item: "+a.Text))
 	case adapterpb.Error_RETRYABLE:
 		if n, giveUp := d.cfg.Source.ReadFailed(d.journal.key()); giveUp {
-			return d.suspendFor(ctx, fmt.Sprintf("reading the item failed %d times: %s", n, a.Text))
+			return d.suspendFor(ctx, because(reasons.Unreadable, fmt.Sprintf("reading the item failed %d times: %s", n, a.Text)))
 		}
 	}
 	d.journal.countFailed()
 	if a.Kind == adapterpb.Error_BUSY { // for example, its writer still has it locked
 		return fmt.Errorf("read: %w", err)
 	}
-	return fmt.Errorf("%s%w", items.UnreadablePrefix, err)
+	return reasons.Mark(reasons.Unreadable, fmt.Errorf("cannot read the item: %w", err))
 }
 
 // handleGone handles an item that has left its source before it was read.
@@ -306,7 +308,7 @@ func Inspect(ctx context.Context, cfg *Config, session *sources.Session, job ite
 	if err != nil {
 		return nil, err
 	}
-	content, err := session.Read(ctx, &adapterpb.Take{SpoolDir: dir, MaxBytes: InspectMax})
+	content, err := session.Read(ctx, &adapterpb.Take{SpoolDir: dir, MaxBytes: InspectMax, Inspection: true})
 	if err != nil {
 		return nil, err
 	}

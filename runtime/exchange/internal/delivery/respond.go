@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
@@ -143,7 +144,7 @@ func (p *responses) lost(ctx context.Context, port, why string, needed bool) err
 	if !needed {
 		return p.fate.report(ctx, "response-lost", port, text)
 	}
-	return &suspension{reason: fmt.Sprintf("send port %q: %s; resume the message to repeat the call, or discard it", port, text), final: true}
+	return &suspension{code: reasons.ChainFailed, port: port, reason: fmt.Sprintf("send port %q: %s; resume the message to repeat the call, or discard it", port, text), final: true}
 }
 
 // asMessage returns a response in the form in which it is stored and delivered. r may be nil.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/kept"
@@ -256,7 +257,7 @@ func (s *portSend) takeAnswer(port *ports.Port, err error) error {
 		return nil
 	}
 	s.refusal = err
-	return &suspension{reason: err.Error(), final: true}
+	return &suspension{code: reasons.ChainFailed, reason: err.Error(), final: true}
 }
 
 // commitRefusal finishes a port with its final negative answer, and passes that to the sender.

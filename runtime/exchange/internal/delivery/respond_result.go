@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -214,7 +215,7 @@ func (f *fanOut) endChain(ctx context.Context, d *Delivery, o *result, err error
 	if refusal := d.responses.reply.Load(); refusal != nil && refusal.GetSpooled() == nil {
 		f.responses.reply.Store(refusal)
 	}
-	return &suspension{reason: reason, final: true}
+	return &suspension{code: reasons.ChainFailed, port: o.send.port, reason: reason, final: true}
 }
 
 // isServedByChain reports whether sending the message to a port would repeat some of a finished chain, as

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -275,7 +276,7 @@ func (d *Delivery) stopLoop(ctx context.Context, ports []string) error {
 		return nil
 	}
 	if err := guard.Check(d.journal.sourceItem.GetContext(), d.cfg.Ports.Reachable(ports)); err != nil {
-		return d.suspendFor(ctx, err.Error())
+		return d.suspendFor(ctx, because(reasons.Loop, err.Error()))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -131,7 +132,7 @@ func (p *predecessors) carryOverParts(m *Message, parts *partSet) (*partSet, err
 }
 
 func movedInDoubt(doubt string) error {
-	return &suspension{reason: doubt + " before a deployment moved the item here; resume the message to send it, or discard it"}
+	return &suspension{code: reasons.InDoubt, reason: doubt + " before a deployment moved the item here; resume the message to send it, or discard it"}
 }
 
 // takeOver moves a new item's unfinished fate here from a location that no longer reads the
@@ -151,7 +152,7 @@ func (d *Delivery) takeOver(ctx context.Context) error {
 			continue
 		}
 		d.fate.record()
-		move := &pb.TakeOver{From: was.Record, Former: undo == nil, Fate: ledger.Movable(fate, items.LacksContent(fate.GetReason()))}
+		move := &pb.TakeOver{From: was.Record, Former: undo == nil, Fate: ledger.Movable(fate, items.AwaitsContent(fate))}
 		err := d.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_TakeOver{TakeOver: move}})
 		if err != nil && undo != nil {
 			undo()

@@ -75,7 +75,7 @@ func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
 	d.fate.markInDoubt()
 	err := cmp.Or(sendError(errs), errEnded)
 	if s, ok := errors.AsType[*suspension](err); ok {
-		return d.suspendUnsent(ctx, s.reason)
+		return d.suspendUnsent(ctx, s.why())
 	}
 	return cmp.Or(d.recordPartial(ctx), err)
 }

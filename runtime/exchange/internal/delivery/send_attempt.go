@@ -135,7 +135,7 @@ func (s *portSend) try(ctx context.Context) error {
 	if s.tracked && !s.fate.skipsLedger() {
 		can := s.ports.Caller.Capabilities(ctx, s.port)
 		if !can.Running {
-			return ports.Unreachable("send port %s is not running", s.port)
+			return ports.NotRunning("send port %s is not running", s.port)
 		}
 		if can.Stages {
 			if err := s.stage(ctx); err != nil {

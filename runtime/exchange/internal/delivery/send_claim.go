@@ -61,7 +61,7 @@ var errTooLarge = &suspension{reason: "the message is too large"}
 func (f *fanOut) sendWithClaimCheck(ctx context.Context, s *portSend, check *ports.ClaimCheck, inDoubt bool) error {
 	failed := func(why string, final bool) error {
 		reason := fmt.Sprintf("send port %q: message is too large, and storing its content through port %q failed: %s", s.port, check.Port, why)
-		return cmp.Or(s.recordDoubt(ctx), error(&suspension{reason: reason, final: final}))
+		return cmp.Or(s.recordDoubt(ctx), error(&suspension{port: s.port, reason: reason, final: final}))
 	}
 	// If the message is in doubt, probe the port first: a consumer that received the claim may
 	// already have taken the content.

@@ -177,7 +177,7 @@ func (l *leftover) remove(ctx context.Context) error {
 	}
 	can := l.ports.Caller.Capabilities(ctx, r.Port)
 	if !can.Running {
-		return ports.Unreachable("send port %s is not running", r.Port)
+		return ports.NotRunning("send port %s is not running", r.Port)
 	}
 	stages := l.request.Op == ports.OpStage
 	usesRate := stages && port.Policy().HasRate

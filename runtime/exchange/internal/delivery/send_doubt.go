@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -87,7 +88,7 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 		return arrived, nil
 	case s.doubt.suspends(policy):
 		reason := fmt.Sprintf("send port %q: the message may have arrived, but the adapter cannot confirm it, and in_doubt is suspend", s.port)
-		return false, &suspension{reason: reason, final: true}
+		return false, &suspension{code: reasons.InDoubt, port: s.port, reason: reason, final: true}
 	case s.doubt.reported:
 		return false, nil
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -147,7 +148,7 @@ func (s *portSend) giveUp(ctx context.Context, reason string) error {
 		arrived = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED
 		s.doubt.absent = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT
 	}
-	given := &suspension{reason: fmt.Sprintf("send port %q: %s", s.port, reason)}
+	given := &suspension{port: s.port, reason: fmt.Sprintf("send port %q: %s", s.port, reason)}
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -159,6 +160,7 @@ func (s *portSend) giveUp(ctx context.Context, reason string) error {
 		return nil
 	case s.mayHaveArrived() && policy.HasFallback() && s.doubt.suspends(policy):
 		given.reason += "; the message may have arrived, but the adapter cannot confirm it, and in_doubt is suspend"
+		given.code = reasons.InDoubt
 		given.final = true
 	}
 	return given
@@ -169,7 +171,7 @@ func (s *portSend) awaitPort(ctx context.Context) (*ports.Port, error) {
 	for {
 		port := s.ports.Get(s.port)
 		if port == nil {
-			return nil, &suspension{reason: fmt.Sprintf("send port %q is no longer deployed", s.port)}
+			return nil, &suspension{code: reasons.Changed, port: s.port, reason: fmt.Sprintf("send port %q is no longer deployed", s.port)}
 		}
 		granted, err := s.takeTurn(ctx, port)
 		if errors.Is(err, ports.ErrRemoved) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -92,7 +93,7 @@ func (s *portSend) hasOutdatedSteps(policy *ports.Policy) bool {
 
 // waitForSteps blocks in the port's queue until it is time to try the counters and steps again.
 func (s *portSend) waitForSteps(ctx context.Context, cause error) error {
-	s.journal.noteUndelivered("waiting for send port " + s.port + ": " + cause.Error())
+	s.journal.noteUndelivered(reasons.Reason{Code: reasons.Port, Subject: s.port, Text: "waiting for send port " + s.port + ": " + cause.Error()})
 	if s.ticket == nil {
 		s.attempts = &ports.Attempts{}
 		s.enlist().ForSteps = true
@@ -254,7 +255,7 @@ func (s *portSend) drawMissing(ctx context.Context, wanted []*pb.Number) error {
 	default:
 		return s.fate.draw(ctx, missing)
 	}
-	return &suspension{reason: fmt.Sprintf("send port %q: %s", s.port, problem), final: true}
+	return &suspension{port: s.port, reason: fmt.Sprintf("send port %q: %s", s.port, problem), final: true}
 }
 
 // draw has the ledger choose numbers, and copies them from the replica to this owner's fate.

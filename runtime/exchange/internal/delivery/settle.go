@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -130,8 +131,9 @@ func (d *Delivery) suspendIfChanged(ctx context.Context) (held bool, err error) 
 	case d.reader.hash == was || d.reader.hash == 0 || d.reader.isSuperseded(d.fate.current()):
 		return false, nil
 	}
-	s := &pb.Suspend{Reason: "the item has changed under the same key since it was read for message " + d.journal.id +
-		", so a port may have only the earlier content; check the destinations, then resume this message to send the current content, or discard it to remove the item"}
+	text := "the item has changed under the same key since it was read for message " + d.journal.id +
+		", so a port may have only the earlier content; check the destinations, then resume this message to send the current content, or discard it to remove the item"
+	s := d.fate.suspension(because(reasons.Changed, text))
 	d.journal.addEvent(Event{Kind: "settled", Text: "the item at the source has changed, and is now another message"})
 	d.copy.setID(d.journal.to.NewID())
 	return true, d.origin.Reject(ctx, rejection{Suspend: s, commit: func() error {
@@ -178,7 +180,10 @@ func (d *Delivery) suspendIfUndelivered(ctx context.Context) (held bool, err err
 	if len(missing) == 0 {
 		return false, nil
 	}
-	if err := d.suspend(ctx, &pb.Suspend{Reason: reason, Missing: missing, KeepDeliveries: !fate.GetUnclear()}); err != nil {
+	s := d.fate.suspension(because(reasons.Changed, reason))
+	s.Missing = missing
+	s.KeepDeliveries = !fate.GetUnclear()
+	if err := d.suspend(ctx, s); err != nil {
 		if errors.Is(err, ledger.ErrIllegal) {
 			err = fmt.Errorf("the item stays at its source until every node runs this version of Fairlead: %s", reason)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -28,33 +29,47 @@ const (
 // suspension is the error returned when a port gives up on a message. final means that the
 // message must not go to the backup port either.
 type suspension struct {
-	reason string
-	final  bool
+	// code defaults to reasons.SendFailed.
+	code, port string
+	reason     string
+	final      bool
 	// step is set if one of the port's steps has failed.
 	step *pipeline.Failure
 }
 
 func (s *suspension) Error() string { return s.reason }
 
+func (s *suspension) why() reasons.Reason {
+	return reasons.Reason{Code: cmp.Or(s.code, reasons.SendFailed), Subject: s.port, Text: s.reason}
+}
+
+// because returns a reason without a subject.
+func because(code, text string) reasons.Reason { return reasons.Reason{Code: code, Text: text} }
+
+// suspension returns the change that suspends the item.
+func (f *itemFate) suspension(why reasons.Reason) *pb.Suspend {
+	return items.Suspension(why, f.store.Version())
+}
+
 // suspendFor suspends an item that cannot be sent as it is. It never returns nil.
-func (d *Delivery) suspendFor(ctx context.Context, reason string) error {
+func (d *Delivery) suspendFor(ctx context.Context, why reasons.Reason) error {
 	if err := d.sends.awaitLane(ctx); err != nil {
 		return err
 	}
-	return cmp.Or(d.suspend(ctx, &pb.Suspend{Reason: reason}), errEnded)
+	return cmp.Or(d.suspend(ctx, d.fate.suspension(why)), errEnded)
 }
 
 // suspendOn is suspendFor if err is a *suspension. It returns any other error unchanged.
 func (d *Delivery) suspendOn(ctx context.Context, err error) error {
 	if s, ok := errors.AsType[*suspension](err); ok {
-		return d.suspendFor(ctx, s.reason)
+		return d.suspendFor(ctx, s.why())
 	}
 	return err
 }
 
 // suspendUnsent suspends a message on which ports have given up. Resuming it starts at the
 // primary port again, unless the backup may have the message.
-func (d *Delivery) suspendUnsent(ctx context.Context, reason string) error {
+func (d *Delivery) suspendUnsent(ctx context.Context, why reasons.Reason) error {
 	for _, backup := range d.fate.current().GetPending() {
 		if p := d.fate.current().ProgressAt(backup); !p.IsUnsent() || p.GetResult().GetFate() != nil {
 			continue
@@ -69,7 +84,7 @@ func (d *Delivery) suspendUnsent(ctx context.Context, reason string) error {
 			}
 		}
 	}
-	return d.suspend(ctx, d.suspensionOf(ctx, reason))
+	return d.suspend(ctx, d.suspensionOf(ctx, why))
 }
 
 // primaryOf returns the port for which a pending backup port is standing in, or "" if the
@@ -102,8 +117,9 @@ func (d *Delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 // SuspendIdle suspends an intended item that no delivery is working on. Its source is not told.
 func SuspendIdle(ctx context.Context, cfg *Config, item *adapterpb.Item, fate *pb.Fate, reason string) error {
 	d := New(cfg, items.Job{Candidate: items.Candidate{Item: item}, Fate: fate, InDoubt: true}, nil)
-	redeliverable := !fate.GetRecall() && fate.GetRequest() == nil && !items.IsResend(item.GetKey(), fate.GetMessageId())
-	return d.suspend(ctx, &pb.Suspend{Reason: reason, Outstanding: redeliverable})
+	s := d.fate.suspension(because(reasons.Operator, reason))
+	s.Outstanding = !fate.GetRecall() && fate.GetRequest() == nil && !items.IsResend(item.GetKey(), fate.GetMessageId())
+	return d.suspend(ctx, s)
 }
 
 func (d *Delivery) commitSuspension(ctx context.Context, s *pb.Suspend) error {
@@ -180,8 +196,9 @@ func shortened(value string) string {
 
 // suspensionOf builds the suspension for an item on which some ports gave up. Ports that are no
 // longer deployed are replaced by the item's ports under the current deployment.
-func (d *Delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend {
-	s := &pb.Suspend{Reason: reason, KeepDeliveries: true}
+func (d *Delivery) suspensionOf(ctx context.Context, why reasons.Reason) *pb.Suspend {
+	s := d.fate.suspension(why)
+	s.KeepDeliveries = true
 	fate := d.fate.current()
 	replaced := func(port string) bool { return d.cfg.Ports.Get(port) == nil && !items.IsChainOpenAt(fate, port) }
 	left := slices.DeleteFunc(slices.Clone(fate.GetPending()), replaced)
@@ -213,8 +230,9 @@ func (d *Delivery) fail(ctx context.Context, f *pb.MessageFailure) error {
 	if err := d.sends.awaitLane(ctx); err != nil {
 		return err
 	}
-	text := f.GetReason()
+	code, text := reasons.NoRoute, f.GetReason()
 	if f.GetStep() != "" {
+		code = reasons.StepFailed
 		text = (&pipeline.Failure{Step: f.GetStep(), Position: f.GetPosition(), Reason: f.GetReason()}).Error()
 	}
 	// A message that has ports already stays theirs, until an operator decides otherwise.
@@ -222,7 +240,7 @@ func (d *Delivery) fail(ctx context.Context, f *pb.MessageFailure) error {
 	hasPorts := len(fate.GetPending()) > 0 || fate.GetParts().IsSplit()
 	canDivert := d.cfg.FailedTo != "" && d.fate.hasProgress()
 	if hasPorts || !canDivert {
-		return d.suspendFor(ctx, text)
+		return d.suspendFor(ctx, reasons.Reason{Code: code, Subject: f.GetStep(), Text: text})
 	}
 	f.Port = d.cfg.FailedTo
 	f.Reason = shortened(f.GetReason())

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
@@ -29,7 +30,7 @@ func CheckCorrectable(cfg *Config, job items.Job) error {
 	switch {
 	case items.IsInDoubt(fate), fate.GetUnclear():
 		return errors.New("a port may have it without having confirmed it; check the destination, then resume or discard the message")
-	case strings.HasPrefix(fate.GetReason(), reasonPrefixEdited):
+	case fate.Suspension().Code == reasons.Edited:
 		return errors.New("an earlier version of the file was partly delivered; submit the missing parts under another name, and discard the message")
 	case items.HasOpenChain(fate):
 		return errors.New("a call was made for it, or a port has its result; resume or discard it")
@@ -47,6 +48,7 @@ func CheckCorrectable(cfg *Config, job items.Job) error {
 // still have the same content. The caller must call free, even after an error.
 func ReadSuspended(ctx context.Context, cfg *Config, job items.Job, session *sources.Session) (m *Message, free func(), _ error) {
 	d := New(cfg, job, session)
+	d.reader.inspection = true
 	free = func() { d.reader.room.Free() }
 	stored := cfg.Store.Has(job.Key())
 	err := d.reread(ctx)

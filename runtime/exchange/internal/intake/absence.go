@@ -2,9 +2,9 @@ package intake
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -52,7 +52,7 @@ func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) 
 	case pb.Fate_SUSPENDED:
 		// An operator has to decide, even if the partner removes the file meanwhile.
 		gone := confirmed && since >= grace
-		if gone && !isNotedAsGone(f.GetReason()) {
+		if gone && !f.Suspension().HasLeftSource() {
 			return noteGone
 		}
 		return leaveFate
@@ -101,10 +101,6 @@ func (m *Machine) Withdrawn() map[string]*pb.Fate {
 	return fates
 }
 
-func isNotedAsGone(reason string) bool {
-	return strings.HasSuffix(reason, items.ReasonSuffixGone) || reason == items.ReasonGone || reason == items.ReasonLeftOut
-}
-
 // Absent returns the fate changes for items that have left their source and for suspended
 // items that have reappeared. CleanedUp must follow.
 func (m *Machine) Absent(now time.Time) []*pb.FateChange {
@@ -136,7 +132,7 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 				due[key] = what
 				m.Expiries.forgetting[key] = items.IsEarly(k.fate) // its temporary files are removed next
 			}
-		case k.listed && state == pb.Fate_SUSPENDED && strings.HasSuffix(k.fate.GetReason(), items.ReasonSuffixGone):
+		case k.listed && k.fate.Suspension().Unlisted:
 			due[key] = noteBack
 		case brokerCaughtUp && state == pb.Fate_DELIVERED && age >= PushedGrace:
 			due[key] = forgetFate
@@ -165,32 +161,40 @@ func (s *listing) mayBeLeftOut(f *pb.Fate) bool {
 	return isDone(f) && (s.replaced != nil || s.source.olderThanSettings(f))
 }
 
-// absenceChange returns the fate change for a missing item. reason applies to suspensions and
+// absenceChange returns the fate change for a missing item. why applies to suspensions and
 // defaults to items.MissingReason.
-func (t *fateTable) absenceChange(key string, what absence, reason string) *pb.FateChange {
+func (t *fateTable) absenceChange(key string, what absence, why reasons.Reason) *pb.FateChange {
 	change := &pb.FateChange{Location: t.cfg.Record, Key: key}
 	k := t.byKey[key]
 	switch what {
 	case settleFate:
 		change.Change = &pb.FateChange_Settled{Settled: &pb.Settled{}}
 	case suspendFate:
-		reason = cmp.Or(reason, items.MissingReason(k.fate))
-		if reason == items.ReasonGone && t.source.olderThanSettings(k.fate) {
-			reason = items.ReasonLeftOut
+		why = cmp.Or(why, items.MissingReason(k.fate))
+		if why.Code == reasons.Gone && t.source.olderThanSettings(k.fate) {
+			why = reasons.Reason{Code: reasons.LeftOut, Text: reasons.LeftOutText}
 		}
-		t.cfg.Log.Error("item suspended", "item", key, "reason", reason)
-		change.Change = &pb.FateChange_Suspend{Suspend: &pb.Suspend{Reason: reason, Name: k.fate.GetName()}}
+		t.cfg.Log.Error("item suspended", "item", key, "reason", why.Text)
+		s := items.Suspension(why, t.cfg.Version())
+		s.Name = k.fate.GetName()
+		change.Change = &pb.FateChange_Suspend{Suspend: s}
 	case noteGone, noteBack:
-		f := k.fate
-		reason := strings.TrimSuffix(f.GetReason(), items.ReasonSuffixGone)
-		if what == noteGone {
-			reason += items.ReasonSuffixGone
-		}
-		change.Change = &pb.FateChange_Suspend{Suspend: &pb.Suspend{Reason: reason, Name: f.GetName(), Context: f.GetContext(), Attempts: f.GetAttempts()}}
+		why = k.fate.Suspension()
+		why.Unlisted = what == noteGone
+		change.Change = &pb.FateChange_Suspend{Suspend: t.resuspension(k.fate, why)}
 	default:
 		change.Change = &pb.FateChange_Forget{Forget: &pb.Forget{}}
 	}
 	return change
+}
+
+// resuspension returns a suspension that keeps what the fate shows to operators.
+func (t *fateTable) resuspension(f *pb.Fate, why reasons.Reason) *pb.Suspend {
+	s := items.Suspension(why, t.cfg.Version())
+	s.Name = f.GetName()
+	s.Context = f.GetContext()
+	s.Attempts = f.GetAttempts()
+	return s
 }
 
 // absenceChanges returns the fate changes for missing items. It leaves out those that rest on an outdated
@@ -200,7 +204,7 @@ func (m *Machine) absenceChanges(due map[string]absence) (changes []*pb.FateChan
 		if m.cfg.isShared() && m.Fates.isOutdated(key) {
 			m.Refused(key)
 		} else {
-			changes = append(changes, m.Fates.absenceChange(key, what, ""))
+			changes = append(changes, m.Fates.absenceChange(key, what, reasons.Reason{}))
 		}
 	}
 	return changes

@@ -154,6 +154,7 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	f := m.flights.byKey[key]
 	k := m.Fates.byKey[key]
 	delete(m.flights.byKey, key)
+	m.Backlog.broker.finished++
 	if k != nil && k.unsent {
 		k.unsent = !k.fate.HasUnconfirmedSend()
 		m.Fates.counts.update(key, k)

@@ -3,11 +3,11 @@ package intake
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/google/btree"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -17,8 +17,11 @@ import (
 const (
 	maxLeftNames   = 3
 	maxLeftReasons = 10
-	otherReasons   = "other reasons; run fairlead message list"
-	waitsForTurn   = "waiting for their turn"
+)
+
+var (
+	otherReasons = reasons.Reason{Code: reasons.Other, Text: "other reasons; run fairlead message list"}
+	waitsForTurn = reasons.Reason{Code: reasons.Turn, Text: "waiting for their turn"}
 )
 
 // backlog tracks a location's undelivered items, and the source entries that the adapter
@@ -28,7 +31,7 @@ type backlog struct {
 	items map[string]*backlogItem // by key
 	// groups indexes the same items by reason, oldest first. Reasons beyond maxLeftReasons share
 	// one group.
-	groups   map[string]*btree.BTreeG[*backlogItem]
+	groups   map[reasons.Reason]*btree.BTreeG[*backlogItem]
 	reported []*adapterpb.LeftOut_Group
 	// staleDoneSince is since when every report has had a file with a stale done file.
 	staleDoneSince time.Time
@@ -36,12 +39,15 @@ type backlog struct {
 	earlier map[string]time.Time
 	// unlisted holds the entries that the adapter excluded, by name.
 	unlisted map[string]unlistedEntry
+
+	unmatched unmatched
+	broker    brokerBacklog
 }
 
 type backlogItem struct {
 	key, name     string
 	since, failed time.Time
-	why, group    string
+	why, group    reasons.Reason
 	// reads has the consecutive failed reads, including those that never lead to a suspension.
 	reads failedReads
 }
@@ -66,8 +72,8 @@ func (l *backlog) add(key string, item *adapterpb.Item) *backlogItem {
 }
 
 // setReason records why an item has not been delivered.
-func (l *backlog) setReason(i *backlogItem, why string) {
-	if strings.HasPrefix(why, items.UnreadablePrefix) {
+func (l *backlog) setReason(i *backlogItem, why reasons.Reason) {
+	if why.Code == reasons.Unreadable {
 		i.reads = i.reads.add(l.now())
 	} else {
 		i.reads = failedReads{}
@@ -79,10 +85,10 @@ func (l *backlog) setReason(i *backlogItem, why string) {
 	}
 }
 
-// clearReason removes an item's reason if it is the given one.
-func (l *backlog) clearReason(key, why string) {
-	if i := l.items[key]; i != nil && i.why == why {
-		l.setReason(i, "")
+// clearReason removes an item's reason if it has one of the codes.
+func (l *backlog) clearReason(key string, codes ...string) {
+	if i := l.items[key]; i != nil && slices.Contains(codes, i.why.Code) {
+		l.setReason(i, reasons.Reason{})
 	}
 }
 
@@ -141,7 +147,7 @@ func isDecided(k *knownItem) bool {
 // summary groups the undelivered items by reason, oldest first.
 func (l *backlog) summary() (all []apitypes.Left) {
 	for reason, group := range l.groups {
-		left := apitypes.Left{Reason: reason, Count: group.Len()}
+		left := apitypes.Left{Reason: reason.Text, Code: reason.Code, Subject: reason.Subject, Count: group.Len()}
 		group.Ascend(func(i *backlogItem) bool {
 			if left.Names == nil {
 				left.Since = i.since.UTC()
@@ -157,7 +163,7 @@ func (l *backlog) summary() (all []apitypes.Left) {
 	for _, g := range l.reported {
 		left := describeGroup(g)
 		left.Late = l.isGroupLate(g)
-		all = append(all, left)
+		all = append(all, l.unmatched.split(left, g.GetAllNames())...)
 	}
 	slices.SortFunc(all, func(a, b apitypes.Left) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Reason, b.Reason)) })
 	return all
@@ -166,14 +172,14 @@ func (l *backlog) summary() (all []apitypes.Left) {
 // WaitingSince returns since when and why an item waits, or the zero time.
 func (l *backlog) WaitingSince(key string) (since time.Time, why string) {
 	if i := l.items[key]; i != nil {
-		return i.since, i.why
+		return i.since, i.why.Text
 	}
 	return time.Time{}, ""
 }
 
 func describeGroup(g *adapterpb.LeftOut_Group) apitypes.Left {
 	return apitypes.Left{
-		Reason: g.GetReason(), Count: int(g.GetCount()), Names: apitypes.List(g.GetNames()),
+		Reason: g.GetReason(), Code: g.GetCode(), Count: int(g.GetCount()), Names: apitypes.List(g.GetNames()),
 		Since: time.UnixMilli(g.GetSinceMs()).UTC(), Unwanted: g.GetUnwanted(),
 	}
 }

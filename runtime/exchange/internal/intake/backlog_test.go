@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -15,7 +16,7 @@ func TestBacklogSummaryCostIsConstant(t *testing.T) {
 		for i := range items {
 			item := l.add(fmt.Sprint(i), &adapterpb.Item{})
 			if i%3 == 0 {
-				l.setReason(item, "port out did not take it")
+				l.setReason(item, reasons.Reason{Text: "port out did not take it"})
 			}
 		}
 		if sum := l.summary(); len(sum) != 2 || sum[0].Count+sum[1].Count != items {
@@ -31,7 +32,7 @@ func TestBacklogSummaryCostIsConstant(t *testing.T) {
 func TestExcessReasonsShareOneGroup(t *testing.T) {
 	l := newBacklog(nil, time.Now)
 	for i := range 1000 {
-		l.setReason(l.add(fmt.Sprint(i), &adapterpb.Item{}), fmt.Sprint("error ", i))
+		l.setReason(l.add(fmt.Sprint(i), &adapterpb.Item{}), reasons.Reason{Text: fmt.Sprint("error ", i)})
 	}
 	sum := l.summary()
 	count := 0

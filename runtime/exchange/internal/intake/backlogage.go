@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/btree"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -36,12 +37,17 @@ type unlistedEntry struct{ since, reportedAt time.Time }
 
 func newBacklog(waiting []Waiting, now func() time.Time) *backlog {
 	l := &backlog{
-		now: now, items: map[string]*backlogItem{}, groups: map[string]*btree.BTreeG[*backlogItem]{},
+		now: now, items: map[string]*backlogItem{}, groups: map[reasons.Reason]*btree.BTreeG[*backlogItem]{},
 		earlier: map[string]time.Time{}, unlisted: map[string]unlistedEntry{},
 	}
+	l.unmatched.arrived = map[string]time.Time{}
 	for _, w := range waiting {
 		if name, ok := strings.CutPrefix(w.Key, unlisted); ok {
 			l.unlisted[name] = unlistedEntry{since: w.Since, reportedAt: l.now()}
+		} else if name, ok := strings.CutPrefix(w.Key, unmatchedKey); ok {
+			l.unmatched.arrived[name] = w.Since
+		} else if w.Key == atBroker {
+			l.broker.inherited = w.Since
 		} else {
 			l.earlier[w.Key] = w.Since
 		}
@@ -54,6 +60,7 @@ func newBacklog(waiting []Waiting, now func() time.Time) *backlog {
 func (l *backlog) report(groups []*adapterpb.LeftOut_Group) {
 	now := l.now()
 	for _, g := range groups {
+		g.Code = reasons.OfWait(g.GetCode(), "", g.GetReason()).Code
 		if len(g.GetNames()) == 0 {
 			continue
 		}
@@ -78,6 +85,10 @@ func (l *backlog) Oldest(before time.Time) (all []Waiting) {
 			all = append(all, Waiting{key, since})
 		}
 		return since.Before(before)
+	}
+	all = l.unmatched.waiting() // however new they are, or the next owner would take them for old ones
+	if since := l.broker.since(); !since.IsZero() {
+		add(atBroker, since)
 	}
 	for _, g := range l.reported {
 		if len(g.GetNames()) > 0 {

@@ -34,8 +34,13 @@ type Config struct {
 	// The machine only reads through the following.
 	Now     func() time.Time
 	Version func() uint32 // of the ledger's state machine
-	Store   items.Store
-	Port    func(name string) PortView
+
+	// Listens and BelongsElsewhere are those of exchange.Location.
+	Listens          bool
+	BelongsElsewhere func(name string) bool
+
+	Store items.Store
+	Port  func(name string) PortView
 	// Turn returns what a port would answer a message now. Watch asks for a call of Queues.Recheck
 	// at the port's next change.
 	Turn  func(port string, a *ports.Attempts) ports.Turn

@@ -2,8 +2,8 @@ package intake
 
 import (
 	"cmp"
-	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -60,20 +60,19 @@ func (q *enqueuer) Enqueue(c items.Candidate) {
 func (q *enqueuer) explainHold(i *backlogItem, holder string) {
 	const prefix = "held behind "
 	if holder == "" {
-		if strings.HasPrefix(i.why, prefix) {
-			q.backlog.setReason(i, "")
-		}
+		q.backlog.clearReason(i.key, reasons.BehindPort, reasons.BehindSuspended, reasons.BehindResumed, reasons.BehindUnready, reasons.BehindStray)
 		return
 	}
 	name := cmp.Or(q.fates.Of(holder).GetName(), holder)
 	switch p := q.parking.parked[holder]; {
 	case p != nil && p.entries == nil:
-		q.backlog.setReason(i, "") // the holder is about to start
+		q.backlog.setReason(i, reasons.Reason{}) // the holder is about to start
 	case p != nil:
-		q.backlog.setReason(i, prefix+"a message that is waiting for send port "+p.entries[0].Port)
+		port := p.entries[0].Port
+		q.backlog.setReason(i, reasons.Reason{Code: reasons.BehindPort, Subject: port, Text: prefix + "a message that is waiting for send port " + port})
 	case q.fates.isSuspended(holder):
-		q.backlog.setReason(i, prefix+name+", which is suspended")
+		q.backlog.setReason(i, reasons.Reason{Code: reasons.BehindSuspended, Text: prefix + name + ", which is suspended"})
 	default:
-		q.backlog.setReason(i, prefix+name+", which was resumed and is not delivered yet")
+		q.backlog.setReason(i, reasons.Reason{Code: reasons.BehindResumed, Text: prefix + name + ", which was resumed and is not delivered yet"})
 	}
 }

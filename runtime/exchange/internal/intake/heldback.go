@@ -1,10 +1,10 @@
 package intake
 
 import (
-	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -75,11 +75,6 @@ func (t *heldBack) firstListed(item place) int {
 	return first
 }
 
-const (
-	reasonSuffixNotReady = ", which is not ready yet"
-	reasonSuffixStray    = ", which is old and still not ready; complete it, remove it or add it to exclude"
-)
-
 // strayAge is the time since its last modification after which a held item counts as abandoned.
 const strayAge = 10 * time.Minute
 
@@ -118,11 +113,12 @@ func (s *listing) waitsForHeld(item *adapterpb.Item, a items.Action) bool {
 	switch i := s.backlog.items[item.GetKey()]; {
 	case i == nil:
 	case s.order.stray[blocker]:
-		s.backlog.setReason(i, "held behind "+blocker+reasonSuffixStray)
+		text := "held behind " + blocker + ", which is old and still not ready; complete it, remove it or add it to exclude"
+		s.backlog.setReason(i, reasons.Reason{Code: reasons.BehindStray, Text: text})
 	case blocker != "":
-		s.backlog.setReason(i, "held behind "+blocker+reasonSuffixNotReady)
-	case strings.HasSuffix(i.why, reasonSuffixNotReady), strings.HasSuffix(i.why, reasonSuffixStray):
-		s.backlog.setReason(i, "")
+		s.backlog.setReason(i, reasons.Reason{Code: reasons.BehindUnready, Text: "held behind " + blocker + ", which is not ready yet"})
+	default:
+		s.backlog.clearReason(i.key, reasons.BehindUnready, reasons.BehindStray)
 	}
 	return blocker != ""
 }

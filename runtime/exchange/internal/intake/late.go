@@ -3,11 +3,9 @@ package intake
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/leftout"
-	"github.com/fairlead-io/fairlead/runtime/datadir"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -22,12 +20,12 @@ const (
 // an alert before attention_after.
 func (l *backlog) isLate(i *backlogItem) bool {
 	waited := l.now().Sub(i.since)
-	switch {
-	case strings.Contains(i.why, datadir.ErrNoSpace.Error()):
+	switch i.why.Code {
+	case reasons.NoSpace:
 		return true
-	case strings.HasSuffix(i.why, reasonSuffixStray):
+	case reasons.BehindStray:
 		return waited >= strayGrace
-	case strings.Contains(i.why, leftout.StaleDone): // a kept file is listed, but cannot be opened
+	case reasons.StaleDone: // a kept file is listed, but cannot be opened
 		return waited >= staleDoneGrace
 	}
 	return i.isUnreadable()
@@ -41,7 +39,7 @@ func (l *backlog) isGroupLate(g *adapterpb.LeftOut_Group) bool {
 	return isStaleDone(g) && waited >= staleDoneGrace
 }
 
-func isStaleDone(g *adapterpb.LeftOut_Group) bool { return g.GetReason() == leftout.StaleDone }
+func isStaleDone(g *adapterpb.LeftOut_Group) bool { return g.GetCode() == reasons.StaleDone }
 
 func (l *backlog) noteStaleDone() {
 	if slices.ContainsFunc(l.reported, isStaleDone) {

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/leftout"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -13,19 +13,19 @@ func TestStuckItemsAreLateWithinAMinute(t *testing.T) {
 		reason       string
 		listed, late bool
 	}{
-		{reason: "held behind README" + reasonSuffixStray, listed: true, late: true},
-		{reason: "held behind a.xml" + reasonSuffixNotReady, listed: true},
-		{reason: "read: " + leftout.StaleDone, listed: true, late: true},
-		{reason: leftout.StaleDone, late: true},
-		{reason: "waiting for the done file"},
+		{reason: reasons.BehindStray, listed: true, late: true},
+		{reason: reasons.BehindUnready, listed: true},
+		{reason: reasons.StaleDone, listed: true, late: true},
+		{reason: reasons.StaleDone, late: true},
+		{reason: reasons.NoDoneFile},
 	} {
 		now := time.Now()
 		l := newBacklog(nil, func() time.Time { return now })
 		if c.listed {
-			l.setReason(l.add("a", &adapterpb.Item{}), c.reason)
+			l.setReason(l.add("a", &adapterpb.Item{}), reasons.Reason{Code: c.reason, Text: reasons.StaleDoneText})
 		} else {
 			uploadStarted := now.Add(-10 * time.Minute)
-			l.report([]*adapterpb.LeftOut_Group{{Reason: c.reason, Count: 1, SinceMs: uploadStarted.UnixMilli()}})
+			l.report([]*adapterpb.LeftOut_Group{{Code: c.reason, Reason: reasons.StaleDoneText, Count: 1, SinceMs: uploadStarted.UnixMilli()}})
 		}
 		for minutes, want := range []bool{false, c.late} {
 			if got := l.summary()[0].Late; got != want {

@@ -3,6 +3,7 @@ package intake
 import (
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -84,7 +85,7 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 		s.keys[item.GetKey()] = 0
 		switch {
 		case m.cfg.HoldsClaims:
-			m.Backlog.setReason(m.Backlog.add(item.GetKey(), item), "no claim has arrived for these files")
+			m.Backlog.setReason(m.Backlog.add(item.GetKey(), item), reasons.Reason{Code: reasons.NoClaim, Text: "no claim has arrived for these files"})
 		case item.GetUnopened():
 			s.unopened[item.GetKey()] = true
 		default:
@@ -96,6 +97,7 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 	}
 	defer s.end()
 	m.Progress.pollCompleted = true
+	m.Progress.listedAll = !l.GetTruncated() && len(s.unopened) == 0
 	if m.cfg.HoldsClaims {
 		if !l.GetTruncated() {
 			m.Listing.trimBacklog()

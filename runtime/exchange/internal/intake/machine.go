@@ -96,6 +96,7 @@ func (m *Machine) Attached() {
 	clear(m.flights.reoffered)
 	clear(m.Sharing.blocked)
 	m.Backlog.reported = nil
+	m.Backlog.broker.report = nil
 	m.Progress.note = ""
 	for _, k := range m.Fates.byKey {
 		k.recalled = time.Time{}
@@ -110,6 +111,9 @@ func (m *Machine) Handle(msg *adapterpb.FromAdapter) {
 		m.listed(k.Listing)
 	case *adapterpb.FromAdapter_LeftOut:
 		m.Backlog.report(k.LeftOut.GetGroups())
+		m.Backlog.unmatched.update(k.LeftOut, m.cfg.Now())
+	case *adapterpb.FromAdapter_Backlog:
+		m.Backlog.broker.counted(k.Backlog, m.cfg.Now())
 	case *adapterpb.FromAdapter_Offer:
 		m.offered(k.Offer)
 	case *adapterpb.FromAdapter_SenderLeft:

@@ -10,6 +10,7 @@ import (
 // offered queues a broker's message or a request.
 func (m *Machine) offered(o *adapterpb.Offer) {
 	m.Source.pushed = true
+	m.Backlog.broker.offered++
 	m.outage.offered = !o.GetWidens()
 	m.window.offered(o)
 	m.Expiries.ExpireAgain(m.Removals.dropAll()...)

@@ -3,6 +3,8 @@ package intake
 import (
 	"cmp"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 )
 
 const (
@@ -81,15 +83,18 @@ func (h *outageHold) pausedFor() (port string, watch bool) {
 
 // describe returns the state and error to show for a paused location. ok is false if it is not paused.
 // A port that was stopped on purpose causes no error, unless the pause also holds up other ports.
-func (h *outageHold) describe() (state, lastError string, ok bool) {
+func (h *outageHold) describe() (state string, why reasons.Reason, ok bool) {
 	const reason = ", so that the broker does not redeliver messages until it drops them"
 	switch name, _ := h.pausedFor(); {
 	case name == "":
-		return "backing-off", "not receiving until another node finishes the messages that were redelivered here" + reason, h.sharing.reclaimed
+		why.Text = "not receiving until another node finishes the messages that were redelivered here" + reason
+		return "backing-off", why, h.sharing.reclaimed
 	case !h.cfg.Port(name).Paused:
-		return "backing-off", "not receiving until send port " + name + " recovers" + reason, true
+		why = reasons.Reason{Code: reasons.Port, Subject: name, Text: "not receiving until send port " + name + " recovers" + reason}
 	case h.cfg.hasOtherPorts():
-		return "backing-off", "not receiving for any port until send port " + name + " is started or its window opens" + reason, true
+		why.Text = "not receiving for any port until send port " + name + " is started or its window opens" + reason
+	default:
+		return "idle", why, true
 	}
-	return "idle", "", true
+	return "backing-off", why, true
 }

@@ -98,10 +98,9 @@ func (o *overtaken) mark(key string) {
 	}
 	context := map[string]string{itemcontext.Overtaken: "true"}
 	maps.Copy(context, f.GetContext())
-	suspend := &pb.Suspend{
-		Reason: cmp.Or(f.GetReason(), items.MissingReason(f)), Name: f.GetName(), Context: context,
-		Attempts: f.GetAttempts(), Outstanding: f.IsOutstanding(),
-	}
+	suspend := o.fates.resuspension(f, cmp.Or(f.Suspension(), items.MissingReason(f)))
+	suspend.Context = context
+	suspend.Outstanding = f.IsOutstanding()
 	o.marking[key] = true
 	o.emit(MarkOvertaken{&pb.FateChange{Location: o.cfg.Record, Key: key, Change: &pb.FateChange_Suspend{Suspend: suspend}}})
 }

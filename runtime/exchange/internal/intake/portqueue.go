@@ -22,6 +22,8 @@ type portQueue struct {
 	serial                  uint64
 	wakeAt                  time.Time // when time alone may let an entry go, or zero
 
+	parkedItems int // the entries without content, delayed or not
+
 	// sending counts the limited sends in progress, by item key.
 	sending map[string]int
 	// While the port is down, trial is the entry that was resumed to try it, and reloading the key of
@@ -83,6 +85,9 @@ func (q *portQueue) add(e *entry, now time.Time) {
 		e.in = q.loaded
 	}
 	e.in.ReplaceOrInsert(e)
+	if e.Delivery == nil {
+		q.parkedItems++
+	}
 	if q.reloading == e.Key {
 		q.reloading = ""
 	}
@@ -93,6 +98,9 @@ func (q *portQueue) remove(e *entry) {
 	if e.in != nil {
 		e.in.Delete(e)
 		e.in = nil
+		if e.Delivery == nil {
+			q.parkedItems--
+		}
 	}
 	if e.sending {
 		q.sending[e.Key]--

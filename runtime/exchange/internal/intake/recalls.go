@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -108,26 +109,26 @@ func (r *recalls) recalled(reply *adapterpb.Recalled) {
 	switch kind := failure.GetKind(); {
 	case kind != adapterpb.Error_GONE && kind != adapterpb.Error_PERMANENT: // DueRecalls asks again
 	case !intended:
-		r.endRecall(key, settleFate, "")
+		r.endRecall(key, settleFate, reasons.Reason{})
 	case items.IsResend(key, k.fate.GetMessageId()): // the source never had it
 		r.endRecall(key, suspendFate, items.MissingReason(k.fate))
 	case kind == adapterpb.Error_PERMANENT:
-		r.endRecall(key, suspendFate, failure.GetText())
+		r.endRecall(key, suspendFate, reasons.Reason{Code: reasons.Unreadable, Text: failure.GetText()})
 	default:
-		r.endRecall(key, suspendFate, items.ReasonGone)
+		r.endRecall(key, suspendFate, reasons.Reason{Code: reasons.Gone, Text: reasons.GoneText})
 	}
 }
 
-func (r *recalls) endRecall(key string, what absence, reason string) {
+func (r *recalls) endRecall(key string, what absence, why reasons.Reason) {
 	k := r.fates.byKey[key]
-	changes := []*pb.FateChange{r.fates.absenceChange(key, what, reason)}
+	changes := []*pb.FateChange{r.fates.absenceChange(key, what, why)}
 	// Keep the fate if the discarded item can still reappear: it is listed, the source was never
 	// told about the suspension, an earlier recall found it, or another node may have stored it.
 	atSource := k.listed || k.recall == recallConfirmed
 	outstanding := k.sourceUnaware || k.fate.IsOutstanding()
 	mayReappear := atSource || outstanding || items.IsResend(key, k.fate.GetMessageId())
 	if k.fate.GetState() == pb.Fate_DISCARDED && !mayReappear {
-		changes = append(changes, r.fates.absenceChange(key, forgetFate, ""))
+		changes = append(changes, r.fates.absenceChange(key, forgetFate, reasons.Reason{}))
 	}
 	k.recall = recallEnding
 	r.emit(EndRecall{key, changes})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -21,7 +22,7 @@ import (
 // lanes. There, only new items wait, and only for versions that occupy a lane, so no two lanes can
 // wait for each other.
 
-const reasonEarlierVersion = "waiting for an earlier version of the same record"
+var reasonEarlierVersion = reasons.Reason{Code: reasons.EarlierVersion, Text: "waiting for an earlier version of the same record"}
 
 // records keeps the versions of each record in order.
 type records struct {
@@ -244,7 +245,7 @@ func (m *Machine) awaitsTurn(c *items.Candidate) bool {
 	mayHoldLane := m.cfg.Ordered && fate != nil
 	if mayHoldLane || !r.isBehind(key) {
 		v.hadTurn = true
-		m.Backlog.clearReason(key, reasonEarlierVersion)
+		m.Backlog.clearReason(key, reasons.EarlierVersion)
 		return false
 	}
 	if i := m.Backlog.items[key]; i != nil {

@@ -18,7 +18,7 @@ func TestResumedItemIsNotReportedAsSuspended(t *testing.T) {
 	}{
 		{&pb.Fate{State: pb.Fate_SUSPENDED}, 1, "which is suspended"},
 		{&pb.Fate{State: pb.Fate_INTENDED, Recall: true}, 0, "which was resumed"},
-		{&pb.Fate{State: pb.Fate_SETTLED}, 0, waitsForTurn},
+		{&pb.Fate{State: pb.Fate_SETTLED}, 0, waitsForTurn.Text},
 	} {
 		s.SetFate(s.source[0], c.fate, false)
 		s.list()

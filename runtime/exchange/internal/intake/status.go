@@ -2,10 +2,13 @@ package intake
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -19,6 +22,8 @@ type status struct {
 	blockedSince  time.Time // since when waiting messages keep other ports from their turn
 	pollStarted   bool
 	pollCompleted bool
+	listedAll     bool           // the latest listing had every item
+	sourceError   reasons.Reason // as the handler reported it
 }
 
 // stateChanged handles the handler's report about its source.
@@ -46,6 +51,7 @@ func (m *Machine) stateChanged(s *adapterpb.EndpointState) {
 	}
 	m.Progress.endpointState = state
 	m.Progress.lastError = s.GetError().GetText()
+	m.Progress.sourceError = reasons.OfFailure(s.GetError().GetCode(), "", s.GetError().GetText())
 	if state == "idle" { // only this state carries notes, so the others leave the note in place
 		m.Progress.note = m.Progress.lastError
 		m.Progress.lastError = ""
@@ -75,12 +81,12 @@ func (s *status) Note(name string, err error) {
 // counts only while it is in flight, because another consumer may get it afterward.
 func (m *Machine) noteWaiting(c items.Candidate, port string) {
 	if c.Kind != items.Awaited && !isDecided(m.Fates.byKey[c.Key()]) {
-		m.Backlog.setReason(m.Backlog.add(c.Key(), c.Item), "waiting for send port "+port)
+		m.Backlog.setReason(m.Backlog.add(c.Key(), c.Item), reasons.Reason{Code: reasons.Port, Subject: port, Text: "waiting for send port " + port})
 	}
 }
 
 // NoteUndelivered records why an item in flight has failed.
-func (m *Machine) NoteUndelivered(item *adapterpb.Item, why string) {
+func (m *Machine) NoteUndelivered(item *adapterpb.Item, why reasons.Reason) {
 	if !isDecided(m.Fates.byKey[item.GetKey()]) {
 		i := m.Backlog.add(item.GetKey(), item)
 		i.failed = m.cfg.Now()
@@ -107,14 +113,19 @@ func (m *Machine) Status() apitypes.LocationStatus {
 	}
 	if !m.Holds.stopped && open {
 		s.Left = m.Backlog.summary()
+		s.Broker = m.Backlog.broker.summary()
 	}
+	s.BacklogUnknown = !m.knowsBacklog()
+	s.PickedUp, s.WaitingFor = m.countPickedUp()
+	coded := t.sourceError
 	if reason := m.blockedReason(); reason != "" {
 		s.State = "backing-off"
 		s.LastError = reason
 	}
-	if state, lastError, paused := m.outage.describe(); paused {
+	if state, why, paused := m.outage.describe(); paused {
 		s.State = state
-		s.LastError = lastError
+		s.LastError = why.Text
+		coded = why
 	}
 	switch held := m.Holds.reason(); {
 	case m.Holds.IsRestored():
@@ -133,13 +144,60 @@ func (m *Machine) Status() apitypes.LocationStatus {
 	case m.cfg.Timetable.Next != nil && s.State == "stopped":
 		s.State = "idle" // waiting for its next scheduled poll
 	}
-	if s.LastError == "" {
+	if s.LastError != coded.Text { // another error has taken its place
+		coded = reasons.Reason{}
+	}
+	if s.LastError != "" {
+		s.ErrorCode = cmp.Or(coded.Code, reasons.Other)
+		s.ErrorSubject = coded.Subject
+	} else {
 		s.Note = t.note
 		if s.State != "stopped" { // a stopped location with an error counts as blocked
 			s.LastError = t.note
 		}
 	}
 	return s
+}
+
+// knowsBacklog reports whether the source has told how many items wait there now.
+func (m *Machine) knowsBacklog() bool {
+	switch {
+	case m.cfg.Listens:
+		return true
+	case !m.Holds.IsReceiving(), m.Progress.endpointState == "backing-off", m.schedule.pollFailed:
+		return false
+	case m.Backlog.broker.report != nil:
+		return !m.schedule.paused
+	}
+	return m.Progress.listedAll
+}
+
+// countPickedUp counts the undelivered items whose ports are known, in total and by port.
+func (m *Machine) countPickedUp() (total int, byPort map[string]int) {
+	byPort = map[string]int{}
+	for port, q := range m.Queues.byPort {
+		if q.parkedItems > 0 {
+			byPort[port] = q.parkedItems
+		}
+	}
+	total = len(m.Parking.parked)
+	for key := range m.flights.byKey {
+		var ports []string
+		if f := m.Fates.Of(key); f.GetState() == pb.Fate_INTENDED {
+			ports = slices.Clone(f.AwaitedPorts())
+		}
+		if item := m.Queues.loaded[key]; item != nil { // a delivery may skip the ledger
+			for ticket := range item.entries {
+				ports = append(ports, ticket.Port)
+			}
+		}
+		slices.Sort(ports)
+		for _, port := range slices.Compact(ports) {
+			byPort[port]++
+		}
+		total += min(len(ports), 1)
+	}
+	return total, byPort
 }
 
 // describeHold returns the state and the error of a location that is held in the ledger.

@@ -3,7 +3,7 @@ package intake
 import (
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/contract/leftout"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -61,7 +61,7 @@ func (t *fateTable) Undecided(listed []SourceItem) (undecided []SourceItem) {
 // LeftOut returns the wanted entries that a survey does not include.
 func (l *backlog) LeftOut() (all []apitypes.Left) {
 	for _, g := range l.reported {
-		if !g.GetUnwanted() && !leftout.IsUnstable(g.GetReason()) {
+		if !g.GetUnwanted() && g.GetCode() != reasons.Unstable {
 			all = append(all, describeGroup(g))
 		}
 	}

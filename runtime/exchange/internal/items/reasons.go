@@ -1,52 +1,33 @@
 package items
 
 import (
-	"strings"
-
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Do not change these strings. Earlier versions wrote them to the ledger, and the code compares
-// stored reasons with them.
-const (
-	// ReasonGone is the suspension reason for an item that left its source undelivered.
-	ReasonGone = "it is not at the source any more, and not every port has confirmed it: look at the destination"
-	// ReasonLeftOut is the suspension reason for an unlisted item that predates the location's
-	// settings.
-	ReasonLeftOut = "it is not listed any more, and not every port has confirmed it: it is gone, or the location's settings of today leave it out; " +
-		"resume it when they take it again, or look at the destination and discard it"
-	// ReasonSuffixGone is appended to a suspended item's reason when the item leaves its source.
-	ReasonSuffixGone = "; it is not listed at its source any more"
-	// reasonPrefixKept starts the suspension reason for an item whose content is on another node's disk.
-	reasonPrefixKept = "its source does not have it any more, and its content is kept on "
-	// reasonSenderLeft is the suspension reason for an unfinished request without its content.
-	reasonSenderLeft = "the sender got no answer and has not repeated the request, and some ports may have the message; " +
-		"ask the sender to repeat it, or check the destination and discard it"
-)
+// Suspension returns the change that suspends an item, for a ledger of the given version.
+func Suspension(why reasons.Reason, version uint32) *pb.Suspend {
+	s := &pb.Suspend{Reason: why.String()}
+	if version >= ledger.VersionOfReasons {
+		s.Code = &pb.ReasonCode{Code: why.Code, Subject: why.Subject, Unlisted: why.Unlisted}
+	}
+	return s
+}
 
 // MissingReason returns the suspension reason for an item whose content is neither at the source
 // nor on this node.
-func MissingReason(f *pb.Fate) string {
+func MissingReason(f *pb.Fate) reasons.Reason {
 	switch {
 	case f.GetKeptOn() == "" && f.GetRequest() != nil:
-		return reasonSenderLeft
+		return reasons.Reason{Code: reasons.SenderLeft, Text: reasons.SenderLeftText}
 	case f.GetKeptOn() == "":
-		return ReasonGone
+		return reasons.Reason{Code: reasons.Gone, Text: reasons.GoneText}
 	}
-	return reasonPrefixKept + f.GetKeptOn() + ": delivery resumes automatically when that node owns the location again; " +
+	text := reasons.StrandedPrefix + f.GetKeptOn() + ": delivery resumes automatically when that node owns the location again; " +
 		"if its data directory was lost or restored from a backup, check the destinations, discard the message, and submit the content again"
-}
-
-// LacksContent reports whether missing content was the only reason for a suspension.
-func LacksContent(reason string) bool {
-	reason = strings.TrimSuffix(reason, ReasonSuffixGone)
-	return reason == ReasonGone || reason == ReasonLeftOut || reason == reasonSenderLeft || strings.HasPrefix(reason, reasonPrefixKept)
+	return reasons.Reason{Code: reasons.Stranded, Subject: f.GetKeptOn(), Text: text}
 }
 
 // AwaitsContent reports whether an item is suspended only because its content was unavailable.
-func AwaitsContent(f *pb.Fate) bool {
-	return f.GetState() == pb.Fate_SUSPENDED && LacksContent(f.GetReason())
-}
-
-// UnreadablePrefix starts the reason of an item that its source has failed to read.
-const UnreadablePrefix = "cannot read the item: "
+func AwaitsContent(f *pb.Fate) bool { return f.Suspension().LacksContent() }

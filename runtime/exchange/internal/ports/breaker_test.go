@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -92,7 +93,7 @@ func TestPausedLoginHasOnlyOneRetryTime(t *testing.T) {
 	p := NewSet(map[string]Policy{"out": {}}).Get("out")
 	p.Breaker.Report(&Attempts{}, ErrInterrupted, time.Now())
 	for text, want := range map[string]bool{"connection refused": true, "530; logins are paused until 12:00:00 UTC": false} {
-		p.lastError = text
+		p.lastError = reasons.OfFailure("", "", text)
 		if got := !p.State("out").RetryAt.IsZero(); got != want {
 			t.Errorf("%q: has a retry time: got %v, want %v", text, got, want)
 		}

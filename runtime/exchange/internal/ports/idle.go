@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -32,7 +33,7 @@ func (p *Port) CheckIdle(ctx context.Context, caller Caller, t ownership.Tenure,
 	if p.Breaker.endCheck(began, err, time.Now()) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.lastError = ""
+		p.lastError = reasons.Reason{}
 	}
 }
 

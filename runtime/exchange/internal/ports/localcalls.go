@@ -36,7 +36,7 @@ func (p *Local) Call(ctx context.Context, r Request) (reply Reply, err error) {
 	p.mu.Unlock()
 	switch {
 	case port == nil:
-		err = Unreachable("send port %s is not running on this node", name)
+		err = NotRunning("send port %s is not running on this node", name)
 	case port.can.supports(r.Op):
 		if r.Op == OpStage || r.Op == OpMark {
 			p.beginStaging(port, &r)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -26,6 +27,9 @@ type AdapterError struct {
 
 func (e *AdapterError) Error() string { return e.Text }
 
+// ReasonCode classifies an error that came without a code.
+func (e *AdapterError) ReasonCode() string { return reasons.OfFailure("", "", e.Text).Code }
+
 // SizeError means that the destination rejected a message as too large.
 type SizeError struct {
 	*AdapterError
@@ -42,6 +46,10 @@ type detailedError struct {
 
 func (e *detailedError) Unwrap() error { return e.AdapterError }
 
+func (e *detailedError) ReasonCode() string {
+	return reasons.OfFailure(e.wire.GetCode(), "", e.Text).Code
+}
+
 // ErrorOf converts an adapter's error. It returns nil if e is nil.
 func ErrorOf(e *adapterpb.Error) error {
 	if e == nil {
@@ -52,7 +60,7 @@ func ErrorOf(e *adapterpb.Error) error {
 		return &SizeError{err, e.GetLargest()}
 	}
 	switch {
-	case e.GetUnreached(), e.GetUnanswered(), e.GetThrottled(), e.GetNotSent(), e.GetCheck() != adapterpb.Error_CHECK_NONE:
+	case e.GetCode() != "", e.GetUnreached(), e.GetUnanswered(), e.GetThrottled(), e.GetNotSent(), e.GetCheck() != adapterpb.Error_CHECK_NONE:
 		return &detailedError{err, e}
 	}
 	return err
@@ -85,6 +93,11 @@ var ErrInterrupted = errors.New("interrupted")
 // Unreachable returns the error for a port that is temporarily unavailable within the cluster.
 func Unreachable(format string, args ...any) error {
 	return ErrorOf(&adapterpb.Error{Kind: adapterpb.Error_DISCONNECTED, Text: fmt.Sprintf(format, args...), Unreached: true})
+}
+
+// NotRunning is Unreachable for a port that has not opened.
+func NotRunning(format string, args ...any) error {
+	return ErrorOf(&adapterpb.Error{Kind: adapterpb.Error_DISCONNECTED, Code: reasons.PortNotRunning, Text: fmt.Sprintf(format, args...), Unreached: true})
 }
 
 // KindOf returns the kind of an adapter's error. Any other error is retryable.

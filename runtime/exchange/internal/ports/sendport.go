@@ -5,13 +5,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/logins"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 )
 
 // State is the state of sending through one port, as seen by one exchange.
 type State struct {
-	Name, LastError string
-	Sent            uint64
+	Name, LastError, ErrorCode string
+	Sent                       uint64
 	// PossibleDuplicates counts the messages that were resent although they may already have
 	// arrived.
 	PossibleDuplicates uint64
@@ -107,7 +107,7 @@ type Port struct {
 	Largest atomic.Int64
 
 	mu        sync.Mutex
-	lastError string
+	lastError reasons.Reason
 }
 
 // State returns the state of the port. Retrying omits the messages in the locations' queues.
@@ -117,8 +117,9 @@ func (p *Port) State(name string) State {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.Name = name
-	s.LastError = p.lastError
-	if logins.SaysPaused(s.LastError) {
+	s.LastError = p.lastError.Text
+	s.ErrorCode = p.lastError.Code
+	if s.ErrorCode == reasons.LoginPaused {
 		s.RetryAt = time.Time{} // no trial reaches the server before the time in the error
 	}
 	s.Sent = p.sent.Load()
@@ -136,7 +137,7 @@ func (p *Port) Reset() {
 func (p *Port) Failed(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.lastError = err.Error()
+	p.lastError = reasons.OfError(err)
 }
 
 // Succeeded counts a message that has arrived.
@@ -144,7 +145,7 @@ func (p *Port) Succeeded() {
 	p.sent.Add(1)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.lastError = ""
+	p.lastError = reasons.Reason{}
 }
 
 // IsPaused reports whether the port is stopped or outside its window.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -27,6 +28,8 @@ func (p *Local) noteAnswerLocked(port *localPort, m *adapterpb.FromAdapter) {
 	sent := err == nil && m.GetSent() != nil // other calls may succeed without a connection
 	switch {
 	case sent, err.GetThrottled(), err.GetCheck() == adapterpb.Error_CHECK_PASSED, isClosed(port.removed):
+		delete(p.stalls, port)
+	case reasons.CodeOf(ErrorOf(err)) == reasons.LoginPaused: // another node would repeat the refused login
 		delete(p.stalls, port)
 	case err.GetKind() == adapterpb.Error_DISCONNECTED, err.GetCheck() == adapterpb.Error_CHECK_FAILED:
 		now := time.Now()
