@@ -82,6 +82,9 @@ func (i *importer) importAll(ctx context.Context, storage queueserver.Storage) e
 	}
 	for _, s := range manifest.Streams[i.imported:] {
 		i.progress(fmt.Sprintf("%d of %d streams are done", i.imported, len(manifest.Streams)))
+		if !storage.Source().WasUsed() { // the dump is from a backup, not from surviving replicas
+			queuestore.MarkRestored(&s.Config, s.State.LastSeq)
+		}
 		if err := i.importStream(ctx, storage.Dump(), s); err != nil {
 			return fmt.Errorf("import %s: %w", s.Config.Name, err)
 		}

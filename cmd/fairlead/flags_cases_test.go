@@ -50,6 +50,7 @@ var cannedAnswers = map[string]string{
 
 	"GET /v1/locations/supplier-orders/traffic":         cannedTraffic,
 	"GET /v1/ports/erp/traffic":                         cannedTraffic,
+	"GET /v1/locations/supplier-orders/release-plan":    `{"location": "supplier-orders"}`,
 	"GET /v1/locations/supplier-orders/release-preview": `{"location": "supplier-orders", "count": 1, "removed": 1}`,
 }
 
@@ -173,7 +174,7 @@ var flagCases = []flagCase{
 	{command: "alert mute", args: "port erp --for=1h", effects: map[string]string{"--reason=work": `"reason":"work"`}},
 	{command: "counter set", args: "file 7", effects: map[string]string{"--key=acme": `"key":"acme"`, "--force": `"force":true`}},
 	{command: "counter forget", args: "file", effects: map[string]string{"--key=acme": `"key":"acme"`}},
-	{command: "location release", args: "supplier-orders", effects: map[string]string{"--as=delivered": "release-as-delivered"}},
+	{command: "location release", args: "supplier-orders", effects: map[string]string{"--as=delivered": "release-as-delivered", "--stopped-at=2026-03-29T14:05:00Z": "stopped_at="}},
 	{command: "location release", args: "supplier-orders --as=delivered", effects: map[string]string{"--dry-run": "!POST", "--yes": "!without confirmation"}},
 	{command: "location release", args: "--as=new", effects: map[string]string{"--all": "GET /v1/"}},
 	{command: "token create", args: "ci --role=operator", effects: map[string]string{

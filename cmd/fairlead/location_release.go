@@ -4,13 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 const (
@@ -20,11 +23,20 @@ const (
 	releaseListers = 16
 )
 
+// The values of --as.
+const (
+	asNew       = "new"
+	asDelivered = "delivered"
+)
+
+var releaseActions = map[string]string{asNew: api.LocationAsNew, asDelivered: api.LocationAsDelivered}
+
 // locationRelease is the command line of `location release`.
 type locationRelease struct {
 	c             *cli
 	as            string
 	all, dry, yes bool
+	stopped       timeFlag
 }
 
 func newLocationReleaseCommand(c *cli) *cobra.Command {
@@ -34,22 +46,30 @@ func newLocationReleaseCommand(c *cli) *cobra.Command {
 		Short: "Release held locations",
 		Long: `Release held locations. A location is held when Fairlead cannot tell which items at its source
 have been delivered: after a restore, after a deployment changes how its items are identified, or
-until start: new has skipped the old items. Decide how to treat the unknown items:
+until start: new has skipped the old items. A release never removes an item that it has not sent.
 
-  --as new        Send them. Use this if none of them has been delivered, or if
-                  delivered items are gone from the source.
-  --as delivered  Do not send them. They are deleted, moved or kept, as after a delivery.
-                  A location held by start: new always keeps them.
-                  Items that arrive later are sent.
+After a restore, give the time at which the old cluster stopped. Items that arrived later are new.
+The others are in doubt: each is checked at its destination, and if that is inconclusive, the
+port's in_doubt setting decides. If you are unsure of the time, choose a later one.
 
-Treating items as delivered cannot be undone, so the command lists them first. On a terminal it
-asks for confirmation; in a script it continues. --dry-run only lists them.`,
-		Example: `  fairlead location release supplier-orders --as new
+For other holds, or if you know better, decide with --as:
+
+  --as new        Send the items without a check. Queued messages and batches from
+                  a backup are still in doubt.
+  --as delivered  Do not send them. Items that the location keeps count as delivered, and
+                  those that it would delete or move are suspended. With --stopped-at,
+                  this applies only to the items that arrived until then.
+
+Except with --as new, the command lists the items first. On a terminal it asks for confirmation;
+in a script it continues. --dry-run only lists them.`,
+		Example: `  fairlead location release --all --stopped-at "2026-03-29 14:05"
+  fairlead location release supplier-orders --as new
   fairlead location release --all --as delivered --dry-run`,
 		ValidArgsFunction: c.complete(locationNames),
 		RunE:              r.run,
 	}
 	cmd.Flags().StringVar(&r.as, "as", "", "how to treat the items at the source: new or delivered")
+	cmd.Flags().Var(&r.stopped, "stopped-at", "when the old cluster stopped, as a time or a duration ago (default: the time of the restore)")
 	cmd.Flags().BoolVar(&r.all, "all", false, "release all held locations")
 	cmd.Flags().BoolVar(&r.dry, "dry-run", false, "only list the items that would be affected")
 	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask for confirmation")
@@ -58,14 +78,18 @@ asks for confirmation; in a script it continues. --dry-run only lists them.`,
 }
 
 func (r *locationRelease) run(cmd *cobra.Command, names []string) error {
-	action := map[string]string{"new": api.LocationAsNew, "delivered": api.LocationAsDelivered}[r.as]
 	switch {
-	case action == "":
-		return &usageError{errors.New("specify --as new or --as delivered")}
+	case r.as != "" && releaseActions[r.as] == "":
+		return &usageError{errors.New("--as must be new or delivered")}
+	case r.as == asNew && r.usesStopTime():
+		return &usageError{errors.New("--as new ignores when items arrived; remove it or --stopped-at")}
 	case r.all != (len(names) == 0):
 		return &usageError{errors.New("specify either location names or --all")}
 	}
-	if r.dry || action == api.LocationAsDelivered {
+	if err := r.askStopTime(cmd.Context()); err != nil {
+		return err
+	}
+	if r.dry || r.as != asNew {
 		var proceed bool
 		var err error
 		if names, proceed, err = r.review(cmd, names); err != nil || !proceed {
@@ -74,7 +98,7 @@ func (r *locationRelease) run(cmd *cobra.Command, names []string) error {
 	}
 	return callNode(r.c, cmd, changeTimeout,
 		func(ctx context.Context, n *api.Client) ([]api.LocationStatus, error) {
-			return release(ctx, n, names, action)
+			return r.release(ctx, n, names)
 		},
 		func(p *page, released []api.LocationStatus) {
 			for i := range released {
@@ -83,11 +107,34 @@ func (r *locationRelease) run(cmd *cobra.Command, names []string) error {
 		})
 }
 
+// usesStopTime reports whether the release depends on when the old cluster stopped.
+func (r *locationRelease) usesStopTime() bool { return r.as == "" || !time.Time(r.stopped).IsZero() }
+
+func (r *locationRelease) askStopTime(ctx context.Context) error {
+	decided := r.as != "" || !time.Time(r.stopped).IsZero()
+	if decided || r.yes || !r.c.canPrompt() {
+		return nil
+	}
+	now := time.Now()
+	question := fmt.Sprintf("When did the old cluster stop? Enter a time in %s, such as %s, or nothing if you are unsure: ", now.Format("MST"), now.Format("2006-01-02 15:04"))
+	if err := r.show(nil, 0, question); err != nil {
+		return err
+	}
+	answer, err := r.c.readAnswer(ctx)
+	if err != nil || answer == "" {
+		return err
+	}
+	if err := r.stopped.Set(answer); err != nil {
+		return &usageError{fmt.Errorf("the time %w", err)}
+	}
+	return nil
+}
+
 // review shows the affected items, and returns the locations to release.
 func (r *locationRelease) review(cmd *cobra.Command, names []string) (_ []string, proceed bool, err error) {
 	previews, err := r.preview(cmd, names)
 	switch {
-	case r.dry && err != nil:
+	case r.dry && err != nil, isBadRequest(err):
 		return nil, false, err
 	case r.dry:
 		return nil, false, r.c.print(previews, func(p *page) { r.render(p, previews, api.MaxReleaseItems) })
@@ -112,20 +159,17 @@ func (r *locationRelease) confirm(cmd *cobra.Command, shown []api.ReleasePreview
 		names = append(names, shown[i].Location)
 	}
 	if len(names) == 0 {
-		r.c.warnf("No locations are held")
+		r.c.warnf("%s", r.noneHeld())
 		return nil, false, nil
 	}
+	if r.as == "" { // items that arrive meanwhile are sent, so they need no further approval
+		err := r.approve(cmd.Context(), shown, "Release "+plural(len(names), "location")+"? [y/N] ")
+		return names, err == nil, err
+	}
 	for countItems(shown) > 0 {
-		question := fmt.Sprintf("Treat %s as delivered, without sending? This cannot be undone. [y/N] ", plural(countItems(shown), "item"))
-		if err := r.show(shown, releaseShown, question); err != nil {
+		question := fmt.Sprintf("Treat %s as delivered, without sending? This cannot be undone. [y/N] ", plural(r.countUnsent(shown), "item"))
+		if err := r.approve(cmd.Context(), shown, question); err != nil {
 			return nil, false, err
-		}
-		answer, err := r.c.readAnswer(cmd.Context())
-		if err != nil {
-			return nil, false, fmt.Errorf("%w: nothing was released", err)
-		}
-		if answer = strings.ToLower(answer); answer != "y" && answer != "yes" {
-			return nil, false, errors.New("nothing was released") // a script must not continue as if it had been
 		}
 		now, err := r.preview(cmd, names)
 		if err != nil {
@@ -138,6 +182,21 @@ func (r *locationRelease) confirm(cmd *cobra.Command, shown []api.ReleasePreview
 		shown = now
 	}
 	return names, true, nil
+}
+
+// approve returns an error unless the user agrees.
+func (r *locationRelease) approve(ctx context.Context, shown []api.ReleasePreview, question string) error {
+	if err := r.show(shown, releaseShown, question); err != nil {
+		return err
+	}
+	answer, err := r.c.readAnswer(ctx)
+	if err != nil {
+		return fmt.Errorf("%w: nothing was released", err)
+	}
+	if answer = strings.ToLower(answer); answer != "y" && answer != "yes" {
+		return errors.New("nothing was released") // a script must not continue as if it had been
+	}
+	return nil
 }
 
 // preview lists the sources of the named locations, or of all held ones. It returns the previews
@@ -159,13 +218,20 @@ func (r *locationRelease) preview(cmd *cobra.Command, names []string) ([]api.Rel
 	listers.SetLimit(releaseListers)
 	for i, name := range names {
 		listers.Go(func() error {
-			results[i], errs[i] = client.PreviewRelease(ctx, name)
+			if r.usesStopTime() {
+				results[i], errs[i] = client.PlanRelease(ctx, name, time.Time(r.stopped))
+			} else {
+				results[i], errs[i] = client.PreviewRelease(ctx, name)
+			}
 			return nil
 		})
 	}
 	_ = listers.Wait() // the errors are in errs
 	previews := []api.ReleasePreview{}
 	for i := range names {
+		if isBadRequest(errs[i]) { // the same for all locations
+			return nil, errs[i]
+		}
 		if errs[i] == nil {
 			previews = append(previews, *results[i])
 		} else if all && isNotHeld(errs[i]) {
@@ -184,36 +250,6 @@ func (r *locationRelease) show(previews []api.ReleasePreview, limit int, questio
 	p.WriteString(question)
 	_, err := r.c.stderr().Write(p.Bytes())
 	return err
-}
-
-func (r *locationRelease) render(p *page, previews []api.ReleasePreview, limit int) {
-	if len(previews) == 0 {
-		p.linef(plain, "No locations are held")
-	}
-	for _, v := range previews {
-		title := fmt.Sprintf("%s: %s to send", v.Location, plural(v.Count, "item"))
-		if r.as == "delivered" {
-			title = fmt.Sprintf("%s: %s to treat as delivered, %d of them to delete or move", v.Location, plural(v.Count, "item"), v.Removed)
-		}
-		var rows [][]cell
-		for _, item := range v.Items[:min(len(v.Items), limit)] {
-			size, after := "", cell{"deleted or moved", warn}
-			if item.Size >= 0 {
-				size = formatBytes(item.Size)
-			}
-			if item.Kept {
-				after = cell{text: "kept"}
-			}
-			rows = append(rows, []cell{{text: item.Name}, {text: size}, after})
-		}
-		p.section(title, []string{"ITEM", "SIZE", "AT-SOURCE"}, rows)
-		if more := v.Count - len(rows); more > 0 {
-			p.linef(dim, "and %d more; --dry-run lists up to %d", more, api.MaxReleaseItems)
-		}
-		for _, left := range v.LeftOut {
-			p.linef(warn, "Not included, and sent when ready: %s such as %s (%s)", plural(left.Count, "file"), strings.Join(left.Names, ", "), left.Reason)
-		}
-	}
 }
 
 func countItems(previews []api.ReleasePreview) (n int) {
@@ -240,8 +276,13 @@ func isNotHeld(err error) bool {
 	return errors.As(err, &p) && p.Type == api.TypeConflict
 }
 
+func isBadRequest(err error) bool {
+	p, ok := errors.AsType[*api.Problem](err)
+	return ok && p.Status == http.StatusBadRequest
+}
+
 // release releases the named locations, or all that are held.
-func release(ctx context.Context, n *api.Client, names []string, action string) ([]api.LocationStatus, error) {
+func (r *locationRelease) release(ctx context.Context, n *api.Client, names []string) ([]api.LocationStatus, error) {
 	all := len(names) == 0
 	names, err := namedOrAll(ctx, n, names)
 	if err != nil {
@@ -249,7 +290,7 @@ func release(ctx context.Context, n *api.Client, names []string, action string) 
 	}
 	released := []api.LocationStatus{}
 	for _, name := range names {
-		l, err := n.SetLocation(ctx, name, action)
+		l, err := r.releaseOne(ctx, n, name)
 		if all && isNotHeld(err) {
 			continue
 		}
@@ -259,4 +300,11 @@ func release(ctx context.Context, n *api.Client, names []string, action string) 
 		released = append(released, *l)
 	}
 	return released, nil
+}
+
+func (r *locationRelease) releaseOne(ctx context.Context, n *api.Client, name string) (*api.LocationStatus, error) {
+	if r.usesStopTime() {
+		return n.Release(ctx, name, apitypes.ReleaseRequest{StoppedAt: time.Time(r.stopped), Delivered: r.as == asDelivered})
+	}
+	return n.SetLocation(ctx, name, releaseActions[r.as])
 }

@@ -7,8 +7,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // heldNode has a held location whose file count changes between listings.
@@ -18,6 +20,7 @@ type heldNode struct {
 	heldMu   sync.Mutex
 	counts   []int // the last one repeats; -1 is a failure
 	released bool
+	stopped  time.Time
 }
 
 func (n *heldNode) PreviewRelease(_ context.Context, location string) (*api.ReleasePreview, error) {
@@ -57,7 +60,7 @@ func TestReleaseAsDeliveredAsksFirst(t *testing.T) {
 		"a file arrives meanwhile": {[]int{2, 3}, []string{"y\n", "n\n"}, "", false, "payment-3"},
 		"no listing":               {[]int{-1}, []string{"y\n"}, "", false, "--yes to release without listing"},
 		"--yes":                    {[]int{2}, []string{"n\n"}, "--yes", true, "payment-2"},
-		"--dry-run":                {[]int{2}, nil, "--dry-run", false, "2 of them to delete or move"},
+		"--dry-run":                {[]int{2}, nil, "--dry-run", false, "2 of them to suspend"},
 		"script":                   {[]int{2}, nil, "", true, "payment-2"},
 		"script without a listing": {[]int{-1}, nil, "", true, "the share is not mounted"},
 	} {
@@ -71,6 +74,31 @@ func TestReleaseAsDeliveredAsksFirst(t *testing.T) {
 				t.Errorf("released: %t, exit status %d, want %t and %q in:\n%s%s", node.released, r.code, tt.released, tt.says, r.out, r.err)
 			}
 		})
+	}
+}
+
+func (*heldNode) PlanRelease(_ context.Context, location string, _ time.Time) (*api.ReleasePreview, error) {
+	return &api.ReleasePreview{Location: location, Count: 3, InDoubt: 2, Unaffected: 7}, nil
+}
+
+func (n *heldNode) Release(ctx context.Context, name string, r apitypes.ReleaseRequest) (*api.LocationStatus, error) {
+	n.heldMu.Lock()
+	n.stopped = r.StoppedAt
+	n.heldMu.Unlock()
+	return n.SetLocation(ctx, name, "")
+}
+
+func TestReleaseAsksOnceWhenTheOldClusterStopped(t *testing.T) {
+	stopped := time.Date(2026, 3, 29, 14, 5, 0, 0, time.UTC)
+	for answer, want := range map[string]time.Time{"y\n": stopped, "n\n": {}} {
+		node := &heldNode{fakeNode: healthyNode()}
+		env := environment{in: lineByLine(stopped.Format(time.RFC3339)+"\n", answer), terminal: true, keyboard: true}
+		r := fairleadIn(t, env, "location", "release", "orders", "invoices", "--address", serve(t, node))
+		node.heldMu.Lock()
+		if !node.stopped.Equal(want) || !strings.Contains(r.err, "invoices: 1 item to send, 2 to check first, 7 to leave alone") {
+			t.Errorf("after %q, the node got the time %v, want %v:\n%s", answer, node.stopped, want, r.err)
+		}
+		node.heldMu.Unlock()
 	}
 }
 

@@ -245,7 +245,7 @@ func (r *restored) table(p *page) {
 		p.linef(warn, "These tokens work even if they were revoked after the backup. Revoke them again with `fairlead token revoke NAME`.")
 	}
 	p.WriteByte('\n')
-	p.linef(plain, "Start the node and repeat the deployments made after the backup. Locations are held until you release them: see `fairlead status`.")
+	p.linef(plain, "Start the nodes and repeat the deployments made after the backup. Locations are held until you run `fairlead location release --all`.")
 }
 
 // restore writes the backup to the node's empty disk.

@@ -120,7 +120,7 @@ func (b backup) restoreQueues(ctx context.Context, cfg *config.Node) (queuePlan,
 	p := importPlan(cfg.Node.Name, streams, missing)
 	if len(p.queues) > 0 {
 		p.notes = append(p.notes, importNote,
-			"Messages that left these queues after the backup are back in them. Check their destinations before you release the locations.")
+			"Messages that left these queues after the backup are back in them, so all their messages are in doubt.")
 	}
 	return p, storage.Stage(dump)
 }

@@ -95,7 +95,7 @@ func TestReleaseAsDeliveredCoversAllSourceItems(t *testing.T) {
 	m.AwaitOutput("keeps: 0 items", dryRun...)
 
 	deletes.put("d1")
-	if printed := m.Run(dryRun...); !strings.Contains(printed, "deletes: 1 item to treat as delivered, 1 of them to delete or move") || !strings.Contains(printed, "d1") {
+	if printed := m.Run(dryRun...); !strings.Contains(printed, "deletes: 1 item to treat as delivered, 1 of them to suspend") || !strings.Contains(printed, "d1") {
 		t.Errorf("the dry run prints:\n%s", printed)
 	}
 	deletes.has("d1")
@@ -109,5 +109,5 @@ func TestReleaseAsDeliveredCoversAllSourceItems(t *testing.T) {
 	keeps.put("k2")
 	deletes.put("d3")
 	out.counts(map[string]int{"k2": 1, "d3": 1})
-	deletes.has()
+	deletes.has("d1", "d2")
 }

@@ -3,6 +3,7 @@ package operations
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -56,7 +57,7 @@ func TestRestoreCausesNoDuplicates(t *testing.T) {
 	m.startHeld()
 	m.AwaitOutput("location keeps is not receiving", "status")
 	m.AwaitOutput("the ledger was restored from the backup of", "status")
-	m.AwaitOutput("fairlead location release deletes --as new", "status")
+	m.AwaitOutput("fairlead location release --all", "status")
 	m.AwaitOutput("partner", "secret", "list")
 
 	m.Run("location", "release", "deletes", "--as", "new")
@@ -80,14 +81,21 @@ func TestRestoreCausesNoDuplicates(t *testing.T) {
 	}
 }
 
-// If a location deletes files after delivery, it also deletes files that are released as delivered.
-func TestItemsReleasedAsDeliveredAreRemoved(t *testing.T) {
+// A file that is released as delivered stays at its source until an operator discards it.
+func TestReleaseAsDeliveredRemovesNothing(t *testing.T) {
+	t.Parallel()
+	shared := strings.NewReplacer("clustered: true", "clustered: false", "DIR/deletes,", "DIR/deletes, claim: true,", "after_delivery: keep", "claim: true")
+	t.Run("clustered", func(t *testing.T) { releaseAsDelivered(t, keepAndDelete) })
+	t.Run("on every node", func(t *testing.T) { releaseAsDelivered(t, shared.Replace(keepAndDelete)) })
+}
+
+func releaseAsDelivered(t *testing.T, deployment string) {
 	t.Parallel()
 	m := newMachine(t)
 	m.Init("edi")
 	m.startHealthy()
 	keeps, deletes, out := m.folder("keeps"), m.folder("deletes"), m.folder("out")
-	m.deploy(keepAndDelete)
+	m.deploy(deployment)
 	keeps.put("k1")
 	out.counts(map[string]int{"k1": 1})
 	m.Run("backup", "edi.age")
@@ -100,7 +108,11 @@ func TestItemsReleasedAsDeliveredAreRemoved(t *testing.T) {
 	m.startHeld()
 	m.AwaitOutput("location deletes is not receiving", "status")
 	m.Run("location", "release", "deletes", "keeps", "--as", "delivered")
-	deletes.has()
+	m.AwaitOutput("deletes: existing items were marked as delivered", "events")
 	deletes.put("d2")
 	out.counts(map[string]int{"k1": 1, "d2": 1})
+	deletes.has("d1")
+	m.AwaitOutput("d1", "message", "list", "--state", "suspended")
+	m.Run("message", "discard", "--all", "--yes")
+	deletes.has()
 }

@@ -150,11 +150,12 @@ func (a *application) collect() {
 		}
 		arrivals, err := p.take()
 		must(a.t, err)
-		if p.Batch != nil {
-			arrivals = splitRows(arrivals)
-		}
 		for _, arrived := range arrivals {
-			a.oracle.received(p.name, arrived)
+			if p.Batch != nil {
+				a.oracle.receivedBatch(p.name, splitRows([]arrival{arrived}))
+			} else {
+				a.oracle.received(p.name, arrived)
+			}
 		}
 	}
 }

@@ -237,6 +237,7 @@ func restoreBackup(t *testing.T, w *week) {
 		must(t, n.Kill())
 		must(t, os.RemoveAll(filepath.Join(n.Dir, "data")))
 	}
+	stopped := time.Now().Format(time.RFC3339Nano)
 	w.each(t, "after the loss", func(a *application) { a.send(3) })
 
 	cli.Run("restore", "week.age", "--passphrase-file", "passphrase", "-c", filepath.Join(w.cluster.Nodes[0].Dir, "node.yaml"))
@@ -251,5 +252,5 @@ func restoreBackup(t *testing.T, w *week) {
 			cli.Run("counter", "release", counter)
 		}
 	}
-	cli.Run("location", "release", "--all", "--as", "new")
+	cli.Run("location", "release", "--all", "--stopped-at", stopped)
 }

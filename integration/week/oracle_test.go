@@ -74,6 +74,18 @@ func (o *oracle) received(port string, a arrival) {
 	}
 }
 
+// receivedBatch records the rows of one file. A file that has only repeats is one duplicate, which needs
+// one report. In any other file, each repeated row needs its own.
+func (o *oracle) receivedBatch(port string, rows []arrival) {
+	isNew := func(row arrival) bool { return len(o.arrivals[output{port, normalize(row.content)}]) == 0 }
+	if !slices.ContainsFunc(rows, isNew) {
+		o.excused[port] += len(rows) - 1
+	}
+	for _, row := range rows {
+		o.received(port, row)
+	}
+}
+
 // missing reports whether a destination still lacks an item.
 func (o *oracle) missing(it *item) bool {
 	return !it.superseded && slices.ContainsFunc(it.outputs, func(out output) bool { return len(o.arrivals[out]) == 0 })

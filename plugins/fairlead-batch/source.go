@@ -32,8 +32,12 @@ func (s source) List(ctx context.Context) ([]sdk.Item, error) {
 	}
 	items := make([]sdk.Item, len(closed))
 	for i, b := range closed {
-		items[i] = sdk.Item{Key: b.ID, Size: b.Bytes, Handle: b, Context: map[string]string{
-			"batch.id": b.ID, "batch.name": appname.Local(s.name) + "-" + b.ID + layout.Extension(b.Envelope.Format),
+		id := b.ID
+		if b.Reason == batchstore.ByRestore { // its file must not replace the complete one
+			id += "-restored"
+		}
+		items[i] = sdk.Item{Key: b.ID, Size: b.Bytes, Arrived: b.Closed, Restored: b.Restored, Handle: b, Context: map[string]string{
+			"batch.id": id, "batch.name": appname.Local(s.name) + "-" + id + layout.Extension(b.Envelope.Format),
 			"batch.group": b.Group, "batch.date": b.Date, "batch.count": strconv.Itoa(b.Count),
 			"batch.opened": b.Opened.Format(time.RFC3339), "batch.closed": b.Closed.Format(time.RFC3339), "batch.reason": b.Reason,
 		}}

@@ -9,7 +9,7 @@ import (
 
 var locationRoutes = []*route{
 	listLocations, getLocation, stopLocation, startLocation, pollLocation, setPosition, previewRelease,
-	releaseAsNew, releaseAsDelivered,
+	planRelease, releaseLocation, releaseAsNew, releaseAsDelivered,
 }
 
 var listLocations = newRoute(routes.Route{

@@ -1165,6 +1165,81 @@ paths:
         "404": {$ref: '#/components/responses/NotFound'}
         "503": {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Problem'}
+  /v1/locations/{name}/release-plan:
+    get:
+      operationId: planRelease
+      tags: [Locations and ports]
+      summary: Show which items are new and which are in doubt after a restore.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The location's name.
+          schema: {type: string}
+        - name: stopped_at
+          in: query
+          description: When the old cluster stopped. The default is the time of the restore.
+          schema:
+            type: string
+            format: date-time
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ReleasePreview'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/locations/{name}/release:
+    post:
+      operationId: releaseLocation
+      tags: [Locations and ports]
+      summary: Release a location after a restore. Items in doubt are checked at their destinations.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The location's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ReleaseRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/LocationStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
   /v1/locations/{name}/release-as-new:
     post:
       operationId: releaseAsNew
@@ -1210,7 +1285,7 @@ paths:
     post:
       operationId: releaseAsDelivered
       tags: [Locations and ports]
-      summary: Release a held location and treat its unknown items as delivered.
+      summary: Release a held location without sending its unknown items. Those that it would remove are suspended.
       x-required-role: operator
       security:
         - token: [operator]
@@ -3863,7 +3938,7 @@ components:
           description: '`closed` is omitted while the batch is open.'
         reason:
           type: string
-          description: '`reason` is what closed the batch: count, size, time, operator or limit.'
+          description: '`reason` is what closed the batch: count, size, time, operator, limit or restore.'
       type: object
       required: [id, port, messages, bytes, opened, due]
       description: Batch is a send port's batch that has not been delivered yet.
@@ -5617,18 +5692,33 @@ components:
         kept:
           type: boolean
           description: '`kept` is true if the item stays at the source after a delivery.'
+        in_doubt:
+          type: boolean
+          description: '`in_doubt` is true if the old cluster may have delivered the item before a restore.'
       type: object
       required: [name, size, kept]
       description: ReleaseItem is an item of a ReleasePreview.
     ReleasePreview:
       properties:
         location: {type: string}
+        restored:
+          type: boolean
+          description: '`restored` is true if a restore is the only reason for the hold.'
         count:
           type: integer
           description: '`count` is the number of items, and `removed` how many of them the location deletes or moves after a delivery.'
         removed:
           type: integer
           description: '`count` is the number of items, and `removed` how many of them the location deletes or moves after a delivery.'
+        in_doubt:
+          type: integer
+          description: '`in_doubt` is how many of them the old cluster may have delivered before a restore.'
+        unaffected:
+          type: integer
+          description: '`unaffected` is the number of other items, which are delivered, discarded or suspended.'
+        unlisted:
+          type: boolean
+          description: '`unlisted` is true for a broker or a listener, whose items cannot be counted.'
         items:
           items: {$ref: '#/components/schemas/ReleaseItem'}
           type: array
@@ -5643,6 +5733,18 @@ components:
       type: object
       required: [location, count, removed, items, digest]
       description: ReleasePreview has the items at a held location's source that are not known to be delivered.
+    ReleaseRequest:
+      properties:
+        stopped_at:
+          type: string
+          format: date-time
+          description: '`stopped_at` is when the old cluster stopped. Items that arrived later are new, and the others are in doubt. The default is the time of the restore.'
+        delivered:
+          type: boolean
+          description: '`delivered` keeps the items in doubt from being sent.'
+      additionalProperties: false
+      type: object
+      description: ReleaseRequest is the body of POST /v1/locations/{name}/release.
     RemoveApplicationRequest:
       properties:
         dry_run:

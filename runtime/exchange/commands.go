@@ -62,7 +62,13 @@ func (e *Exchange) SetRestored(location, reason string) {
 	e.update(location, func(m *intake.Machine) { m.Holds.SetRestored(reason) })
 }
 
-// Adopt marks every item currently at a location's source as delivered, and calls done once that
+// SetDoubtUntil changes a location's [Location.DoubtUntil]. Call it before the hold ends.
+func (e *Exchange) SetDoubtUntil(location string, until time.Time) {
+	e.update(location, func(m *intake.Machine) { m.Gap.SetStopped(until) })
+}
+
+// Adopt keeps the items currently at a location's source from being sent. It marks those that the source
+// keeps as delivered, and suspends those that a delivery would remove. It calls done once that
 // is committed. The location must be held by SetRestored. Only the first call has an effect.
 func (e *Exchange) Adopt(location string, done func(context.Context)) {
 	e.release(location, func(ctx context.Context, r *releaser) {

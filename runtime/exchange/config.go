@@ -179,6 +179,9 @@ type Location struct {
 	// Restored, if not empty, is the reason why the location may not pick up items after a
 	// restore from backup.
 	Restored string
+	// RestoredAt is when the cluster was last restored. The old cluster may have delivered the unknown
+	// items that arrived until DoubtUntil. Both are usually zero.
+	RestoredAt, DoubtUntil time.Time `json:"-"`
 	// CompleteLedger means that the ledger has never lost an entry in a recovery or a restore.
 	CompleteLedger bool
 	// Waiting is the result of Exchange.Waiting on previous owners.

@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -41,7 +43,22 @@ func (j *janitor) run(ctx context.Context) {
 			j.cleanUp(ctx, ask(j.intake, func(m *intake.Machine) []*pb.FateChange { return m.Absent(now) }))
 		}
 		j.scheduler.savePoll(ctx)
+		if ask(j.intake, func(m *intake.Machine) bool { return m.Gap.CaughtUp() }) {
+			j.endDoubt(ctx)
+		}
 	})
+}
+
+// endDoubt commits that unknown items are new again after a restore.
+func (j *janitor) endDoubt(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, commit.ProposeTimeout)
+	defer cancel()
+	release := &pb.ReleaseLocation{CaughtUp: j.idle.record}
+	err := j.idle.propose(ctx, &pb.Command{Kind: &pb.Command_ReleaseLocation{ReleaseLocation: release}, AtMs: time.Now().UnixMilli()})
+	// An older leader commits the command, but does not understand it. The next tick retries other errors.
+	if err == nil || errors.Is(err, ledger.ErrUnknown) {
+		j.intake.do(func(m *intake.Machine) { m.Gap.SetStopped(time.Time{}) })
+	}
 }
 
 func (j *janitor) cleanUp(ctx context.Context, changes []*pb.FateChange) {

@@ -38,11 +38,16 @@ func (e *Exchange) Waiting(location string, before time.Time) (all []Waiting) {
 // PreviewRelease lists the items that releasing a held location would affect. It returns nil if
 // the location is not running on this node.
 func (e *Exchange) PreviewRelease(ctx context.Context, location string) (*apitypes.ReleasePreview, error) {
+	return e.PlanRelease(ctx, location, time.Time{})
+}
+
+// PlanRelease is PreviewRelease for a restored cluster whose predecessor stopped at the given time.
+func (e *Exchange) PlanRelease(ctx context.Context, location string, stopped time.Time) (*apitypes.ReleasePreview, error) {
 	r := e.receivers.get(location)
 	if r == nil {
 		return nil, nil
 	}
-	return r.releaser.preview(ctx, location)
+	return r.releaser.preview(ctx, location, stopped)
 }
 
 // Inspect rereads a suspended item from its source for an operator, without changing the item.

@@ -13,9 +13,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -30,6 +33,10 @@ const (
 	adoptPause = time.Second
 	// omissionsWait limits the wait for an adapter's report of the entries that it did not list.
 	omissionsWait = 5 * time.Second
+	// pollStartWait is how long a running handler gets to start a poll before it counts as one that never lists.
+	pollStartWait = 2 * time.Second
+	// maxWithholding is the number of suspensions that share their commits.
+	maxWithholding = 256
 )
 
 // errNotHeld is returned by a survey of a location that has been released.
@@ -37,12 +44,13 @@ var errNotHeld = errors.New("the location is not held")
 
 // releaser surveys and adopts the items of a held location.
 type releaser struct {
-	record  string
-	newID   func() string
-	intake  *guardedIntake
-	handler *sources.Handler
-	idle    *idleItems
-	log     *slog.Logger
+	record   string
+	newID    func() string
+	intake   *guardedIntake
+	handler  *sources.Handler
+	idle     *idleItems
+	delivery *delivery.Config
+	log      *slog.Logger
 
 	adopting atomic.Bool
 	watchers sync.Map // channels of capacity 1 that each receive the next complete listing
@@ -103,13 +111,38 @@ func (r *releaser) undecided(listed []intake.SourceItem) []intake.SourceItem {
 	return r.intake.lock().Fates.Undecided(listed)
 }
 
-func (r *releaser) preview(ctx context.Context, location string) (*apitypes.ReleasePreview, error) {
+// isPolled reports whether the source lists its items, unlike a broker or a listener.
+func (r *releaser) isPolled(ctx context.Context) (bool, error) {
+	for waited := time.Duration(0); waited < pollStartWait; {
+		if ask(r.intake, func(m *intake.Machine) bool { return m.Progress.HasPolled() }) {
+			return true, nil
+		}
+		if ask(r.intake, (*intake.Machine).IsReady) {
+			r.handler.Poll(ctx)
+			waited += openPause
+		}
+		if !pause.For(ctx, openPause) {
+			return false, ctx.Err()
+		}
+	}
+	return false, nil
+}
+
+// preview describes the items at the source. stopped is zero unless an operator has given that time.
+func (r *releaser) preview(ctx context.Context, location string, stopped time.Time) (*apitypes.ReleasePreview, error) {
+	preview := &apitypes.ReleasePreview{Location: location, Items: []apitypes.ReleaseItem{}}
+	if !stopped.IsZero() {
+		if polled, err := r.isPolled(ctx); !polled {
+			preview.Unlisted = true
+			return preview, err
+		}
+	}
 	listed, err := r.survey(ctx)
 	if err != nil {
 		return nil, err
 	}
-	leftOut := ask(r.intake, func(m *intake.Machine) []apitypes.Left { return m.Backlog.LeftOut() })
-	preview := &apitypes.ReleasePreview{Location: location, Items: []apitypes.ReleaseItem{}, LeftOut: leftOut}
+	preview.LeftOut = ask(r.intake, func(m *intake.Machine) []apitypes.Left { return m.Backlog.LeftOut() })
+	preview.Unaffected = ask(r.intake, func(m *intake.Machine) int { return m.Fates.CountDecided(listed) })
 	listed = r.undecided(listed)
 	slices.SortFunc(listed, func(a, b intake.SourceItem) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Key, b.Key))
@@ -121,19 +154,26 @@ func (r *releaser) preview(ctx context.Context, location string) (*apitypes.Rele
 		if !item.StaysAtSource {
 			preview.Removed++
 		}
+		inDoubt := item.InFlight || intake.Predates(item.Entry, stopped)
+		if inDoubt {
+			preview.InDoubt++
+		}
 		if len(preview.Items) < apitypes.MaxReleaseItems {
-			preview.Items = append(preview.Items, apitypes.ReleaseItem{Name: item.Name, Size: item.Size, Kept: item.StaysAtSource})
+			preview.Items = append(preview.Items, apitypes.ReleaseItem{Name: item.Name, Size: item.Size, Kept: item.StaysAtSource, InDoubt: inDoubt})
 		}
 	}
 	preview.Digest = hex.EncodeToString(digest.Sum(nil))
 	return preview, nil
 }
 
-// adopt marks the items at the source as delivered.
+// adopt implements [Exchange.Adopt].
 func (r *releaser) adopt(ctx context.Context) bool {
 	listed, err := r.survey(ctx)
 	if err != nil {
 		return false
+	}
+	if stopped := ask(r.intake, func(m *intake.Machine) time.Time { return m.Gap.Stopped() }); !stopped.IsZero() {
+		listed = slices.DeleteFunc(slices.Clone(listed), func(i intake.SourceItem) bool { return !intake.Predates(i.Entry, stopped) })
 	}
 	_, ok := r.commitAll(ctx, listed, false)
 	return ok
@@ -208,11 +248,15 @@ func (r *releaser) commitAll(ctx context.Context, listed []intake.SourceItem, sk
 	for ; err == nil; listed, err = r.nextListing(ctx) {
 		var changes []*pb.FateChange
 		unstable := false
+		var withholding errgroup.Group
+		withholding.SetLimit(maxWithholding)
 		for _, item := range remaining(listed) {
 			switch {
 			case !first[item.Key] && !item.InFlight:
 			case item.HeldBack:
 				unstable = true
+			case !item.StaysAtSource:
+				withholding.Go(func() error { return r.withhold(ctx, item) })
 			default:
 				changes = append(changes, &pb.FateChange{Location: r.record, Key: item.FateKey(), Change: &pb.FateChange_Adopt{
 					Adopt: &pb.Adopt{MessageId: r.newID(), Likeness: item.MetadataHash, Skipped: skip},
@@ -222,9 +266,28 @@ func (r *releaser) commitAll(ctx context.Context, listed []intake.SourceItem, sk
 		for _, group := range commit.Split(changes) {
 			r.idle.commit(ctx, group)
 		}
-		if !unstable || !pause.For(ctx, adoptPause) {
+		withheld := withholding.Wait() == nil
+		done := withheld && !unstable
+		if done || !pause.For(ctx, adoptPause) {
 			return listed, ctx.Err() == nil
 		}
 	}
 	return nil, false
+}
+
+// withhold suspends an item. At a shared location, it fails while another node is doing the same.
+func (r *releaser) withhold(ctx context.Context, item intake.SourceItem) error {
+	var token uint64
+	if locks := r.delivery.Fates.Locks; r.delivery.Shared {
+		token = locks.NewToken()
+		defer locks.Unlock(ctx, r.record, item.Key, token)
+		locks.Commit(ctx, []*pb.FateChange{commit.LockChange(r.record, item.Key, pb.Locking_LOCK, token)})
+	}
+	job, undecided := r.intake.lock().JobFor(item.Entry)
+	r.intake.unlock()
+	if !undecided {
+		return nil
+	}
+	job.Token = token
+	return delivery.Withhold(ctx, r.delivery, job)
 }

@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -48,4 +49,20 @@ func TestOneResumeSendsAllDoubtfulPartsAfterRestore(t *testing.T) {
 			t.Errorf("%d notices and %d items left, want 3 and 0", n, w.left())
 		}
 	})
+}
+
+// A destination that goes by message IDs cannot rule out a delivery under an ID that the restore has lost.
+func TestProbeOfANewIDProvesNothingAfterRestore(t *testing.T) {
+	for _, arrival := range []adapterpb.Arrival{adapterpb.Arrival_ARRIVAL_ABSENT, adapterpb.Arrival_ARRIVAL_REPEATABLE} {
+		race.Synctest(t, func(t *testing.T) {
+			w := newWorld(t)
+			w.items["one"] = "a,b"
+			w.probe = func(string, *Message) adapterpb.Arrival { return arrival }
+			w.useSteps(func(l *Location) { l.DoubtUntil = time.Now() }, splitting(","))
+			w.term(0, map[string]PortPolicy{"out": {}})
+			if n := w.events("possible-duplicate"); n != 2 || w.left() != 0 {
+				t.Errorf("%v: %d notices and %d items left, want 2 and 0", arrival, n, w.left())
+			}
+		})
+	}
 }

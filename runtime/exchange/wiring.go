@@ -69,11 +69,13 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	}
 	in.machine = intake.New(settings, intake.Inherited{
 		Fates: fates, Poll: l.Poll, Waiting: l.Waiting, LookingSince: l.LookingSince, Stopped: l.Stopped, Restored: l.Restored,
+		RestoredAt: l.RestoredAt, DoubtUntil: l.DoubtUntil,
 	})
 	r.delivery = e.deliveryConfig(l, in, r.kept, log)
 	r.delivery.Senders = delivery.NewSenders(r.handler, r.tasks.start, func(by int) {
 		in.do(func(m *intake.Machine) { m.CountSenders(by) })
 	})
+	r.releaser.delivery = r.delivery
 	r.janitor = &janitor{intake: in, idle: r.idle, kept: r.kept, recaller: r.recaller, scheduler: r.scheduler, locker: r.locker, delivery: r.delivery}
 	if l.Ordered {
 		r.delivery.Newest = new(delivery.NewestID)

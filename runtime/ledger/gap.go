@@ -56,3 +56,21 @@ func permitGap(f *pb.Fate) {
 		changeDetails(f, func(d *pb.FateDetails) { d.Gap = pb.FateDetails_RESUMED })
 	}
 }
+
+// setGap marks the new fate of an item that may have been delivered during a gap.
+func setGap(f *pb.Fate, i *pb.Intend) {
+	if i.Gap == pb.FateDetails_NONE {
+		return
+	}
+	changeDetails(f, func(d *pb.FateDetails) {
+		d.Gap = i.Gap
+		d.LostId = i.LostId
+	})
+}
+
+// doubtUntil sets Record.doubt_until_ms.
+func (m *Machine) doubtUntil(record string, ms int64) {
+	if r := m.s.Records[record]; r != nil {
+		r.DoubtUntilMs = ms
+	}
+}

@@ -10,15 +10,16 @@ import (
 // After a restore, the ledger does not know what was delivered since the backup. An unknown item
 // may be new, or it may have been delivered and still be at its source, because the source keeps
 // its items or had not yet removed this one. Every location is therefore put on hold and picks
-// up nothing until an operator decides which is the case. A location that is deployed while
-// another is still on hold is put on hold too, because it may also have been deployed after the
-// backup.
+// up nothing until an operator releases it, usually with the time at which the old cluster stopped.
+// A location that is deployed while another is still on hold is put on hold too, because it may also
+// have been deployed after the backup.
 
 // hold puts a record on hold because of the backup taken at backupMs. It does nothing if that is 0.
 func (m *Machine) hold(record string, backupMs int64) {
 	if backupMs == 0 {
 		return
 	}
+	m.s.Records[record].RestoredMs = m.at
 	m.setHold(record, &pb.Hold{BackupMs: backupMs, Start: m.s.Held[record].GetStart()})
 }
 
@@ -58,6 +59,10 @@ func (m *Machine) holdAll(backupMs int64) {
 // releaseLocation ends a location's hold. If the items at its source are to be treated as
 // delivered, the hold lasts until the owner has recorded them.
 func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
+	if o.GetCaughtUp() != "" {
+		m.doubtUntil(o.GetCaughtUp(), 0)
+		return nil
+	}
 	if o.GetRecord() != "" { // the owner reports that it has recorded the items
 		h := m.s.Held[o.GetRecord()]
 		if !h.GetDelivered() {
@@ -68,6 +73,7 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 			text = m.skippedText(o)
 		}
 		delete(m.s.Held, o.GetRecord())
+		m.doubtUntil(o.GetRecord(), 0)
 		m.event(&pb.Event{Kind: "location-released", GapMs: -1, Text: m.locationOf(o.GetRecord()) + ": " + text})
 		return nil
 	}
@@ -82,6 +88,14 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 		m.setHold(record, &pb.Hold{BackupMs: h.GetBackupMs(), Delivered: true, ItemKeys: h.GetItemKeys(), Start: h.GetStart()})
 	} else {
 		delete(m.s.Held, record)
+	}
+	m.doubtUntil(record, o.GetStoppedMs())
+	if ms := o.GetStoppedMs(); ms != 0 {
+		earlier := "are in doubt"
+		if o.GetDelivered() {
+			earlier = "are not sent"
+		}
+		text = "unknown items that arrived until " + time.UnixMilli(ms).UTC().Format(time.RFC3339) + " " + earlier + ", and later ones are new"
 	}
 	m.event(&pb.Event{Kind: "location-released", GapMs: -1, Text: o.GetLocation() + ": " + text})
 	return nil
@@ -101,7 +115,7 @@ func HeldText(location string, h *pb.Hold) string {
 	if h.GetDelivered() {
 		return "the items at its source are being marked as delivered; if the source cannot be listed, such as a queue, run `fairlead location release " + location + " --as new`"
 	}
-	if h.GetStart() && h.GetBackupMs() == 0 {
+	if h.GetStart() {
 		return "start: new was interrupted, or the location continues a flow that has already run, so its source may have undelivered items: `fairlead location release " + location +
 			" --as new` sends the existing items, `--as delivered` skips them"
 	}
@@ -109,5 +123,6 @@ func HeldText(location string, h *pb.Hold) string {
 		return "a deployment changed how its items are identified, so delivered items look new: `fairlead location release " + location +
 			" --as delivered` treats everything at the source as delivered, `--as new` sends it, and a rollback ends the hold"
 	}
-	return "the ledger was restored from the backup of " + at + ", so items at the source may already have been delivered: `fairlead location release " + location + " --as new` sends them, `--as delivered` skips them"
+	return "the ledger was restored from the backup of " + at + ", so items at the source may already have been delivered: " +
+		"`fairlead location release --all` shows which ones are checked before they are sent"
 }

@@ -84,6 +84,8 @@ func sameIntent(a, b *pb.Intend) bool {
 		a.OrderKey == b.OrderKey &&
 		a.KeptOn == b.KeptOn &&
 		a.Steps == b.Steps &&
+		a.Gap == b.Gap &&
+		a.LostId == b.LostId &&
 		a.Output == b.Output &&
 		a.Failure == b.Failure &&
 		a.Request == b.Request &&

@@ -87,6 +87,7 @@ func intend(now *pb.Fate, i *pb.Intend) (*pb.Fate, error) {
 		}
 		f.AppendSeeds(i.Seeds)
 		setProcessing(f, i)
+		setGap(f, i)
 		return f, nil
 	}
 	if now.MessageId != i.MessageId {

@@ -185,6 +185,7 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 		}, "alerts-unmuted"},
 		// These commands need a different cluster setup.
 		"/v1/locations/{name}/release-as-new":       {nil, "location-released"}, // covered by the ledger's tests of held locations
+		"/v1/locations/{name}/release":              {nil, "location-released"},
 		"/v1/locations/{name}/release-as-delivered": {nil, "location-released"},
 		"/v1/locations/{name}/position":             {nil, "position-set"},      // see TestOperatorSetsAPosition
 		"/v1/counters/{name}/set":                   {nil, "counter-set"},       // see integration/operations

@@ -51,7 +51,7 @@ func TestEveryRouteMatchesOpenAPI(t *testing.T) {
 	}
 
 	// A restore puts the locations on hold, and makes the other node a stopped one.
-	for _, release := range []string{"release-as-new", "release-as-delivered"} {
+	for _, release := range []string{"release", "release-as-new", "release-as-delivered"} {
 		c.Socket = startPrepared(t, func(n *Node) {
 			install(n)
 			f := n.cfg.File
@@ -60,6 +60,7 @@ func TestEveryRouteMatchesOpenAPI(t *testing.T) {
 			}
 		}, longLease)[0].cfg.File.Listen.Socket
 		c.Must("GET /v1/locations/letters/release-preview", "")
+		c.Must("GET /v1/locations/letters/release-plan", "")
 		c.Must("POST /v1/locations/letters/"+release, "{}")
 	}
 	c.Must("POST /v1/nodes/node-b/remove", "{}")
@@ -103,7 +104,7 @@ func readAll(t *testing.T, c *openapitest.Client, messageID string) {
 func runSimpleCommands(c *openapitest.Client) {
 	names := strings.NewReplacer("/hosts/{name}", "/hosts/mail", "/locations/{name}", "/locations/letters", "/ports/{name}", "/ports/out")
 	for _, route := range c.Remaining() {
-		if isQueueRoute(route) || strings.Contains(route, "/release-") { // a release needs a held location
+		if isQueueRoute(route) || strings.Contains(route, "/locations/{name}/release") { // a release needs a held location
 			continue
 		}
 		if request := names.Replace(route); request != route && strings.HasPrefix(route, "POST ") {

@@ -26,21 +26,3 @@
   mishap: bad-message
   checks: [unreadable]
   always: [mail-attachments-to-folder]
-
-- issue: 76
-  behavior: Orders of a batch that was open at the backup are delivered again, and not every repeat is reported.
-  mishap: restore
-  checks: [duplicate]
-  sometimes: [daily-file]
-
-- issue: 76
-  behavior: A polled record that was waiting for its turn at the backup is delivered again without a notice.
-  mishap: restore
-  checks: [duplicate]
-  sometimes: [github-to-folder, graphql-to-folder, microsoft-graph-to-folder, salesforce-to-folder]
-
-- issue: 76
-  behavior: A message from a broker or a caller stays in doubt if it was in flight at the backup and was delivered later.
-  mishap: restore
-  checks: [unfinished, "alert:messages-in-doubt"]
-  always: [broker-bridge, queue-to-folder, uploads-to-folder]

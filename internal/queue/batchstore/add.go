@@ -138,7 +138,7 @@ func (s *Store) makeRoom(ctx context.Context, a *addition) error {
 		gathering.batches-- // the member needs no new one
 		due, date := a.policy.Schedule(b.Opened)
 		switch {
-		case !s.now().Before(b.Due):
+		case s.isDue(b):
 			return s.closeBatch(ctx, b, ByTime)
 		case !due.Equal(b.Due), date != b.Date: // a deployment has changed the schedule
 			return s.closeBatch(ctx, b, ByOperator)

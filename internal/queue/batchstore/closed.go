@@ -16,6 +16,8 @@ import (
 type Batch struct {
 	Info
 	Envelope Envelope
+	// Restored means that the batch came from a backup.
+	Restored bool
 
 	entries []uint64
 }
@@ -33,7 +35,7 @@ func (s *Store) Closed(ctx context.Context) (all []Batch, err error) {
 		if err := s.collectGarbage(ctx); err != nil {
 			return err
 		}
-		if err := s.closeDue(ctx); err != nil {
+		if err := s.closeAll(ctx, ByTime, s.isDue); err != nil {
 			return err
 		}
 		if err := s.closeRequested(ctx); err != nil {
@@ -41,7 +43,7 @@ func (s *Store) Closed(ctx context.Context) (all []Batch, err error) {
 		}
 		for _, b := range s.state.batches {
 			if b.Reason != "" {
-				all = append(all, Batch{b.Info, b.slot.envelope, b.entries})
+				all = append(all, Batch{b.Info, b.slot.envelope, s.isRestored(b), b.entries})
 			}
 		}
 		return nil
@@ -50,17 +52,20 @@ func (s *Store) Closed(ctx context.Context) (all []Batch, err error) {
 	return all, err
 }
 
-func (s *Store) closeDue(ctx context.Context) error {
+func (s *Store) isDue(b *batch) bool      { return !s.now().Before(b.Due) }
+func (s *Store) isRestored(b *batch) bool { return b.entries[0] <= s.stream.lastRestored() }
+
+// closeAll closes the open batches that match, oldest first.
+func (s *Store) closeAll(ctx context.Context, reason string, match func(*batch) bool) error {
 	var due []*batch
-	now := s.now()
 	for _, b := range s.state.open {
-		if !now.Before(b.Due) {
+		if match(b) {
 			due = append(due, b)
 		}
 	}
 	slices.SortFunc(due, func(a, b *batch) int { return cmp.Compare(a.entries[0], b.entries[0]) })
 	for _, b := range due {
-		if err := s.closeBatch(ctx, b, ByTime); err != nil {
+		if err := s.closeBatch(ctx, b, reason); err != nil {
 			return err
 		}
 	}

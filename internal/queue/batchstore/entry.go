@@ -20,6 +20,9 @@ const (
 	ByOperator = "operator"
 	// ByLimit means that the store's open batches had reached a limit.
 	ByLimit = "limit"
+	// ByRestore means that the batch was open in a backup. The old cluster may have added members, and
+	// delivered the batch with them.
+	ByRestore = "restore"
 )
 
 // Info describes a batch.

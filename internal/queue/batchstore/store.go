@@ -146,6 +146,9 @@ func (s *Store) claim(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if err := s.closeAll(ctx, ByRestore, s.isRestored); err != nil {
+		return err
+	}
 	if err := s.sweepPieces(ctx); err != nil {
 		return err
 	}

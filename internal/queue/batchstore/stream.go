@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -26,6 +27,8 @@ type stream interface {
 	purge(ctx context.Context, subject string, before uint64) error
 	subjects(ctx context.Context, filter string) ([]string, error)
 	created() time.Time
+	// lastRestored returns the sequence number of the last entry that came from a backup, or 0.
+	lastRestored() uint64
 	close()
 }
 
@@ -59,6 +62,10 @@ func connect(ctx context.Context, a protocol.QueueAccess, names subjects) (strea
 }
 
 func (c connection) created() time.Time { return c.stream.CachedInfo().Created }
+
+func (c connection) lastRestored() uint64 {
+	return queuestore.LastRestored(c.stream.CachedInfo().Config)
+}
 
 func (c connection) close() { c.js.Conn().Close() }
 

@@ -134,6 +134,9 @@ type Message struct {
 	Context       map[string]string
 	// Record names the record that the message is a version of. The default is GroupID.
 	Record string
+	// Arrived, StableID and Restored are as in [sdk.Item].
+	Arrived            time.Time
+	StableID, Restored bool
 	// Properties are context properties that the driver sets.
 	Properties map[string]string
 	Body       []byte

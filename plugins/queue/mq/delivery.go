@@ -56,6 +56,9 @@ func itemOf(key string, m *Message) sdk.Item {
 	maps.Copy(item.Context, m.Properties)
 	addTrace(item.Context)
 	item.Dropped = m.dropped
+	item.Arrived = m.Arrived
+	item.StableID = m.StableID
+	item.Restored = m.Restored
 	if m.Unfit != nil {
 		item.Size, item.SizeIs = -1, sdk.Estimated
 	}

@@ -17,7 +17,7 @@ type Batch struct {
 	Due time.Time `json:"due"`
 	// Closed is omitted while the batch is open.
 	Closed *time.Time `json:"closed,omitempty"`
-	// Reason is what closed the batch: count, size, time, operator or limit.
+	// Reason is what closed the batch: count, size, time, operator, limit or restore.
 	Reason string `json:"reason,omitempty"`
 }
 

@@ -61,6 +61,7 @@ func (g *group) followCommands(ctx context.Context, locations []exchange.Locatio
 	for {
 		stopped, since := map[string]bool{}, map[string]time.Time{}
 		held := map[string]*pb.Hold{}
+		doubtUntil := map[string]int64{}
 		var now commandMarks
 		var startedPorts []string
 		g.cfg.Ledger.View(func(s *pb.State) {
@@ -77,6 +78,7 @@ func (g *group) followCommands(ctx context.Context, locations []exchange.Locatio
 			for _, l := range locations {
 				stopped[l.Name] = planning.EndpointStopped(s, l.Name, true)
 				held[l.Name] = s.GetHeld()[cmp.Or(l.Record, l.Name)]
+				doubtUntil[l.Name] = s.GetRecords()[cmp.Or(l.Record, l.Name)].GetDoubtUntilMs()
 				if r := planning.RecordOf(s, l.Name); r.Key == l.Record { // otherwise the location is about to restart
 					since[l.Name] = r.Since
 				}
@@ -93,6 +95,7 @@ func (g *group) followCommands(ctx context.Context, locations []exchange.Locatio
 				g.exchange.SetStopped(name, is)
 			}
 			for name, h := range held {
+				g.exchange.SetDoubtUntil(name, timeOrZero(doubtUntil[name]))
 				g.exchange.SetRestored(name, ledger.HeldText(name, h))
 			}
 			for _, l := range locations {

@@ -34,10 +34,22 @@ func (gs *Groups) endHold(ctx context.Context, record, notSkipped string) {
 
 // PreviewRelease lists the source of a held location.
 func (gs *Groups) PreviewRelease(ctx context.Context, location string) (*api.ReleasePreview, error) {
+	return gs.PlanRelease(ctx, location, 0)
+}
+
+// PlanRelease is PreviewRelease for a restored cluster whose predecessor stopped at the given time.
+func (gs *Groups) PlanRelease(ctx context.Context, location string, stoppedMs int64) (*api.ReleasePreview, error) {
 	for _, e := range gs.exchanges() {
-		if preview, err := e.PreviewRelease(ctx, location); preview != nil || err != nil {
+		if preview, err := e.PlanRelease(ctx, location, timeOrZero(stoppedMs)); preview != nil || err != nil {
 			return preview, err
 		}
 	}
 	return nil, errors.New("the location is not running yet")
+}
+
+func timeOrZero(ms int64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms)
 }

@@ -25,6 +25,8 @@ func (g *group) addLocation(planned plannedLocation) {
 	l, record := &runningLocation{plannedLocation: planned}, cmp.Or(planned.Record, planned.Name)
 	g.cfg.Ledger.View(func(s *pb.State) {
 		l.Restored, l.Poll = ledger.HeldText(l.Name, s.GetHeld()[record]), s.GetRecords()[record].GetPoll()
+		l.RestoredAt = timeOrZero(s.GetRecords()[record].GetRestoredMs())
+		l.DoubtUntil = timeOrZero(s.GetRecords()[record].GetDoubtUntilMs())
 		l.CompleteLedger = !ledger.WasRecovered(s.GetClusterId())
 	})
 	open := func() *kept.Shared {

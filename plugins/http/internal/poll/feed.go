@@ -54,6 +54,8 @@ type feed struct {
 	records map[string]record
 	// untilPoll counts the settles until an early poll, if the latest one left pages unread.
 	untilPoll int
+	// more means that the latest walk has not reached the last page.
+	more bool
 	// blocking has the keys of the listed items that hold back a later version; see holdLaterVersions.
 	blocking map[string]bool
 }
@@ -131,6 +133,9 @@ func (d *feed) firstPage(ctx context.Context, f *fetcher) (*page, error) {
 
 // walkFrom accepts pages until the last one or a limit, and returns the number of new records.
 func (d *feed) walkFrom(ctx context.Context, f *fetcher, current *page) (total int, _ error) {
+	d.mu.Lock()
+	d.more = true
+	d.mu.Unlock()
 	for w := f.walk(); ; {
 		added, err := d.accept(f, current)
 		if err != nil {
@@ -164,6 +169,7 @@ func (d *feed) finish(f *fetcher, last *page) {
 	at := &d.position
 	at.Trial.CaughtUp = true
 	d.caughtUp = true
+	d.more = false
 	namesStart := last.last && last.next != ""
 	switch {
 	case d.p.Since.isSet():
@@ -177,6 +183,12 @@ func (d *feed) finish(f *fetcher, last *page) {
 	case namesStart && !d.p.Paging.mayShift(last.next): // older cursors expire
 		at.Page = last.next
 	}
+}
+
+func (d *feed) hasMore() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.more
 }
 
 // step returns the next page to accept, or nil.

@@ -179,3 +179,19 @@ func TestFeedAfterChanges(t *testing.T) {
 		})
 	}
 }
+
+func TestFeedHasMoreUntilItsBacklogEnds(t *testing.T) {
+	const backlog = 50
+	for style := range styles {
+		a := &api{size: 5}
+		a.grow(backlog)
+		l := start(t, paged(serve(t, a.ServeHTTP), style, true))
+		delivered := len(l.deliver())
+		for polls := 0; l.HasMore() && polls < backlog; polls++ {
+			delivered += len(l.deliver())
+		}
+		if delivered != backlog || l.HasMore() {
+			t.Errorf("%s: the backlog ended after %d of %d records", style, delivered, backlog)
+		}
+	}
+}

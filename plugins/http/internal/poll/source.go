@@ -103,6 +103,12 @@ func (s *source) reset() {
 	}
 }
 
+// HasMore implements [sdk.PagedSource].
+func (s *source) HasMore() bool {
+	d, isFeed := s.reader.(*feed)
+	return isFeed && d.hasMore()
+}
+
 // List implements [sdk.PolledSource].
 func (s *source) List(ctx context.Context) ([]sdk.Item, error) {
 	if !s.loaded {

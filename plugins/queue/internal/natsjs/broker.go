@@ -47,6 +47,7 @@ type Config struct {
 	AckWait, RetryDelay         time.Duration
 	// OneAtATime creates a consumer that allows one message in flight across all nodes.
 	OneAtATime bool
+	StableIDs  bool
 }
 
 // Broker serves one endpoint over one connection.

@@ -122,6 +122,9 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 		if d := r.pop(); d != nil {
 			m := d.message()
 			m.Raw = d
+			m.Arrived = d.stored
+			m.StableID = r.ses.cfg.StableIDs
+			m.Restored = d.seq <= r.ses.lastRestored
 			return m, nil
 		}
 		select {

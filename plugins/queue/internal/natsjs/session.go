@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -22,6 +23,8 @@ type session struct {
 	c   *conn
 	// created is the consumer's creation time, which detects a recreated consumer.
 	created time.Time
+	// lastRestored is the sequence number of the last message that came from a backup, or 0.
+	lastRestored uint64
 	// ackWait is the consumer's actual setting, which may differ from the property.
 	ackWait time.Duration
 
@@ -80,6 +83,7 @@ func (b *Broker) open(ctx context.Context, c *conn, prefetch int) (*session, err
 	ses.verified, ses.reconnects = time.Now(), before
 	ses.over, ses.expire = context.WithCancel(context.Background())
 	ses.prefetch = prefetch
+	ses.lastRestored = queuestore.LastRestored(stream.CachedInfo().Config)
 	ses.reclaimer.begin(info, b.cfg.Embedded || b.isSoleReader(info.Config)) // the node may list its readers late
 	ses.maxMsgSize = stream.CachedInfo().Config.MaxMsgSize
 	ses.maxBatch, ses.maxExpires = info.Config.MaxRequestBatch, info.Config.MaxRequestExpires

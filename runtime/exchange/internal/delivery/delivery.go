@@ -71,6 +71,10 @@ func newReading(cfg *Config, job items.Job, session *sources.Session, h *halt, a
 	d.journal.fresh = job.Fate == nil
 	d.journal.uncounted = job.Fate == nil
 	d.fate.transient = cfg.AtLeastOnce && job.Fate == nil && !job.Item.GetKept()
+	if job.InGap {
+		d.fate.enterGap(job.Candidate)
+	}
+	d.journal.stableID = job.Fate == nil && job.Item.GetStableId()
 	d.sends.stayedInOrder = cfg.Ordered && job.Fate != nil && job.Fate.GetSuspensions() == 0
 	d.reader = reader{journal: &d.journal, session: session, spool: cfg.Spool, claims: cfg.Claims}
 	d.copy = keptCopy{journal: &d.journal, fate: &d.fate, store: &cfg.Store, ports: &cfg.Ports}

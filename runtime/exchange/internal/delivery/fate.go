@@ -29,6 +29,8 @@ type itemFate struct {
 	inDoubt bool
 	// transient means that the fate is left out of the ledger; see skipsLedger.
 	transient bool
+	// inGap and lostID apply until the item has a fate, and never change; see send_gap.go.
+	inGap, lostID bool
 
 	// The fate of a part or a result is stored in a slot of its parent's fate. committing serializes its changes.
 	parent     *itemFate
@@ -97,6 +99,7 @@ func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error 
 		change.Location = f.store.Record
 		change.Key = f.journal.key()
 		change.Token = f.token
+		f.recordGap(change.GetIntend())
 	}
 	if durable {
 		err := f.store.Committer.Commit(ctx, changes...)

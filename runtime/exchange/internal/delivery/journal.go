@@ -46,6 +46,8 @@ type journal struct {
 	partOf           string
 	// sourceID is the message ID of sourceItem, for a part or a result.
 	sourceID string
+	// stableID means that the item determines the ID.
+	stableID bool
 	// pickedUp is when the message's latency starts.
 	pickedUp time.Time
 	// For an item that had no fate: its arrival has not been reported yet, or not been counted.
@@ -86,7 +88,11 @@ func (j *journal) descendFrom(parent *journal, id string) {
 
 // identify gives the message an ID, unless it has one.
 func (j *journal) identify() {
-	if j.id == "" {
+	switch {
+	case j.id != "":
+	case j.stableID:
+		j.id = items.ArrivalID(j.to.Record, j.item)
+	default:
 		j.id = j.to.NewID()
 	}
 }

@@ -301,6 +301,9 @@ func (f *fanOut) fallback(port string, given *suspension) *pb.Redirect {
 }
 
 func (f *fanOut) commitDelivered(ctx context.Context, s *portSend) error {
+	if err := s.reportRepeatedCall(ctx); err != nil {
+		return err
+	}
 	chained := false // the stored response will answer the sender
 	switch {
 	case s.state == dropped:

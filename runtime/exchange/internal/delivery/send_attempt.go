@@ -99,6 +99,7 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 		inDoubt = s.progress != pb.Progress_UNSENT
 	}
 	s.doubt = doubt{open: inDoubt, inherited: inDoubt, permitted: s.progress == pb.Progress_RESUMED, repeat: f.repeatsOriginal(port)}
+	s.doubt.lostID = inDoubt && s.receipt == "" && f.fate.hasLostID()
 	s.tried = s.tried || inDoubt
 	if s.tried && s.progress == pb.Progress_UNSENT {
 		s.stray = inheritedStray

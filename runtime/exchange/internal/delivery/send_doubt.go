@@ -24,6 +24,8 @@ type doubt struct {
 	permitted bool
 	// harmless means that no consumer can have seen an earlier attempt.
 	harmless bool
+	// lostID means that the attempt had another message ID; see send_gap.go.
+	lostID bool
 	// reported means that the possible duplicate has been reported.
 	reported bool
 	// redelivered means that the message is being resent although it may have arrived.
@@ -61,6 +63,7 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 	}
 	policy := s.ports.Policy(s.port)
 	probed := ports.ShallowCopy(s.output.asRecorded(s.m))
+	probed.Id = s.probeID(ctx)
 	// A lookup is safe to repeat, but in_doubt: suspend declares that the port's calls have effects.
 	probed.Lookup = policy.ResponseSteps != nil && !policy.SuspendInDoubt
 	reply, err := s.caller.call(ctx, ports.Request{Op: ports.OpProbe, Port: s.port, Message: probed})
@@ -71,7 +74,7 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 	if arrived {
 		s.last.Written = reply.Written
 	}
-	safeToRepeat := reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT || reply.Arrival == adapterpb.Arrival_ARRIVAL_REPEATABLE
+	safeToRepeat := s.doubt.isSafeToRepeat(reply.Arrival, probed.Lookup)
 	unseen := s.doubt.harmless && !arrived
 	s.doubt.absent = safeToRepeat || unseen
 	s.doubt.redelivered = !s.doubt.absent
@@ -93,6 +96,7 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 		return false, nil
 	}
 	s.doubt.reported = true
+	s.doubt.lostID = false // further probes are about this cluster's attempts
 	return false, s.reportDuplicate(ctx, "an earlier attempt may have arrived; sending the message again")
 }
 
@@ -136,27 +140,4 @@ func (s *portSend) reportDuplicate(ctx context.Context, text string) error {
 		state.PossibleDuplicates.Add(1)
 	}
 	return s.fate.report(ctx, "possible-duplicate", s.port, text)
-}
-
-// gap reports whether a restore or a recovery may have lost the record of the message's sends.
-func (f *itemFate) gap() pb.FateDetails_Gap {
-	return f.item().current().GetGap()
-}
-
-// gapProgress returns the changes that put a new intent's sends in doubt, if the lost part of the
-// ledger may have had the same intent.
-func (f *itemFate) gapProgress(ports []string) (changes []*pb.FateChange) {
-	gap := f.gap()
-	state := pb.Progress_NONE
-	if gap == pb.FateDetails_NONE || !f.hasProgress() {
-		return nil
-	}
-	if gap == pb.FateDetails_RESUMED {
-		state = pb.Progress_RESUMED
-	}
-	f.markInDoubt()
-	for _, port := range ports {
-		changes = append(changes, f.progress(port, state, ""))
-	}
-	return changes
 }

@@ -134,6 +134,8 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 			}
 		case k.listed && k.fate.Suspension().Unlisted:
 			due[key] = noteBack
+		case m.Gap.isGone(key, k) && !m.Parking.isParked(key):
+			due[key] = suspendFate
 		case brokerCaughtUp && state == pb.Fate_DELIVERED && age >= PushedGrace:
 			due[key] = forgetFate
 		}

@@ -83,6 +83,7 @@ func (m *Machine) begin(c items.Candidate) bool {
 		job.RepeatNoticed = k.repeatNoticed
 	} else {
 		job.InDoubt = m.cfg.Store.Has(key) && !m.Store.unsent[key] // a previous owner's intent may have committed without a reply
+		job.InGap = m.Gap.covers(c)
 	}
 	job.Action = m.NextAction(c, job.Fate)
 	job.Resubmitted = m.isResubmitted(c, job.Fate)
@@ -164,6 +165,9 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	}
 	if f.Kind == items.Listed {
 		m.Fates.rememberEntry(f.Item)
+	}
+	if o.Delivered {
+		delete(m.Gap.backlog, key) // its fate may be gone already
 	}
 	awaited := f.Kind == items.Awaited
 	refused := awaited && k == nil && !m.cfg.Store.Has(key)

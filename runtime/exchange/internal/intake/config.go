@@ -89,4 +89,6 @@ type Inherited struct {
 	LookingSince time.Time
 	Stopped      bool
 	Restored     string
+	// RestoredAt and DoubtUntil are the times in the ledger's record, or zero.
+	RestoredAt, DoubtUntil time.Time
 }

@@ -92,6 +92,7 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 			m.listedItem(item)
 		}
 	}
+	m.Gap.listed(l, len(s.unopened) > 0)
 	if !l.GetFinal() {
 		return
 	}

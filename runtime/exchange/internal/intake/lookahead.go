@@ -45,7 +45,7 @@ func (a *lookahead) isSequenced(job items.Job) bool {
 	if !a.cfg.ReadsAhead || a.cfg.Version() < ledger.VersionOfMarkers {
 		return false
 	}
-	isNew := job.Action == items.DeliverNew && job.Fate == nil
+	isNew := job.Action == items.DeliverNew && job.Fate == nil && !job.InGap
 	if !isNew || job.Kind != items.Listed {
 		return false
 	}
@@ -84,6 +84,7 @@ func (m *Machine) startFollowers() {
 		size := c.Item.GetSize()
 		job := items.Job{Candidate: c, Fate: m.Fates.Of(key), Backlog: true, Sequenced: true, After: a.head}
 		job.Action = m.NextAction(c, job.Fate)
+		job.InGap = m.Gap.covers(c)
 		small := size >= 0 && size <= maxFollowerSize
 		if !small || !a.isSequenced(job) {
 			return

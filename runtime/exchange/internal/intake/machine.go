@@ -21,6 +21,7 @@ type Machine struct {
 	Backlog      *backlog
 	Fates        *fateTable
 	Holds        *holds
+	Gap          *gap
 	Removals     *removals
 	Sharing      *sharing
 	Reservations *reservations

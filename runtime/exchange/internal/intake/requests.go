@@ -165,6 +165,8 @@ func (m *Machine) abandoned(key string, k *knownItem, age time.Duration) absence
 	case !items.IsPartlySent(k.fate) && neverSetAside && !m.cfg.StoresFirst:
 		m.Expiries.forgetting[key] = true
 		return forgetFate
+	case k.fate.GetGap() != pb.FateDetails_NONE: // the old cluster has probably answered its sender
+		return suspendFate
 	case age >= RepeatWithin || request.GetRememberMs() == 0:
 		return suspendFate
 	}

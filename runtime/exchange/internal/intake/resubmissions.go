@@ -23,11 +23,13 @@ func (m *Machine) isResubmitted(c items.Candidate, fate *pb.Fate) bool {
 
 // resumeResubmitted defers a job until its suspended message is resumed, and reports whether it did.
 func (m *Machine) resumeResubmitted(job items.Job) bool {
-	if !job.Resubmitted || job.Action != items.RefuseItem {
+	if job.Action != items.RefuseItem || job.ResumeTried {
 		return false
 	}
 	needsOperator := items.IsInDoubt(job.Fate) || job.Fate.GetUnclear()
-	if needsOperator || job.ResumeTried {
+	resubmitted := job.Resubmitted && !needsOperator
+	late := job.Fate.GetGap() != pb.FateDetails_NONE && items.AwaitsContent(job.Fate) // see gap.isGone
+	if !resubmitted && !late {
 		return false
 	}
 	job.ResumeTried = true

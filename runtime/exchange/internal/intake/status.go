@@ -64,6 +64,9 @@ func (m *Machine) stateChanged(s *adapterpb.EndpointState) {
 	}
 }
 
+// HasPolled reports whether the handler has ever started to list its source.
+func (s *status) HasPolled() bool { return s.pollStarted || s.pollCompleted }
+
 // SetError shows an error in the location's status.
 func (s *status) SetError(err error) { s.lastError = err.Error() }
 

@@ -22,6 +22,7 @@ type storedItems struct {
 	records  *records
 	parking  *parking
 	enqueuer *enqueuer
+	gap      *gap
 
 	queued map[string]bool // items queued for delivery
 	unsent map[string]bool // stored messages whose first delivery has not started
@@ -134,6 +135,7 @@ func (s *storedItems) enqueue(stored kept.Item) {
 	if fate == nil {
 		s.records.rejoin(key, s.records.recordOf(c), stored.Message)
 	}
+	c.Restored = fate == nil && stored.Message != "" && s.gap.predatesRestore(stored.Message)
 	s.queued[key] = true
 	s.enqueuer.Enqueue(c)
 }

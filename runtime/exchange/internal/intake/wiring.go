@@ -19,6 +19,10 @@ func (m *Machine) connect(from Inherited) {
 		byKey: make(map[string]*knownItem, len(from.Fates)),
 	}
 	m.Holds = &holds{cfg: cfg, emit: emit, source: m.Source, stopped: from.Stopped, restored: from.Restored}
+	m.Gap = &gap{
+		cfg: cfg, source: m.Source, status: m.Progress, fates: m.Fates, holds: m.Holds,
+		restored: from.RestoredAt, stopped: from.DoubtUntil,
+	}
 	m.flights = &flights{lanes: m.lanes, byKey: map[string]*flight{}, reoffered: map[string]items.Candidate{}}
 	m.overtaken = &overtaken{
 		cfg: cfg, emit: emit, fates: m.Fates, flights: m.flights,
@@ -68,7 +72,7 @@ func (m *Machine) connect(from Inherited) {
 	}
 	m.Store = &storedItems{
 		cfg: cfg, source: m.Source, fates: m.Fates, holds: m.Holds, flights: m.flights, parking: m.Parking,
-		backlog: m.Backlog, enqueuer: m.Enqueuer, records: m.records,
+		backlog: m.Backlog, enqueuer: m.Enqueuer, records: m.records, gap: m.Gap,
 		queued: map[string]bool{}, unsent: map[string]bool{},
 	}
 	m.Requests = &requests{

@@ -43,6 +43,8 @@ type Candidate struct {
 	Recalled bool
 	// Fresh means that the broker has never delivered this message before.
 	Fresh bool
+	// Restored means that the item was in the content store before the cluster was restored.
+	Restored bool
 	// ResumeTried means that the offer has had its one attempt to resume a suspended message.
 	ResumeTried bool
 	// Reloaded means that the item was parked, and has had its wait.
@@ -91,6 +93,8 @@ type Job struct {
 	Fate     *pb.Fate
 	InDoubt  bool
 	Attempts AttemptsBySend
+	// InGap means that the item has no fate, but the cluster from before a restore may have delivered it.
+	InGap bool
 	// Originals are the fates of the earlier items that a message without an ID may repeat.
 	Originals []*pb.Fate
 	// Resubmitted means that the offer is the sender's new copy of a message that was set aside.

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
@@ -32,7 +31,7 @@ func (rn *Runner) SetLocation(ctx context.Context, name, command string) (*api.L
 		}
 		return rn.cfg.View.Location(ctx, name)
 	case api.LocationAsNew, api.LocationAsDelivered:
-		err = rn.releaseLocation(ctx, name, command)
+		err = rn.releaseLocation(ctx, &pb.ReleaseLocation{Location: name, Delivered: command == api.LocationAsDelivered})
 	default:
 		err = rn.setEndpoint(ctx, name, true, command == api.LocationStop)
 	}
@@ -67,22 +66,6 @@ func (rn *Runner) awaitLocation(ctx context.Context, name string, stopped bool) 
 		return err != nil || (l.State == "stopped") == stopped
 	})
 	return l, err
-}
-
-// releaseLocation runs a command that releases a held location.
-func (rn *Runner) releaseLocation(ctx context.Context, name, command string) error {
-	if d, err := rn.deployment(); err == nil && command == api.LocationAsDelivered && d.BatchPortOf(name, true) != "" {
-		return api.Conflict("location %s holds the only copies of undelivered batches, which this would delete; release it with `--as new`", name)
-	}
-	c := &pb.ReleaseLocation{Location: name, Delivered: command == api.LocationAsDelivered}
-	err := rn.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_ReleaseLocation{ReleaseLocation: c}})
-	switch {
-	case errors.Is(err, ledger.ErrUnknown):
-		return api.Conflict("location %s is not held", name)
-	case err != nil:
-		return api.Unavailable("cannot release the location: %v", err)
-	}
-	return nil
 }
 
 // SetPort implements api.Exchange.

@@ -26,24 +26,29 @@ func (rn *Runner) PreviewRelease(ctx context.Context, name string) (*api.Release
 	if err := rn.authorize(ctx, l.Host, name); err != nil {
 		return nil, err
 	}
-	held := false
-	rn.cfg.Ledger.View(func(s *pb.State) { held = s.GetHeld()[ledger.RecordOf(s, name)] != nil })
-	if !held {
+	var hold *pb.Hold
+	rn.cfg.Ledger.View(func(s *pb.State) { hold = s.GetHeld()[ledger.RecordOf(s, name)] })
+	if hold == nil {
 		return nil, api.Conflict("location %s is not held", name)
 	}
-	preview, err := rn.previewAt(ctx, l.Node, name)
+	return rn.preview(ctx, l, 0)
+}
+
+func (rn *Runner) preview(ctx context.Context, l *api.LocationStatus, stoppedMs int64) (*api.ReleasePreview, error) {
+	preview, err := rn.previewAt(ctx, l.Node, &peerpb.PollRequest{Location: l.Name, Preview: true, StoppedMs: stoppedMs})
 	if err != nil {
-		return nil, api.Unavailable("cannot list the source of %s: %v; see `fairlead location show %s`", name, err, name)
+		return nil, api.Unavailable("cannot list the source of %s: %v; see `fairlead location show %s`", l.Name, err, l.Name)
 	}
+	rn.cfg.Ledger.View(func(s *pb.State) { preview.Restored = isRestoreHold(s.GetHeld()[ledger.RecordOf(s, l.Name)]) })
 	return preview, nil
 }
 
-func (rn *Runner) previewAt(ctx context.Context, node, location string) (*api.ReleasePreview, error) {
+func (rn *Runner) previewAt(ctx context.Context, node string, r *peerpb.PollRequest) (*api.ReleasePreview, error) {
 	switch node {
 	case "":
 		return nil, errors.New("no node runs the location")
 	case rn.cfg.Node:
-		return rn.previewHere(ctx, location)
+		return rn.previewHere(ctx, r)
 	}
 	client, err := rn.cfg.Peers.Client(node)
 	if err != nil {
@@ -51,7 +56,7 @@ func (rn *Runner) previewAt(ctx context.Context, node, location string) (*api.Re
 	}
 	ctx, cancel := context.WithTimeout(ctx, previewWithin+pollTimeout)
 	defer cancel()
-	reply, err := client.Poll(ctx, &peerpb.PollRequest{Location: location, Preview: true})
+	reply, err := client.Poll(ctx, r)
 	switch {
 	case err != nil:
 		return nil, err
@@ -64,20 +69,20 @@ func (rn *Runner) previewAt(ctx context.Context, node, location string) (*api.Re
 	return &preview, json.Unmarshal(reply.GetPreview(), &preview)
 }
 
-func (rn *Runner) previewHere(ctx context.Context, location string) (*api.ReleasePreview, error) {
+func (rn *Runner) previewHere(ctx context.Context, r *peerpb.PollRequest) (*api.ReleasePreview, error) {
 	ctx, cancel := context.WithTimeout(ctx, previewWithin)
 	defer cancel()
-	preview, err := rn.cfg.Groups.PreviewRelease(ctx, location)
+	preview, err := rn.cfg.Groups.PlanRelease(ctx, r.GetLocation(), r.GetStoppedMs())
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = errors.New("no listing after " + previewWithin.String() + " (a queue cannot be listed; release it with --as new)")
+		err = errors.New("no listing after " + previewWithin.String() + " (a queue cannot be listed; release it without --as)")
 	}
 	return preview, err
 }
 
 // ServePreview serves another node's request for a preview.
-func (rn *Runner) ServePreview(ctx context.Context, location string) (reply *peerpb.PollReply, err error) {
+func (rn *Runner) ServePreview(ctx context.Context, r *peerpb.PollRequest) (reply *peerpb.PollReply, err error) {
 	reply = &peerpb.PollReply{}
-	if preview, failure := rn.previewHere(ctx, location); failure != nil {
+	if preview, failure := rn.previewHere(ctx, r); failure != nil {
 		reply.Error = failure.Error()
 	} else {
 		reply.Preview, err = json.Marshal(preview)
