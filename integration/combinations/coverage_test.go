@@ -250,7 +250,7 @@ func generatedKeys() map[string]bool {
 		}
 	}
 	var seeds []uint64
-	for first, count := range map[uint64]uint64{basicSeeds: coverageSeeds, batchSeeds: 50, objectSeeds: 1000, counterSeeds: 20, versionSeeds: 20, lookupSeeds: 3} {
+	for first, count := range map[uint64]uint64{basicSeeds: coverageSeeds, batchSeeds: 50, objectSeeds: 1000, counterSeeds: 20, versionSeeds: 20, lookupSeeds: 3, restoreSeeds: 20} {
 		for i := range count {
 			seeds = append(seeds, first+i)
 		}

@@ -137,7 +137,8 @@ func chainFrom(d, location tree, call target) (targets []target) {
 		t.port = get[tree](d, ports, id)
 		t.queued = t.queued || settlesEarly
 		t.names = slices.Concat(call.names, []string{nameOf(d, ports, id), ""})
-		targets = append(targets, chainFrom(d, location, t)...)
+		t.suspendsInDoubt = t.suspendsInDoubt || t.port["in_doubt"] == "suspend"
+		targets = append(targets, chainFrom(d, location, t.throughBatch(nameOf(d, ports, id)))...)
 	}
 	return targets
 }

@@ -93,23 +93,26 @@ func (h *history) checkNumbers(final bool) (found []violation) {
 	for _, in := range h.inputs {
 		for _, place := range h.placesWith(in) {
 			copies := h.arrivals[place][in.number]
-			name := copies[0].form.name
-			match := numberedName.FindStringSubmatch(name)
-			if match == nil || copies[0].line > 0 {
-				continue
+			for _, a := range copies {
+				name := a.form.name
+				match := numberedName.FindStringSubmatch(name)
+				if match == nil || a.line > 0 {
+					continue
+				}
+				if name != copies[0].form.name && !in.restored {
+					add("%v arrived at %s as %s and with another number", in, place, name)
+				}
+				key := match[1]
+				n, _ := strconv.Atoi(match[2])
+				if sequences[key] == nil {
+					sequences[key] = map[int]numberedFile{}
+				}
+				file := numberedFile{place, in}
+				if other, used := sequences[key][n]; used && other != file {
+					add("both %v at %s and %v at %s are %s", other.in, other.place, in, place, name)
+				}
+				sequences[key][n] = file
 			}
-			if slices.ContainsFunc(copies, func(a arrival) bool { return a.form.name != name }) {
-				add("%v arrived at %s as %s and with another number", in, place, name)
-			}
-			key := match[1]
-			n, _ := strconv.Atoi(match[2])
-			if sequences[key] == nil {
-				sequences[key] = map[int]numberedFile{}
-			}
-			if other, used := sequences[key][n]; used {
-				add("both %v at %s and %v at %s are %s", other.in, other.place, in, place, name)
-			}
-			sequences[key][n] = numberedFile{place, in}
 		}
 	}
 	for _, key := range keys(sequences) {
@@ -122,8 +125,8 @@ func (h *history) checkNumbers(final bool) (found []violation) {
 
 // checkSequence finds a gap, or numbers that contradict the order of an ordered flow.
 func (h *history) checkSequence(files map[int]numberedFile, final bool) string {
-	// A request that fails gives up its number.
-	mayHaveGaps := !final || slices.ContainsFunc(h.inputs, func(in *input) bool { return isSender(in.source) })
+	// A request that fails gives up its number, and an operator skips some after a restore.
+	mayHaveGaps := !final || !h.restoredAt.IsZero() || slices.ContainsFunc(h.inputs, func(in *input) bool { return isSender(in.source) })
 	latest := map[[2]string]*input{} // by source and place
 	for i, n := range slices.Sorted(maps.Keys(files)) {
 		if n != firstNumber+i && !mayHaveGaps {

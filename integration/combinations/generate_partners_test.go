@@ -29,7 +29,7 @@ const (
 
 // conflicts are the traits that do not occur together.
 var conflicts = [][2]trait{
-	{restoredNode, queueChain},                             // a backup has no queues
+	{restoredNode, queueChain},                             // the restores range covers that
 	{slowWriter, sharedDoneFile}, {slowWriter, reusedName}, // it relies on stable_for instead of done files
 }
 

@@ -102,9 +102,7 @@ func targetsOf(d tree, id string, in *input, way target) (targets []target) {
 		backupID := cmp.Or(text(t.port, "backup"), text(t.port, "failed_to"))
 		t.backup = get[tree](d, ports, backupID)
 		t.names = slices.Concat(way.names, []string{nameOf(d, locations, id), nameOf(d, ports, portID), nameOf(d, ports, backupID)})
-		if name := nameOf(d, ports, portID); t.port["batch"] != nil {
-			t.queued, t.names = true, append(t.names, name+"-batches", name+"-send", "")
-		}
+		t = t.throughBatch(nameOf(d, ports, portID))
 		t.suspendsInDoubt = t.suspendsInDoubt || t.port["in_doubt"] == "suspend"
 		t.paused = t.paused || t.port["window"] == closedWindow
 		if adapterOf(text(t.port, "at")) != "queue" {
@@ -121,6 +119,14 @@ func targetsOf(d tree, id string, in *input, way target) (targets []target) {
 		}
 	}
 	return targets
+}
+
+// throughBatch adds the endpoints that the named port has if it gathers batches.
+func (t target) throughBatch(name string) target {
+	if t.port["batch"] != nil {
+		t.queued, t.names = true, append(t.names, name+"-batches", name+"-send", "")
+	}
+	return t
 }
 
 // portsAfterSteps is portsOf with failed_to ports in the place of those that an input fails to reach.

@@ -19,6 +19,7 @@ const (
 	misrouted   = "misrouted"   // an input reached a destination that was never meant to get it
 	corrupted   = "corrupted"   // a consumer received data that matches no input, or has the wrong encoding
 	misnamed    = "misnamed"    // a file arrived under the wrong name
+	overwritten = "overwritten" // a unique name was used for different content
 	stalled     = "stalled"     // an input with a clear path did not arrive in time
 	suspended   = "suspended"   // a message was suspended without a cause
 	unresumable = "unresumable" // a resumed message was suspended again after its cause was gone
@@ -57,8 +58,8 @@ type input struct {
 	isVersion bool
 	// growing: its file was listed while it was still being written.
 	growing bool
-	// restored: it was at its source during a restore. forgotten: the backup may not have known it.
-	restored, forgotten bool
+	// restored: it was at its source during a restore, or the backup may have it in a queue.
+	restored bool
 
 	// first is the oldest deployment that can have picked up the input. seen is the newest one
 	// under which it was seen at its source, and stayed is the oldest one that can still have
@@ -323,7 +324,7 @@ func (h *history) judge(final bool) (found []violation) {
 	for _, place := range keys(h.garbage) {
 		add(corrupted, "the consumer of %s took %q", place, h.garbage[place][0])
 	}
-	return append(found, h.checkNumbers(final)...)
+	return slices.Concat(found, h.checkNumbers(final), h.checkUniqueNames())
 }
 
 func (h *history) placesWith(in *input) []string {
@@ -459,6 +460,9 @@ func (h *history) maySuspend(in *input, since time.Time) bool {
 	}
 	if h.restoredAt.After(since) && !in.atSource {
 		return true // the backup can list it as in flight
+	}
+	if in.restored && h.restoredAt.After(since) && h.deployment()["counters"] != nil {
+		return true // its number may be lost
 	}
 	repeats := len(h.namesakes(in)) > 0 || slices.ContainsFunc(plans, plan.retakes)
 	return h.anyTarget(in, func(t target) bool {

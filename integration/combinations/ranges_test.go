@@ -28,6 +28,7 @@ const (
 	accountSeeds     = 34000
 	versionSeeds     = 36000
 	lookupSeeds      = 38000
+	restoreSeeds     = 40000
 )
 
 const (
@@ -147,6 +148,13 @@ var seedRanges = []seedRange{
 		first:    lookupSeeds,
 		generate: generateLookups,
 		sample:   []uint64{0, 1},
+	},
+	{
+		name:     "restores",
+		about:    "a backup, further traffic, the loss of every disk and a restore; seeds take turns at queues, batches, chains and counters",
+		first:    restoreSeeds,
+		generate: generateRestores,
+		sample:   []uint64{0, 1, 2, 3},
 	},
 }
 

@@ -117,17 +117,16 @@ func TestOracleKeepsASlowUploadInOrder(t *testing.T) {
 func TestOracleJudgesCopiesAfterARestore(t *testing.T) {
 	for name, test := range map[string]struct {
 		inDoubt, event, want string
-		forgotten, resumed   bool
+		resumed              bool
 	}{
-		"silent":                {want: duplicated},
-		"reported":              {event: possibleDuplicate},
-		"newer than the backup": {forgotten: true},
-		"not suspended":         {inDoubt: "suspend", event: possibleDuplicate, want: duplicated},
-		"resumed":               {inDoubt: "suspend", resumed: true},
+		"silent":        {want: duplicated},
+		"reported":      {event: possibleDuplicate},
+		"not suspended": {inDoubt: "suspend", event: possibleDuplicate, want: duplicated},
+		"resumed":       {inDoubt: "suspend", event: possibleDuplicate, resumed: true},
 	} {
 		r := newCheckedRun(tree{outKey + "in_doubt": test.inDoubt})
 		in := r.inputs[0]
-		in.restored, in.forgotten, in.resumed = true, test.forgotten, test.resumed
+		in.restored, in.resumed = true, test.resumed
 		r.events = []api.Event{{Kind: test.event, Text: "a.csv at port out"}}
 		r.arrive("file-out", 1, 1, 2)
 		wantViolation(t, name, r.judge(true), test.want)
