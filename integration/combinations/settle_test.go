@@ -3,6 +3,7 @@
 package combinations
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,7 +85,7 @@ func (r *run) noteRejections() {
 func (r *run) noteMessages() {
 	for _, in := range r.inputs {
 		if s, ok := r.world.places[in.source].(*sender); ok {
-			in.message = s.messageOf(in.file())
+			in.message = cmp.Or(s.messageOf(in.file()), in.message)
 		}
 	}
 }
@@ -117,12 +118,24 @@ func (r *run) observe() (v view, err error) {
 		return v, err
 	}
 	v.shortenNames()
+	r.noteRequestIDs(v.open)
 	got, err := r.world.collect()
 	r.notePauses()
 	for place, messages := range got {
 		r.noteArrivals(place, messages)
 	}
 	return v, err
+}
+
+// noteRequestIDs learns the IDs of requests whose senders may never be told them.
+func (r *run) noteRequestIDs(open []api.Message) {
+	for _, m := range open {
+		for _, in := range r.inputs {
+			if in.message == "" && isSender(in.source) && strings.HasSuffix(m.Key, fmt.Sprintf("/%s-%d", in.name, in.file())) {
+				in.message = m.ID
+			}
+		}
+	}
 }
 
 // noteEvents also counts a lost lease as a crash, because machine load alone can cause one.
@@ -313,6 +326,15 @@ func (h *history) isBehindInputFor(in *input, name string) bool {
 	})
 }
 
+// isBehindPausedInput reports whether an ordered location holds an input behind one that waits for a window.
+func (h *history) isBehindPausedInput(in *input) bool {
+	p := h.currentPlan(in)
+	return get[bool](p.location, "ordered") && slices.ContainsFunc(h.inputs[:in.number-1], func(older *input) bool {
+		ahead := h.currentPlan(older)
+		return ahead.id == p.id && ahead.paused() && !h.delivered(older)
+	})
+}
+
 // settle waits until "nothing needs attention" is either true or no longer claimed: each input
 // has been delivered, has an alert, or waits for a time that the deployment has set.
 func (r *run) settle() error {
@@ -321,7 +343,7 @@ func (r *run) settle() error {
 		for _, in := range r.inputs {
 			p := r.currentPlan(in)
 			excused := p.location == nil || p.paused() || paused && p.location["to"] == nil || p.manual() && (!in.polled || r.changedReader(in))
-			if (in.atSource || p.queued()) && !excused && !r.delivered(in) && !r.alerted(v, in, p) {
+			if (in.atSource || p.queued()) && !excused && !r.delivered(in) && !r.alerted(v, in, p) && !r.isBehindPausedInput(in) {
 				return &violation{silent, fmt.Sprintf("%v has reached only %v; %s", in, r.placesWith(in), v)}, nil
 			}
 		}
