@@ -127,6 +127,17 @@ func (f *brokerFlow) awaitBlocked() {
 	})
 }
 
+// awaitBacklog waits until the location and a port count n messages. AMQP 1.0 has no way to ask.
+func (f *brokerFlow) awaitBacklog(port string, n int) {
+	f.t.Helper()
+	unknown := strings.Contains(f.queue.endpoint, "amqp1:")
+	f.AwaitStatus(f.t, fmt.Sprint("a backlog of ", n), func(s *api.Status) bool {
+		l := s.ReceiveLocations[0]
+		agrees := slices.ContainsFunc(s.SendPorts, func(p api.PortStatus) bool { return p.Name == port && p.Waiting == l.Undelivered })
+		return agrees && l.BacklogUnknown == unknown && (unknown || l.Undelivered == n)
+	})
+}
+
 // finish fixes the partner, and checks that the ports get every order once.
 func (f *brokerFlow) finish(ports ...string) {
 	f.t.Helper()
@@ -155,7 +166,9 @@ func testWindow(t *testing.T, newQueue func(*testing.T) brokerQueue) {
 		f.publish(1100)
 		f.awaitBlocked()
 		f.awaitOrders("archive", 1000)
+		f.awaitBacklog("slow", 1100)
 		f.finish("slow", "archive")
+		f.awaitBacklog("slow", 0)
 	})
 }
 

@@ -43,7 +43,7 @@ func TestResendWaitsForTheNodeWithItsContent(t *testing.T) {
 		}
 		runOn("node-b", (*Exchange).Refresh)
 		fate := w.machine.State().GetLocations()["in"].GetFates()[items.ResendKeyPrefix+id]
-		if fate.GetState() != pb.Fate_SUSPENDED || !strings.Contains(fate.GetReason(), "node-a") {
+		if fate.GetState() != pb.Fate_SUSPENDED || fate.Suspension().Subject != "node-a" {
 			t.Fatalf("on another node, the fate is %v; want it suspended until node-a is back", fate)
 		}
 

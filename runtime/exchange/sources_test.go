@@ -142,16 +142,16 @@ func TestSuspendedItemWithMissingContentStaysUntilDiscarded(t *testing.T) {
 			}
 		}
 		listFor(2 * time.Minute)
-		if !strings.HasSuffix(w.reason("one"), "; it is not listed at its source any more") {
+		if !strings.HasSuffix(w.reason("one"), unlisted) {
 			t.Errorf("two listings lack the item, and its reason is: %s", w.reason("one"))
 		}
 		listFor(2 * intake.AbsentGrace)
-		if w.fate("one") != pb.Fate_SUSPENDED || !strings.HasSuffix(w.reason("one"), "; it is not listed at its source any more") {
+		if w.fate("one") != pb.Fate_SUSPENDED || !strings.HasSuffix(w.reason("one"), unlisted) {
 			t.Fatalf("fate %v: %s", w.fate("one"), w.reason("one"))
 		}
 		w.items = gone
 		listFor(2 * time.Minute)
-		if strings.HasSuffix(w.reason("one"), "; it is not listed at its source any more") {
+		if strings.HasSuffix(w.reason("one"), unlisted) {
 			t.Errorf("it is there again, and its reason is: %s", w.reason("one"))
 		}
 		w.items = map[string]string{}

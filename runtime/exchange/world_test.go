@@ -131,7 +131,7 @@ func (w *world) propose(ctx context.Context, c *pb.Command) error {
 		return err
 	}
 	w.batches++
-	return w.apply(proto.CloneOf(c))
+	return w.apply(scrambleReasons(proto.CloneOf(c)))
 }
 
 // owner gives the group to a new incarnation and starts its exchange.
@@ -523,7 +523,7 @@ func (w *world) fate(key string) pb.Fate_State {
 func (w *world) reason(key string) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.machine.State().GetLocations()["in"].GetFates()[key].GetReason()
+	return unscramble(w.machine.State().GetLocations()["in"].GetFates()[key].GetReason())
 }
 
 func (w *world) arrivals(port string) []string {
