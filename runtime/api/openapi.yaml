@@ -3962,6 +3962,19 @@ components:
       type: object
       required: [batches]
       description: BatchList lists undelivered batches by port, oldest first.
+    BrokerBacklog:
+      properties:
+        count: {type: integer}
+        only_unfetched:
+          type: boolean
+          description: '`only_unfetched` is true if `count` omits the messages in flight.'
+        since:
+          type: string
+          format: date-time
+          description: '`since` is an estimate of when the oldest message arrived.'
+      type: object
+      required: [count]
+      description: BrokerBacklog is a broker's count of the messages that a location has yet to settle.
     Clone:
       properties:
         name: {type: string}
@@ -4756,6 +4769,12 @@ components:
     Left:
       properties:
         reason: {type: string}
+        code:
+          type: string
+          description: '`code` identifies `reason`, and `subject` names the port that it refers to, if any.'
+        subject:
+          type: string
+          description: '`code` identifies `reason`, and `subject` names the port that it refers to, if any.'
         count: {type: integer}
         names:
           items: {type: string}
@@ -4798,6 +4817,12 @@ components:
         suspended: {type: integer}
         last_item: {type: string}
         last_error: {type: string}
+        error_code:
+          type: string
+          description: '`error_code` identifies `last_error`, and `error_subject` names the port that it refers to, if any.'
+        error_subject:
+          type: string
+          description: '`error_code` identifies `last_error`, and `error_subject` names the port that it refers to, if any.'
         last_received:
           type: string
           format: date-time
@@ -4841,6 +4866,19 @@ components:
           type: string
           format: date-time
           description: '`undelivered` is the number of items, at the source or stored by Fairlead, that are neither delivered nor suspended. It omits items that the location''s filters exclude. A location that is not receiving counts only the messages that it has picked up. `undelivered_since` is when the oldest appeared, as far as the current owner knows.'
+        backlog_unknown:
+          type: boolean
+          description: '`backlog_unknown` is true if the source has not told how many items wait. `undelivered` then counts only the known ones.'
+        broker:
+          $ref: '#/components/schemas/BrokerBacklog'
+          description: '`broker` is the broker''s latest count, which `undelivered` includes; absent if there is none.'
+        picked_up:
+          type: integer
+          description: '`picked_up` is the number of undelivered items whose ports are known. `waiting_for` counts them by port.'
+        waiting_for:
+          additionalProperties: {type: integer}
+          type: object
+          description: '`picked_up` is the number of undelivered items whose ports are known. `waiting_for` counts them by port.'
         left:
           items: {$ref: '#/components/schemas/Left'}
           type: array
@@ -4865,6 +4903,9 @@ components:
         warning:
           type: string
           description: '`warning` is the adapter''s warning about the location, which raises an alert.'
+        warning_codes:
+          type: string
+          description: '`warning_codes` identifies the warnings in `warning`, separated by commas.'
         steps:
           $ref: '#/components/schemas/StepsStatus'
           description: '`steps` describes the problems with the location''s steps; absent if there are none.'
@@ -4910,6 +4951,15 @@ components:
         reason:
           type: string
           description: '`reason` says why the message is suspended or held.'
+        reason_code:
+          type: string
+          description: '`reason_code` identifies why the message is suspended, and `reason_subject` names the port, step or node that it refers to, if any.'
+        reason_subject:
+          type: string
+          description: '`reason_code` identifies why the message is suspended, and `reason_subject` names the port, step or node that it refers to, if any.'
+        gone:
+          type: boolean
+          description: '`gone` is true if a suspended message''s item has left its source.'
         since:
           type: string
           format: date-time
@@ -5331,6 +5381,15 @@ components:
         retry_error:
           type: string
           description: '`retry_error` is the last error of the message that is retried next. Unlike `last_error`, it remains when other messages are delivered.'
+        error_code:
+          type: string
+          description: '`error_code` identifies `last_error`.'
+        waiting:
+          type: integer
+          description: '`waiting` is the number of undelivered messages for the port, including those that are still at their sources. `backlog_unknown` is true if a source may have more.'
+        backlog_unknown:
+          type: boolean
+          description: '`waiting` is the number of undelivered messages for the port, including those that are still at their sources. `backlog_unknown` is true if a source may have more.'
         down:
           type: boolean
           description: '`down` is true if the destination as a whole is unavailable. Sends are paused, and messages do not use up their attempts, until a trial send succeeds.'
@@ -5376,6 +5435,9 @@ components:
         warning:
           type: string
           description: '`warning` is the adapter''s warning about the port, which raises an alert.'
+        warning_codes:
+          type: string
+          description: '`warning_codes` identifies the warnings in `warning`, separated by commas.'
         numbering:
           $ref: '#/components/schemas/CounterList'
           description: '`numbering` has the port''s counters; absent if it has none.'
@@ -5383,7 +5445,7 @@ components:
           $ref: '#/components/schemas/StepsStatus'
           description: '`steps` describes the problems with the port''s steps; absent if there are none.'
       type: object
-      required: [name, host, adapter, state, sent, retrying, last_error, down, window, rate, stopped]
+      required: [name, host, adapter, state, sent, retrying, last_error, waiting, down, window, rate, stopped]
       description: PortStatus describes a send port. Counts are summed over all nodes.
     PositionRequest:
       properties:
