@@ -54,8 +54,9 @@ name matches. The HTTP API takes only full names.
 
 If several applications have an 'erp', the 'message' commands choose the one that belongs with '--application' or '--location'.
 
-If you can see the application 'default', even after it was removed, 'erp' is also the full name of its port. If it has no
-such port, 'show' commands on a terminal use 'orders.erp'. Other commands only suggest that name.
+In the application 'default', 'erp' is a full name. If 'default' once had such a port, or has been deployed 20 times
+or more, only 'show' commands on a terminal use 'orders.erp'. Other commands suggest that name, so that an old script
+cannot reach another application.
 
 ## Output
 

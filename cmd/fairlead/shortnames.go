@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -106,7 +107,7 @@ func (r *nameResolver) resolve(kind, name string) string {
 	if application, _ := r.cmd.Flags().GetString("application"); application != "" {
 		return appname.Qualify(application, name)
 	}
-	all, hasDefault, err := r.list(kind)
+	all, ofDefault, err := r.list(kind)
 	if err != nil || len(all) == 0 || slices.Contains(all, name) {
 		return name // the command's own request reports any failure
 	}
@@ -114,16 +115,16 @@ func (r *nameResolver) resolve(kind, name string) string {
 	// A location sends only to the ports of its own application.
 	location, _ := r.cmd.Flags().GetString("location")
 	if own := appname.Qualify(appname.Of(location), name); slices.Contains(matches, own) {
-		matches = []string{own}
+		return own
 	}
-	if len(matches) == 1 && (!hasDefault || r.userMeans(kind, matches[0])) {
+	if len(matches) == 1 && (!r.defaultMayHaveHad(kind, name, ofDefault) || r.userMeans(kind, matches[0])) {
 		return matches[0]
 	}
 	if len(matches) > 0 {
 		r.c.warnf("note: %s %s needs its full name here: %s", kind, name, strings.Join(matches, " or "))
 	}
 	switch {
-	case hasDefault:
+	case len(ofDefault) > 0:
 	case len(matches) == 0:
 		r.unresolved = fmt.Errorf("your applications have no %s %q", kind, name)
 	default:
@@ -132,9 +133,52 @@ func (r *nameResolver) resolve(kind, name string) string {
 	return name
 }
 
-// userMeans reports whether a short name stands for full, although it is also a valid name in the
-// application default. A script that was written for default must not reach another application when
-// its object is removed. Scripts can run on a terminal too, so only show commands qualify.
+// retainedVersions is the number of an application's deployments that the ledger keeps.
+const retainedVersions = 20
+
+// defaultMayHaveHad reports whether the name may be that of a former object of the application default.
+// A script that was written for that object must not reach another application.
+func (r *nameResolver) defaultMayHaveHad(kind, name string, history []api.Deployment) bool {
+	if len(history) == 0 {
+		return false
+	}
+	if len(history) >= retainedVersions {
+		return true
+	}
+	client, err := r.c.dial()
+	if err != nil {
+		return true
+	}
+	defer client.Close()
+	r.c.nextClient = client
+	ctx, cancel := r.c.withTimeout(r.cmd, readTimeout)
+	defer cancel()
+	return slices.ContainsFunc(history, func(d api.Deployment) bool {
+		if d.Removed {
+			return false
+		}
+		file, err := client.DeploymentFile(ctx, d.Version)
+		return err != nil || mayDeclare(file.Source, kind, name)
+	})
+}
+
+var sectionOfKind = map[string]string{"location": "receive_locations", "port": "send_ports", "counter": "counters"}
+
+// mayDeclare is false only if a deployment file certainly has no object of that kind and name.
+func mayDeclare(source, kind, name string) bool {
+	var file map[string]any
+	if yaml.Unmarshal([]byte(source), &file) == nil {
+		if section, ok := file[sectionOfKind[kind]].(map[string]any); ok {
+			_, declared := section[name]
+			return declared
+		}
+	}
+	const implicitHost = "main"
+	return source == "" || name == implicitHost || strings.Contains(source, name)
+}
+
+// userMeans reports whether a short name stands for full, although the application default may have had
+// it. Scripts can run on a terminal too, so only show commands qualify.
 func (r *nameResolver) userMeans(kind, full string) bool {
 	if r.cmd.Name() != "show" || !r.c.canPrompt() {
 		return false
@@ -143,12 +187,12 @@ func (r *nameResolver) userMeans(kind, full string) bool {
 	return true
 }
 
-// list returns the names that the caller can see, or none if no application has a prefix. hasDefault
-// is true if the caller can see a current or past deployment of the application default.
-func (r *nameResolver) list(kind string) (names []string, hasDefault bool, err error) {
+// list returns the names that the caller can see, or none if no application has a prefix. ofDefault
+// has the current and past deployments of the application default, if the caller can see them.
+func (r *nameResolver) list(kind string) (names []string, ofDefault []api.Deployment, err error) {
 	client, err := r.c.dial()
 	if err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
 	defer client.Close()
 	r.c.nextClient = client
@@ -157,14 +201,14 @@ func (r *nameResolver) list(kind string) (names []string, hasDefault bool, err e
 	applications, err := deployedApplications(ctx, client)
 	hasPrefixes := slices.ContainsFunc(applications, func(name string) bool { return name != appname.Default })
 	if err != nil || !hasPrefixes {
-		return nil, false, err
+		return nil, nil, err
 	}
-	ofDefault, err := client.Deployments(ctx)
+	ofDefault, err = client.Deployments(ctx)
 	if err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
 	names, err = nameKinds[kind](ctx, client)
-	return names, len(ofDefault) > 0, err
+	return names, ofDefault, err
 }
 
 // currentAndFormerLocations includes the removed locations that still have messages.

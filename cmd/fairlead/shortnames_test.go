@@ -18,11 +18,13 @@ func twoApplications(t *testing.T, deploymentsOfDefault string, status int) func
 
 func serveTwoApplications(t *testing.T, deploymentsOfDefault string, status int) string {
 	answers := map[string]string{
-		"/v1/applications": `[{"name": "hr"}, {"name": "orders"}]`,
-		"/v1/deployments":  deploymentsOfDefault,
-		"/v1/ports":        `[{"name": "orders.erp"}, {"name": "orders.out"}, {"name": "hr.out"}, {"name": "bank"}, {"name": "hr.bank"}]`,
-		"/v1/hosts":        `[{"name": "orders.main"}]`,
-		"/v1/counters":     `{"counters": [{"name": "orders.isa"}]}`,
+		"/v1/applications":  `[{"name": "hr"}, {"name": "orders"}]`,
+		"/v1/deployments":   deploymentsOfDefault,
+		"/v1/deployments/1": `{"source": "send_ports: {outbox: {adapter: erp}}"}`,
+		"/v1/deployments/2": `{"source": "send_ports: {erp: {}, out: {}}"}`,
+		"/v1/ports":         `[{"name": "orders.erp"}, {"name": "orders.out"}, {"name": "hr.out"}, {"name": "bank"}, {"name": "hr.bank"}]`,
+		"/v1/hosts":         `[{"name": "orders.main"}]`,
+		"/v1/counters":      `{"counters": [{"name": "orders.isa"}]}`,
 		"/v1/status": `{"cluster": {"quorum": true}, "hosts": [{"name": "orders.main"}, {"name": "hr.pay"}],
 			"receive_locations": [{"name": "orders.acme"}, {"name": "orders.old"}], "former_sources": [{"location": "hr.old"}],
 			"attention": [{"kind": "node", "name": "a"}, {"kind": "port", "name": "hr.out"}, {"kind": "port", "name": "orders.erp"}]}`,
@@ -72,8 +74,18 @@ func TestAFilterSelectsThePortsApplication(t *testing.T) {
 }
 
 func TestANameOfDefaultNeverReachesAnotherApplication(t *testing.T) {
-	run := twoApplications(t, `[{"version": 3, "removed": true}]`, http.StatusNotFound)
+	run := twoApplications(t, `[{"version": 1}, {"version": 2}, {"version": 3, "removed": true}]`, http.StatusNotFound)
 	run("port stop erp").expect(t, exitNotFound, "/ports/erp/stop", "full name here: orders.erp")
+	run("host stop main").expect(t, exitNotFound, "/hosts/main/stop")
+	run("message resume --all --to out --location orders.acme").expect(t, exitNotFound, `"orders.out"`)
+}
+
+func TestANameThatDefaultNeverHadIsResolved(t *testing.T) {
+	for _, history := range []string{`[{"version": 1}]`, `[{"version": 1}, {"version": 3, "removed": true}]`} {
+		run := twoApplications(t, history, http.StatusNotFound)
+		run("port stop erp").expect(t, exitNotFound, "/ports/orders.erp/stop")
+		run("location show acme").expect(t, exitNotFound, "/locations/orders.acme")
+	}
 }
 
 func TestAWrongNameIsNotReportedAsAMissingRight(t *testing.T) {
