@@ -28,7 +28,7 @@ func TestInvalidDeployments(t *testing.T) {
 		{"unit that does not exist", "to: [erp]", "to: [erp]\n    schedule: {every: 5 moons}", []string{
 			`app.yaml:10:23: receive_locations.orders.schedule.every: is "5 moons", want a duration; for example, 30s or 5m`}},
 		{"a word where a list belongs", "to: [erp]", "to: erp", []string{
-			`app.yaml:9:9: receive_locations.orders.to: is the string "erp", want a list; use [erp]`}},
+			`app.yaml:9:9: receive_locations.orders.to: is the string "erp", want a list; use ["erp"]`}},
 		{"no send ports", "to: [erp]", "to: []", []string{
 			`app.yaml:9:5: receive_locations.orders.to: names no send port, and there are no routes; list the send ports that get every item, or add routes`}},
 		{"to left out", "    to: [erp]\n", "", []string{

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/big"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -14,7 +13,8 @@ import (
 
 // wrongValue returns a wrong value's problem and remedy. It omits the values of secrets. written is
 // the value as the user typed it.
-func wrongValue(k jsonschema.ErrorKind, v any, written string, sub map[string]any) (problem, remedy string) {
+func wrongValue(k jsonschema.ErrorKind, v any, written string, s *schema) (problem, remedy string) {
+	sub := s.raw
 	secret := sub["writeOnly"] == true
 	is := "is " + describe(v, written)
 	if s, ok := v.(string); ok {
@@ -31,7 +31,7 @@ func wrongValue(k jsonschema.ErrorKind, v any, written string, sub map[string]an
 		if !secret {
 			is = "is " + describe(v, written)
 		}
-		return is + ", want " + wanted(k.Want, sub), typeRemedy(k.Want, v, written, sub, secret)
+		return is + ", want " + wanted(k.Want, sub), typeRemedy(k.Want, v, written, s)
 	case *kind.Enum:
 		return enumProblem(k, v, is)
 	case *kind.Const:
@@ -94,7 +94,7 @@ func enumProblem(k *kind.Enum, v any, is string) (problem, remedy string) {
 	s, _ := v.(string)
 	if s != "" && is != "has a value" {
 		if meant := didYouMean(s, words); meant != "" {
-			return is + ", want " + want, "did you mean " + meant + "?"
+			return is + ", want " + want, "did you mean " + literal(meant) + "?"
 		}
 	}
 	return is + ", want " + want, ""
@@ -127,42 +127,6 @@ func wanted(types []string, sub map[string]any) string {
 	return strings.Join(out, " or ")
 }
 
-// typeRemedy suggests how to write the intended value with the right type.
-func typeRemedy(want []string, v any, written string, sub map[string]any, secret bool) string {
-	s, isText := v.(string)
-	_, isList := v.([]any)
-	_, isMap := v.(map[string]any)
-	has := func(t string) bool { return slices.Contains(want, t) }
-	switch {
-	case isText && has("boolean"):
-		switch strings.ToLower(s) {
-		case "yes", "on", "true", "y":
-			return "use true without quotes"
-		case "no", "off", "false", "n":
-			return "use false without quotes"
-		}
-	case isText && (has("integer") || has("number")):
-		if _, err := strconv.ParseFloat(s, 64); err == nil && !secret {
-			return "use " + s + " without quotes"
-		}
-	case isText && has("array") && !secret:
-		return "use [" + s + "]"
-	case has("object"):
-		return "put its keys on indented lines below it"
-	case has("string") && isDuration(sub) && !isList && !isMap && v != nil:
-		if !secret && fmt.Sprint(v) != "true" && fmt.Sprint(v) != "false" {
-			return "add the unit, as in " + written + "s"
-		}
-	case has("string") && !isList && !isMap && !secret:
-		return `put it in quotes: "` + written + `"`
-	case has("string") && !isList && !isMap:
-		return "put it in quotes"
-	case has("string") && isList:
-		return "use a single value, without brackets"
-	}
-	return ""
-}
-
 func examples(sub map[string]any, otherwise string) string {
 	all, _ := sub["examples"].([]any)
 	if len(all) == 0 {
@@ -170,7 +134,7 @@ func examples(sub map[string]any, otherwise string) string {
 	}
 	words := make([]string, len(all))
 	for i, e := range all {
-		words[i] = fmt.Sprint(e)
+		words[i] = literal(e)
 	}
 	return strings.Join(words, " or ")
 }

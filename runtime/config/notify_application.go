@@ -14,7 +14,7 @@ type ApplicationNotify struct {
 	To            []string `json:"to,omitempty" jsonschema:"maxItems=20" jsonschema_description:"Email addresses, at most 20. The mail is sent through the server in the cluster's notify.smtp setting."`
 	URL           string   `json:"url,omitempty" jsonschema_description:"Webhook URL that receives an HTTP POST. Use a reference such as ${secret:NAME} for any part that is secret. Default: no webhook."`
 	Authorization string   `json:"authorization,omitempty" jsonschema_description:"Value of the webhook's Authorization header, such as Bearer ${secret:NAME}."`
-	Template      string   `json:"template,omitempty" jsonschema:"maxLength=4096" jsonschema_description:"Template for the webhook's body. It can use {{.FIELD}}, {{json .FIELD}} and {{if .FIELD}} with Cluster, Application, Node, Subject, Text, Begun and Over. Default: a JSON object, which includes text for chat services."`
+	Template      string   `json:"template,omitempty" jsonschema:"maxLength=4096" jsonschema_description:"Template for the webhook's body. It can use {{.FIELD}}, {{json .FIELD}} and {{if .FIELD}} with Cluster, Application, Node, Subject, Text, Brief, Begun, Over, Alert and Authorization. Default: a JSON object, which includes text for chat services."`
 }
 
 // IsZero reports whether nothing is set. An empty list counts as not set.

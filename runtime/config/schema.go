@@ -68,6 +68,20 @@ func subschema(root map[string]any, segments ...string) map[string]any {
 	return s
 }
 
+// at returns the schema of the value at a path. Its compiled form is nil if only a condition leads there.
+func (s *schema) at(p keyPath) *schema {
+	c := s.compiled
+	for _, segment := range p {
+		if c == nil {
+			break
+		}
+		c = cmp.Or(c.Ref, c)
+		others, _ := c.AdditionalProperties.(*jsonschema.Schema)
+		c = cmp.Or(c.Properties[segment], others, c.Items2020)
+	}
+	return &schema{c, subschema(s.raw, p...)}
+}
+
 // resolveRef follows a reference within the schema.
 func resolveRef(root, s map[string]any) map[string]any {
 	for range 8 { // guards against reference cycles
@@ -252,10 +266,11 @@ func (d *document) explain(s *schema, base keyPath, v violation) []keyPath {
 			if d.isHandled(p.with(name)) {
 				continue
 			}
-			if meant := d.didYouMean(name, properties(sub)); meant != "" {
+			remedy, meant := d.unknownRemedy(sub, p, name)
+			if meant != "" {
 				d.suspect(p.with(meant))
 			}
-			d.keyErrorf(p.with(name), d.unknownRemedy(sub, name), "unknown key")
+			d.keyErrorf(p.with(name), remedy, "unknown key")
 		}
 		return wrong
 	case *kind.FalseSchema:
@@ -276,28 +291,9 @@ func (d *document) explain(s *schema, base keyPath, v violation) []keyPath {
 		}
 		return nil
 	default:
-		problem, remedy := wrongValue(v.kind, d.lookup(p), d.written(p), sub)
+		problem, remedy := wrongValue(v.kind, d.lookup(p), d.written(p), s.at(v.at))
 		d.errorf(p, remedy, "%s", problem)
 	}
 	d.suspect(p)
 	return []keyPath{p}
-}
-
-// unknownRemedy returns the remedy for an unknown key.
-func (d *document) unknownRemedy(section map[string]any, name string) string {
-	known := properties(section)
-	if d.didYouMean(name, known) == "" {
-		for _, k := range known {
-			if object(object(object(object(section, "properties"), k), "properties"), name) != nil {
-				return "it belongs under " + k
-			}
-		}
-		if object(object(section, "properties"), "endpoint") != nil {
-			return "known keys: " + list(known) + "; the adapter's own properties belong under endpoint"
-		}
-		if slices.Contains(known, "step") && slices.Contains(known, "with") {
-			return "known keys: " + list(known) + "; the step's own settings belong under with"
-		}
-	}
-	return d.suggestion(name, known, "known keys", "remove it")
 }

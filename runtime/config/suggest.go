@@ -19,12 +19,15 @@ func (d *document) didYouMean(word string, known []string) string {
 	return didYouMean(word, known)
 }
 
+var separators = strings.NewReplacer("-", "", "_", "", " ", "")
+
+// plain removes differences in case and separators.
+func plain(word string) string { return separators.Replace(strings.ToLower(word)) }
+
 // didYouMean returns the known word that was probably meant, empty if none was.
 func didYouMean(word string, known []string) string {
-	plain := func(s string) string {
-		return strings.NewReplacer("-", "", "_", "", " ", "").Replace(strings.ToLower(s))
-	}
 	w := plain(word)
+	known = slices.DeleteFunc(slices.Clone(known), func(k string) bool { return isOpposite(w, plain(k)) })
 	best, least := "", 1+max(1, min(3, len(w)/3))
 	for _, k := range known {
 		p := plain(k)
@@ -44,6 +47,19 @@ func didYouMean(word string, known []string) string {
 		}
 	}
 	return ""
+}
+
+// opposites lists pairs of words that look like misspellings of each other.
+var opposites = [][2]string{
+	{"include", "exclude"}, {"min", "max"}, {"enable", "disable"}, {"ascending", "descending"}, {"implicit", "explicit"},
+	{"secure", "insecure"}, {"encrypt", "decrypt"}, {"compress", "decompress"}, {"pack", "unpack"}, {"input", "output"},
+	{"ordered", "unordered"}, {"matched", "unmatched"}, {"allow", "disallow"},
+}
+
+// isOpposite reports whether the two names start with opposite words.
+func isOpposite(a, b string) bool {
+	starts := func(x, y string) bool { return strings.HasPrefix(a, x) && strings.HasPrefix(b, y) }
+	return slices.ContainsFunc(opposites, func(p [2]string) bool { return starts(p[0], p[1]) || starts(p[1], p[0]) })
 }
 
 // suggestion returns the remedy for an unknown word: a likely spelling, else the known words,

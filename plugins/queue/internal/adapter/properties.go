@@ -189,6 +189,9 @@ func checkBroker(broker string) error {
 	if broker == protocol.EmbeddedQueue {
 		return nil
 	}
+	if strings.EqualFold(strings.TrimRight(broker, ":/")+":", protocol.EmbeddedQueue) {
+		return sdk.PropertyErrorf("broker", "for the embedded queues, use %q, with the colon and the quotes", protocol.EmbeddedQueue)
+	}
 	for one := range strings.SplitSeq(broker, ",") {
 		one = strings.TrimSpace(one)
 		scheme, _, found := strings.Cut(one, "://")
