@@ -53,6 +53,9 @@ func TestHarmlessCrashesNeedNoAttention(t *testing.T) {
 		p.consume("f/out", got, (round+1)*files)
 	}
 	testcluster.AwaitEmpty(t, p.path("f/in"), testcluster.Timeout)
+	// Crashes this close together are a crash loop, whose quarantine would end by itself after ten minutes.
+	p.await("is quarantined")
+	p.mustRun("node", "uncordon", p.c.Nodes[0].Name)
 	p.await(nothing)
 	if alerts := p.alerts(); !strings.Contains(alerts, "probably delivered") || strings.Contains(alerts, "acknowledge") {
 		t.Errorf("want a note about inferred deliveries that asks for nothing:\n%s", alerts)

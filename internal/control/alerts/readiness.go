@@ -12,7 +12,7 @@ const failoverPrefix = "failover: "
 
 // IsFailoverRisk reports whether the alert warns of a future failure rather than a current one.
 func IsFailoverRisk(a *api.Attention) bool {
-	return a.Type == typeFailoverRisk || a.Type == typeDrillFailed
+	return a.Type == typeFailoverRisk || strings.Contains(a.Key, "/"+failoverPrefix)
 }
 
 // readiness adds one alert for each cause of a failover risk that no other alert reports.

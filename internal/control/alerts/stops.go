@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -62,11 +63,16 @@ func stoppedSubjects(s *api.Status) map[subject]bool {
 	for _, h := range s.Hosts {
 		stopped[subject{"host", h.Name}] = h.State == "stopped"
 	}
+	// Only the hosts of an application's locations notice that its ports fail.
+	observed := map[string]bool{}
 	for _, l := range s.ReceiveLocations {
+		application := appname.Of(l.Name)
+		observed[application] = observed[application] || !stopped[subject{"host", l.Host}]
 		stopped[subject{"location", l.Name}] = !l.Disabled && (l.Stopped || l.State == "stopped")
 	}
 	for _, p := range s.SendPorts {
-		stopped[subject{"port", p.Name}] = p.State == "stopped"
+		isObserved, hasLocations := observed[appname.Of(p.Name)]
+		stopped[subject{"port", p.Name}] = p.State == "stopped" || hasLocations && !isObserved
 	}
 	return stopped
 }

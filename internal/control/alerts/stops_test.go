@@ -46,6 +46,7 @@ func TestStopResolvesNothingAndIsNotifiedWhenItLasts(t *testing.T) {
 		{"location", "hr.in", typeLocationStopped, late("locked"), locationStopped},
 		{"host", "hr.h", typeHostStopped, hostIs("failed", ""), hostIs("stopped", "")},
 		{"host", "hr.h", typeHostStopped, portDown, hostIs("stopped", "")},
+		{"host", "hr.h", typeHostStopped, portDown, func(s *site) { s.host.State = "stopped" }}, // the port still runs
 		{"node", "b", typeNodeDraining, func(*site) {}, nodeIs("draining")},
 	} {
 		open := recordedAfter(nil, nil, c.failure)
