@@ -36,8 +36,27 @@ type locationRelease struct {
 	c             *cli
 	as            string
 	all, dry, yes bool
-	stopped       timeFlag
+	stopped       stopTimeFlag
 }
+
+// stopTimeFlag is a time that must not be too early, because later items are sent without a check.
+type stopTimeFlag struct{ timeFlag }
+
+// Set implements pflag.Value. A time without seconds stands for the end of its minute.
+func (f *stopTimeFlag) Set(text string) error {
+	_, isTime := parseLocalTime(text)
+	colons := strings.Count(text, ":")
+	isDay := isTime && colons == 0
+	if isTime && colons == 1 {
+		text += ":59.999"
+	}
+	if isDay || f.timeFlag.Set(text) != nil {
+		return fmt.Errorf("must be a date with a time, such as %q, or a duration such as 2h", "2026-03-29 14:05")
+	}
+	return nil
+}
+
+func (f *stopTimeFlag) time() time.Time { return time.Time(f.timeFlag) }
 
 func newLocationReleaseCommand(c *cli) *cobra.Command {
 	r := &locationRelease{c: c}
@@ -108,10 +127,10 @@ func (r *locationRelease) run(cmd *cobra.Command, names []string) error {
 }
 
 // usesStopTime reports whether the release depends on when the old cluster stopped.
-func (r *locationRelease) usesStopTime() bool { return r.as == "" || !time.Time(r.stopped).IsZero() }
+func (r *locationRelease) usesStopTime() bool { return r.as == "" || !r.stopped.time().IsZero() }
 
 func (r *locationRelease) askStopTime(ctx context.Context) error {
-	decided := r.as != "" || !time.Time(r.stopped).IsZero()
+	decided := r.as != "" || !r.stopped.time().IsZero()
 	if decided || r.yes || !r.c.canPrompt() {
 		return nil
 	}
@@ -125,7 +144,7 @@ func (r *locationRelease) askStopTime(ctx context.Context) error {
 		return err
 	}
 	if err := r.stopped.Set(answer); err != nil {
-		return &usageError{fmt.Errorf("the time %w", err)}
+		return &usageError{fmt.Errorf("the answer %w", err)}
 	}
 	return nil
 }
@@ -219,7 +238,7 @@ func (r *locationRelease) preview(cmd *cobra.Command, names []string) ([]api.Rel
 	for i, name := range names {
 		listers.Go(func() error {
 			if r.usesStopTime() {
-				results[i], errs[i] = client.PlanRelease(ctx, name, time.Time(r.stopped))
+				results[i], errs[i] = client.PlanRelease(ctx, name, r.stopped.time())
 			} else {
 				results[i], errs[i] = client.PreviewRelease(ctx, name)
 			}
@@ -304,7 +323,7 @@ func (r *locationRelease) release(ctx context.Context, n *api.Client, names []st
 
 func (r *locationRelease) releaseOne(ctx context.Context, n *api.Client, name string) (*api.LocationStatus, error) {
 	if r.usesStopTime() {
-		return n.Release(ctx, name, apitypes.ReleaseRequest{StoppedAt: time.Time(r.stopped), Delivered: r.as == asDelivered})
+		return n.Release(ctx, name, apitypes.ReleaseRequest{StoppedAt: r.stopped.time(), Delivered: r.as == asDelivered})
 	}
 	return n.SetLocation(ctx, name, releaseActions[r.as])
 }

@@ -102,6 +102,18 @@ func TestReleaseAsksOnceWhenTheOldClusterStopped(t *testing.T) {
 	}
 }
 
+func TestStopTimeIsNeverRoundedDown(t *testing.T) {
+	var f stopTimeFlag
+	for _, day := range []string{"today", "2026-03-29"} {
+		if f.Set(day) == nil {
+			t.Errorf("%s was taken for %v", day, f.time())
+		}
+	}
+	if err := f.Set("2026-03-29 14:05"); err != nil || f.time().Format(time.TimeOnly) != "14:05:59" {
+		t.Errorf("got %v, %v, want the end of the minute", f.time(), err)
+	}
+}
+
 // A cron job's input and output are often the null device. It must not be asked questions.
 func TestNullDeviceIsNotATerminal(t *testing.T) {
 	null := must2(os.Open(os.DevNull))
