@@ -9,7 +9,7 @@
 
 node:
   # Permanent, and unique in the cluster: lowercase letters, digits and dashes.
-  # Default: the host name up to its first dot.
+  # Default: the name in the data directory, or at the first start the host name up to its first dot.
   name: node-a
 
   # A member (default) can own hosts. A witness only votes: add one to two members, so that the

@@ -1,6 +1,6 @@
 # The container image's single-node cluster. See docs/how-to/container.md.
 node:
-  # The default is the host name, which changes with each new container.
+  # The default is the host name, which is random in a container.
   name: fairlead
   data_dir: /var/lib/fairlead
 listen:

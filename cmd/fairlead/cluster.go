@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/control/nodename"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -123,6 +124,9 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm, queueMode 
 			return err
 		}
 		if remains, err = ledger.RecoverWithQueues(cfg.Node.Name, cfg.Node.DataDir, cfg.Listen.Cluster, queues.record); err != nil {
+			return err
+		}
+		if err := nodename.Store(cfg.Node.DataDir, cfg.Node.Name); err != nil {
 			return err
 		}
 	}

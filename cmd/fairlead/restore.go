@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/fairlead-io/fairlead/internal/control/keptdump"
+	"github.com/fairlead-io/fairlead/internal/control/nodename"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
@@ -287,12 +288,12 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*res
 	}
 	remains, err := ledger.Restore(r)
 	if errors.Is(err, ledger.ErrNotEmpty) {
-		return nil, &usageError{fmt.Errorf("%w; move the raft directory out of %s first", err, cfg.Node.DataDir)}
+		return nil, &usageError{fmt.Errorf("%w; move everything out of %s first", err, cfg.Node.DataDir)}
 	}
 	if err != nil {
 		return nil, err
 	}
-	if err := settings.Forget(cfg); err != nil {
+	if err := errors.Join(settings.Forget(cfg), nodename.Store(cfg.Node.DataDir, cfg.Node.Name)); err != nil {
 		return nil, err
 	}
 	if err := giveToOwner(cfg.Node.DataDir); err != nil {

@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"reflect"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 // restoreTarget is the node that a backup is restored to.
@@ -83,7 +81,7 @@ func isDefaultNodeFile(file *config.Node) bool {
 
 // prepare writes the node file and credentials that are missing. The data directory is locked.
 func (t *restoreTarget) prepare() (*config.Node, error) {
-	if err := t.setAsideUnusedLedger(); err != nil {
+	if err := t.clearDataDir(); err != nil {
 		return nil, err
 	}
 	write := t.writeNodeFile
@@ -99,24 +97,6 @@ func (t *restoreTarget) prepare() (*config.Node, error) {
 	return config.LoadNode(t.setup.file)
 }
 
-// setAsideUnusedLedger moves away the ledger that a fresh package installation creates. A ledger
-// that has had a deployment is left in place, which makes the restore fail.
-func (t *restoreTarget) setAsideUnusedLedger() error {
-	dir := filepath.Join(t.setup.dataDir, "raft")
-	if _, err := os.Stat(dir); err != nil || t.existing == nil || !isDefaultNodeFile(t.existing) {
-		return nil //nolint:nilerr // there is no ledger
-	}
-	if remains, err := ledger.Inspect(t.existing.Node.Name, t.setup.dataDir); err != nil || remains.Deployment != 0 {
-		return nil //nolint:nilerr // ledger.Restore fails with a more helpful error
-	}
-	aside := dir + ".unused-" + time.Now().UTC().Format("20060102T150405")
-	if err := os.Rename(dir, aside); err != nil {
-		return err
-	}
-	t.notes = append(t.notes, "The node's previous ledger had no deployment, and was moved to "+aside+".")
-	return nil
-}
-
 // completeExisting issues a certificate if the node file refers to one of the cluster's CA.
 func (t *restoreTarget) completeExisting() error {
 	file := t.existing
@@ -127,7 +107,7 @@ func (t *restoreTarget) completeExisting() error {
 	if file.TLS.Cert != files.Node() || files.Exist() {
 		return nil
 	}
-	credentials, err := t.credentials(file.Node.Name, hostOf(file.Listen.Cluster))
+	credentials, err := t.credentials(file.Node.Name, file.CertificateHosts()...)
 	if err != nil {
 		return err
 	}
@@ -159,13 +139,13 @@ func (t *restoreTarget) writeNodeFile() error {
 
 // credentials issues the node's certificate. A cluster that had no built-in CA gets one, so that
 // a restore never reduces security.
-func (t *restoreTarget) credentials(node, host string) (authority.Credentials, error) {
+func (t *restoreTarget) credentials(node string, hosts ...string) (authority.Credentials, error) {
 	b := t.backup
 	if b.ca == nil {
 		t.notes = append(t.notes, "The backup has no certificate authority, so the cluster has a new one. Add other nodes with `fairlead cluster token create`.")
-		return newClusterCredentials(b.GetCluster(), &nodeSetup{node: node, host: host})
+		return authority.NewCluster(b.GetCluster(), node, hosts)
 	}
-	cert, err := b.ca.Issue(node, host, time.Now())
+	cert, err := b.ca.IssueFor(node, hosts, time.Now())
 	return authority.Credentials{
 		CA: b.ca.PEM(), Node: cert, GossipKey: []byte(base64.StdEncoding.EncodeToString(b.GetGossipKey()) + "\n"),
 	}, err

@@ -118,9 +118,6 @@ func (c *cli) runRuntime(cmd *cobra.Command, f runFlags, newNode nodeFactory) (e
 	if err != nil {
 		return err
 	}
-	for _, w := range cfg.Warnings {
-		log.Warn("configuration warning", "finding", w.String())
-	}
 	if !hasAdapters(cfg.Node.AdapterDirs) {
 		log.Warn("no adapters are installed: run `"+installHint()+"` and restart the node, or set node.adapter_dirs", "looked_in", cfg.Node.AdapterDirs)
 	}
@@ -133,6 +130,14 @@ func (c *cli) runRuntime(cmd *cobra.Command, f runFlags, newNode nodeFactory) (e
 		return err
 	}
 	defer lock.Close()
+	if storeLedgerName(cfg) {
+		if cfg, log, err = c.loadNodeConfig(cmd.Flags(), f.file); err != nil {
+			return err
+		}
+	}
+	for _, w := range cfg.Warnings {
+		log.Warn("configuration warning", "finding", w.String())
+	}
 	n, err := newNode(cfg, log, attachments{Link: link, Lock: lock})
 	if err != nil {
 		return fmt.Errorf("set up node %s: %w", cfg.Node.Name, err)

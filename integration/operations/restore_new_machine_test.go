@@ -63,7 +63,7 @@ func TestBackupWithoutCARestoresWithoutNodeFile(t *testing.T) {
 	old.Run("backup", "edi.age")
 	old.Stop()
 	backup := filepath.Join(old.Dir, "edi.age")
-	old.refuses("move the raft directory", "restore", backup) // a ledger with a deployment stays
+	old.refuses("already contains a ledger", "restore", backup) // a ledger with a deployment stays
 
 	m := newMachine(t)
 	m.Create("restore", backup)

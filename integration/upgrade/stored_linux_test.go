@@ -102,6 +102,12 @@ func startStoredNode(t *testing.T, r released.Release) storedNode {
 	for _, name := range files(t, n.path("out")) {
 		n.copies[name] = holdFile(t, n.path("out", name))
 	}
+	// Without a name in its file, the node must find the one that its ledger knows.
+	unnamed := regexp.MustCompile(`name: node-a,?`).ReplaceAllString(n.read(t, "node.yaml"), "")
+	if strings.Contains(unnamed, "node-a") {
+		t.Fatalf("the node file still has the name:\n%s", unnamed)
+	}
+	must(t, os.WriteFile(n.path("node.yaml"), []byte(unnamed), 0o600))
 	n.Env = []string{
 		"FAIRLEAD_ADDRESS=" + storedAddress,
 		"FAIRLEAD_NODE__ADAPTER_DIRS=" + testcluster.AdapterDir(t, "file", "queue", "steps", "sql", "http", "fairlead-batch"),

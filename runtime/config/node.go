@@ -35,7 +35,7 @@ type Node struct {
 
 // NodeSection describes the node itself.
 type NodeSection struct {
-	Name        string            `json:"name,omitempty" jsonschema_description:"Permanent name of the node, unique in the cluster: lowercase letters, digits and dashes. Default: the host name up to its first dot."`
+	Name        string            `json:"name,omitempty" jsonschema_description:"Permanent name of the node, unique in the cluster: lowercase letters, digits and dashes. Default: the name in the data directory, or at the first start the host name up to its first dot."`
 	Role        string            `json:"role" jsonschema:"enum=member,enum=witness,default=member" jsonschema_description:"A member can own hosts. A witness only votes, which gives two members a quorum."`
 	DataDir     string            `json:"data_dir" jsonschema:"minLength=1,default=/var/lib/fairlead" jsonschema_description:"Directory for this node's ledger, spool and lock. It must be on a local disk and not shared with another node."`
 	AdapterDirs []string          `json:"adapter_dirs" jsonschema:"default=/usr/lib/fairlead/adapters" jsonschema_description:"Directories to search for fairlead-adapter-NAME binaries; the first match is used. If this key is not set, the adapters directory next to the fairlead binary is searched as well."`

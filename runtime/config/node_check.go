@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/nodename"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -26,8 +28,8 @@ type nodeCheck struct {
 
 func (c *nodeCheck) run() {
 	c.noReferences()
-	c.names()
 	c.paths()
+	c.names()
 	c.advertise()
 	c.addresses()
 	c.founders()
@@ -69,6 +71,13 @@ func (c *nodeCheck) noReferences() {
 
 func (c *nodeCheck) names() {
 	n := &c.node.Node
+	if stored := nodename.Stored(n.DataDir); validName.MatchString(stored) {
+		n.Name = cmp.Or(n.Name, stored)
+		if n.Name != stored && !c.options.offline { // an offline check may be of another machine's file
+			c.warnf(keyPath{"node", "name"}, "remove node.name or set it to "+stored+"; a new node needs an empty data directory",
+				"is %s, but %s belongs to node %s", quoted(n.Name), n.DataDir, stored)
+		}
+	}
 	if n.Name == "" && !c.isSuspect(keyPath{"node", "name"}) {
 		name, err := c.options.hostname()
 		if err != nil {

@@ -231,7 +231,7 @@ func (n *Node) run() {
 	for _, task := range []func(context.Context){
 		n.coordinator.Run, n.cluster.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept, n.replicateHistory,
 		n.addresses.Run, n.traffic.Run, n.arrivals.Run, n.alertLog.Run, n.backend.View.Follow, n.backend.Runner.RunDrills,
-		n.distributor.Run, n.serveEnrollments, n.watchAddress, n.oncePrepared(n.backend.Deployer.Review), n.oncePrepared(n.loadDeployedAdapters),
+		n.storeName, n.distributor.Run, n.serveEnrollments, n.watchAddress, n.oncePrepared(n.backend.Deployer.Review), n.oncePrepared(n.loadDeployedAdapters),
 	} {
 		n.tasks.Go(func() { task(n.ctx) })
 	}
