@@ -52,8 +52,8 @@ func TestServerWithNewDiskCatchesUpBeforeItSaysSo(t *testing.T) {
 	if !replacement.report().CatchingUp {
 		t.Error("the server claims to have caught up before it was given a replica")
 	}
-	servers[0].janitor.setMembers(fresh.Members, nil)
-	servers[1].janitor.setMembers(fresh.Members, nil)
+	servers[0].janitor.setMembers(fresh.Members)
+	servers[1].janitor.setMembers(fresh.Members)
 	awaitCaughtUp(replacement)
 	if got := replacement.report().Messages; got != messages {
 		t.Errorf("the server caught up with %d of %d messages", got, messages)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,17 +47,14 @@ type janitor struct {
 
 	mu        sync.Mutex
 	members   []string
-	removed   []string // node names
 	queues    []queueserver.Queue
 	positions map[string]queueserver.Position
 	deleted   map[string]time.Time
 	outages   outages
-	// goneSince records when each offline server was first found missing from the members.
-	goneSince map[string]time.Time
 }
 
 func newJanitor(ns *server.Server, s queueserver.Settings, adminPassword string, log *slog.Logger) (*janitor, error) {
-	k := &janitor{ns: ns, settings: s, log: log, members: s.Members, removed: s.Removed, goneSince: map[string]time.Time{}}
+	k := &janitor{ns: ns, settings: s, log: log, members: s.Members}
 	k.paused.Store(s.Import.Pending)
 	connect := func(user, password string) (*nats.Conn, error) {
 		return nats.Connect("", nats.InProcessServer(ns), nats.UserInfo(user, password), nats.MaxReconnects(-1))
@@ -93,11 +89,10 @@ func (k *janitor) close() {
 	k.admin.Close()
 }
 
-func (k *janitor) setMembers(members, removed []string) {
+func (k *janitor) setMembers(members []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.members = members
-	k.removed = removed
 }
 
 func (k *janitor) currentMembers() []string {
@@ -161,7 +156,7 @@ func (k *janitor) sweep(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if leads {
-		if err := k.removeDeparted(ctx, time.Now()); err != nil {
+		if err := k.removeDeparted(ctx); err != nil {
 			k.log.Warn("cannot remove a former queue server", "error", err)
 		}
 		var err error
@@ -292,28 +287,14 @@ func firstSince(ctx context.Context, stream jetstream.Stream, first, end uint64,
 	return first, nil
 }
 
-// departureGrace is how long a server must be absent from the members before its queues are copied to
-// other servers. The delay covers a node that has just joined and is not listed yet.
-const departureGrace = time.Minute
-
-// removeDeparted removes a server whose node has left the cluster or has a new disk, provided that
+// removeDeparted removes a server as soon as the ledger has dropped its node or its disk, provided that
 // enough other servers are available for its queues.
-func (k *janitor) removeDeparted(ctx context.Context, now time.Time) error {
+func (k *janitor) removeDeparted(ctx context.Context) error {
 	members := k.currentMembers()
 	if len(k.settings.Routes) == 0 || len(members) == 0 {
 		return nil
 	}
-	others := otherServers(k.ns)
-	var peers []peer
-	k.mu.Lock()
-	for _, r := range others {
-		peers = append(peers, peer{r.Peer, r.Offline})
-		if r.Offline && cannotReturn(r.Name, members, k.removed) {
-			k.goneSince[r.Peer] = now.Add(-departureGrace)
-		}
-	}
-	id := departed(peers, members, k.goneSince, now, queueserver.FullReplicas)
-	k.mu.Unlock()
+	id := departed(otherServers(k.ns), members)
 	if id == "" {
 		return nil
 	}
@@ -336,55 +317,22 @@ func (k *janitor) removeDeparted(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// cannotReturn reports whether a server's node was removed, or is now a member with a different disk.
-// There is no reason to wait for such a server.
-func cannotReturn(server string, members, removed []string) bool {
-	if slices.Contains(members, server) {
-		return false
-	}
-	node, _, hasDisk := strings.Cut(server, "_")
-	hasNewDisk := hasDisk && slices.ContainsFunc(members, func(m string) bool { return strings.HasPrefix(m, node+"_") })
-	return hasNewDisk || slices.Contains(removed, node)
-}
-
-// peer is another server's state, as known to the leader.
-type peer struct {
-	id      string
-	offline bool
-}
-
-// departed returns a server to remove, or "". The caller must pass the same goneSince map each
-// time.
-func departed(peers []peer, members []string, goneSince map[string]time.Time, now time.Time, replicas int) string {
-	belongs := map[string]bool{}
-	for _, name := range members {
-		belongs[queueserver.PeerID(name)] = true
-	}
-	online, gone, seen := 1, "", map[string]bool{} // count this server
-	for _, p := range peers {
-		if !p.offline {
+// departed returns the peer ID of a server to remove, or "". A server that has just joined is online,
+// although it may not be a member yet.
+func departed(others []*server.PeerInfo, members []string) (id string) {
+	online := 1 // this server
+	for _, p := range others {
+		isMember := slices.ContainsFunc(members, func(name string) bool { return natsstore.PeerID(name) == p.Peer })
+		if !p.Offline {
 			online++
-		}
-		if !p.offline || belongs[p.id] {
-			continue
-		}
-		seen[p.id] = true
-		if goneSince[p.id].IsZero() {
-			goneSince[p.id] = now
-		}
-		if now.Sub(goneSince[p.id]) >= departureGrace {
-			gone = p.id
+		} else if !isMember {
+			id = p.Peer
 		}
 	}
-	for id := range goneSince {
-		if !seen[id] {
-			delete(goneSince, id)
-		}
-	}
-	if online < replicas {
+	if online < queueserver.FullReplicas {
 		return ""
 	}
-	return gone
+	return id
 }
 
 // serverName resolves the name of a server that JetStream reports only by ID; see queueserver.PeerID.

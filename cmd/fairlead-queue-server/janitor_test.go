@@ -3,9 +3,11 @@ package main
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
@@ -106,30 +108,20 @@ func TestFullDiskRejectsMessagesWithoutLoss(t *testing.T) {
 }
 
 func TestDepartedServerIsRemovedOnlyWithReplacement(t *testing.T) {
-	now := time.Now()
-	a, b, c := queueserver.PeerID("a"), queueserver.PeerID("b"), queueserver.PeerID("c")
-	for name, test := range map[string]struct {
-		peers   []peer
-		members []string
-		since   time.Duration // how long c has been absent from the members
-		want    string
-	}{
-		"all online":                         {[]peer{{b, false}, {c, false}}, []string{"a", "b", "c"}, 0, ""},
-		"member offline":                     {[]peer{{b, false}, {c, true}, {queueserver.PeerID("d"), false}}, []string{"a", "b", "c", "d"}, departureGrace, ""},
-		"one has left and is replaced":       {[]peer{{b, false}, {c, true}, {queueserver.PeerID("d"), false}}, []string{"a", "b", "d"}, departureGrace, c},
-		"one has left just now":              {[]peer{{b, false}, {c, true}, {queueserver.PeerID("d"), false}}, []string{"a", "b", "d"}, 0, ""},
-		"one has left without a replacement": {[]peer{{b, false}, {c, true}}, []string{"a", "b"}, departureGrace, ""},
-		"online but not yet a member":        {[]peer{{b, false}, {c, false}, {queueserver.PeerID("d"), false}}, []string{"a", "b", "d"}, departureGrace, ""},
+	for name, test := range map[string]struct{ online, offline, members, want string }{
+		"all online":                         {"b c", "", "a b c", ""},
+		"member offline":                     {"b d", "c", "a b c d", ""},
+		"one has left and is replaced":       {"b d", "c", "a b d", queueserver.PeerID("c")},
+		"one has left without a replacement": {"b", "c", "a b", ""},
+		"online but not yet a member":        {"b c d", "", "a b d", ""},
 	} {
-		t.Run(name, func(t *testing.T) {
-			since := map[string]time.Time{}
-			if test.since > 0 {
-				since[c] = now.Add(-test.since)
-			}
-			if got := departed(test.peers, test.members, since, now, 3); got != test.want {
-				t.Errorf("removes %q, want %q (a is %s)", got, test.want, a)
-			}
-		})
+		var others []*server.PeerInfo
+		for other := range strings.FieldsSeq(test.online + " " + test.offline) {
+			others = append(others, &server.PeerInfo{Peer: queueserver.PeerID(other), Offline: other == test.offline})
+		}
+		if got := departed(others, strings.Fields(test.members)); got != test.want {
+			t.Errorf("%s: removes %q, want %q", name, got, test.want)
+		}
 	}
 }
 
@@ -149,15 +141,6 @@ func TestServerNameResolvesOfflinePeers(t *testing.T) {
 	for reported, want := range map[string]string{"node-a_01": "node-a_01", unnamed("node-b_02"): "node-b_02", unnamed("node-c_03"): "an absent node"} {
 		if got := serverName(reported, members); got != want {
 			t.Errorf("%s is called %q, want %q", reported, got, want)
-		}
-	}
-}
-
-func TestServerCannotReturnAfterRemovalOrNewDisk(t *testing.T) {
-	members := []string{"a_111", "b_222"}
-	for server, want := range map[string]bool{"a_000": true, "a_111": false, "c_333": false, "a": false, "d_444": true, "b_222": false} {
-		if got := cannotReturn(server, members, []string{"b", "d"}); got != want {
-			t.Errorf("%s: got %t, want %t", server, got, want)
 		}
 	}
 }

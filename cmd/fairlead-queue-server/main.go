@@ -61,6 +61,7 @@ func run(in io.Reader, out io.Writer, log *slog.Logger) error {
 	if first.FastElections && !natsstore.ShortenElections(slices.Contains(first.Witnesses, first.Name)) {
 		log.Warn("cannot shorten the election timeouts in this build; queues will fail over more slowly")
 	}
+	natsstore.ShortenRejoin()
 	s, err := serve(first, log)
 	if err != nil {
 		return err

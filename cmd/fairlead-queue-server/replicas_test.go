@@ -135,7 +135,7 @@ func TestQueueSurvivesTwoOfFiveServersAndTheirRemoval(t *testing.T) {
 				if !slices.ContainsFunc(others, func(p *server.PeerInfo) bool { return p.Peer == queueserver.PeerID(name) }) {
 					return ""
 				}
-				q.janitor.setMembers(members, failed)
+				q.janitor.setMembers(members)
 				_ = q.janitor.removeDeparted(t.Context(), time.Now())
 			}
 			return name + " is still a member"

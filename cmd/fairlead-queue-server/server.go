@@ -111,7 +111,7 @@ func (q *queues) follow(changes <-chan queueserver.Settings, out *json.Encoder) 
 
 // change applies new settings.
 func (q *queues) change(s queueserver.Settings) error {
-	q.janitor.setMembers(s.Members, s.Removed)
+	q.janitor.setMembers(s.Members)
 	q.janitor.paused.Store(s.Import.Pending)
 	q.importer.settings.Store(&s)
 	q.trust.set(s)

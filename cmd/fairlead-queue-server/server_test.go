@@ -142,11 +142,10 @@ func TestAcknowledgedMessagesSurvivePermanentServerLoss(t *testing.T) {
 	servers[2].close()
 	replacement := startServer(t, settings[3])
 	members := []string{"a", "b", "d"}
-	now := time.Now()
 	for _, q := range servers[:2] {
-		q.janitor.setMembers(members, []string{"c"})
+		q.janitor.setMembers(members)
 	}
-	replacement.janitor.setMembers(members, []string{"c"})
+	replacement.janitor.setMembers(members)
 	ready(t, servers[0], servers[1], replacement)
 	all := []*queues{servers[0], servers[1], replacement}
 	eventually(t, time.Minute, func() string {
@@ -154,10 +153,7 @@ func TestAcknowledgedMessagesSurvivePermanentServerLoss(t *testing.T) {
 			if !q.ns.JetStreamIsLeader() {
 				continue
 			}
-			q.janitor.mu.Lock()
-			q.janitor.goneSince = map[string]time.Time{queueserver.PeerID("c"): now.Add(-departureGrace)}
-			q.janitor.mu.Unlock()
-			if err := q.janitor.removeDeparted(t.Context(), time.Now()); err != nil {
+			if err := q.janitor.removeDeparted(t.Context()); err != nil {
 				return err.Error()
 			}
 		}

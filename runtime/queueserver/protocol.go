@@ -25,7 +25,7 @@ type Settings struct {
 	Revoked map[string]time.Time
 	// Members are the names of all servers in the cluster, running or not. It is empty if unknown.
 	Members []string
-	// Removed are the nodes that an operator has removed, and that have not rejoined.
+	// Deprecated: Removed is not used. The servers follow Members.
 	Removed []string
 	// Witnesses are the names of the servers that lead only while no other server can.
 	Witnesses []string

@@ -61,7 +61,7 @@ type Config struct {
 	// in the cluster, running or not, or nil if unknown.
 	Peers   func() []Peer
 	Members func() []string
-	// Removed returns the sorted names of the removed nodes that have not rejoined. Optional.
+	// Deprecated: Removed is not used. The servers follow Members.
 	Removed func() []string
 	// Witnesses returns the sorted names of the servers that run on witnesses. Optional.
 	Witnesses func() []string
@@ -101,9 +101,6 @@ type Server struct {
 func New(cfg Config) *Server {
 	if cfg.Revoked == nil {
 		cfg.Revoked = func() map[string]time.Time { return nil }
-	}
-	if cfg.Removed == nil {
-		cfg.Removed = func() []string { return nil }
 	}
 	if cfg.Witnesses == nil {
 		cfg.Witnesses = func() []string { return nil }
@@ -289,7 +286,6 @@ func (s *Server) refreshed(old Settings) Settings {
 			old.Routes = all
 		}
 		old.Members, old.Witnesses, old.Revoked = s.cfg.Members(), s.cfg.Witnesses(), s.cfg.Revoked()
-		old.Removed = s.cfg.Removed()
 	}
 	old.Tokens = s.cfg.Tokens()
 	old.Import, _ = s.cfg.Import()
@@ -316,7 +312,7 @@ func (s *Server) settings() (Settings, error) {
 		Name: ServerName(s.cfg.Node, s.cfg.Disk), Cluster: s.cfg.Cluster, Dir: s.cfg.Dir, MaxBytes: s.cfg.MaxBytes,
 		User: "fairlead", Password: hex.EncodeToString(password), Listen: s.cfg.Listen, Routes: all,
 		RoutePassword: hex.EncodeToString(shared.Sum(nil)), Members: s.cfg.Members(), Replicas: replicas(s.cfg.Servers),
-		Removed: s.cfg.Removed(), Revoked: s.cfg.Revoked(), ClientListen: s.cfg.ClientListen, Tokens: s.cfg.Tokens(),
+		Revoked: s.cfg.Revoked(), ClientListen: s.cfg.ClientListen, Tokens: s.cfg.Tokens(),
 		Witnesses: s.cfg.Witnesses(), FastElections: s.cfg.FastElections, Import: state,
 	}
 	return s.withCertificates(out)

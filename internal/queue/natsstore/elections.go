@@ -6,7 +6,7 @@ import (
 )
 
 // NATS has no option for its Raft timing, only these variables. They affect how soon a leader is
-// replaced, not what is committed.
+// replaced or a server is admitted, not what is committed.
 var (
 	//go:linkname natsHeartbeat github.com/nats-io/nats-server/v2/server.hbInterval
 	natsHeartbeat time.Duration
@@ -14,6 +14,8 @@ var (
 	natsMinElection time.Duration
 	//go:linkname natsMaxElection github.com/nats-io/nats-server/v2/server.maxElectionTimeout
 	natsMaxElection time.Duration
+	//go:linkname natsRejoinDelay github.com/nats-io/nats-server/v2/server.peerRemoveTimeout
+	natsRejoinDelay time.Duration
 )
 
 // hasDefaultTiming reports whether the variables have NATS's known defaults. A variable that a later
@@ -38,3 +40,7 @@ func ShortenElections(witness bool) (ok bool) {
 	natsMaxElection = natsMinElection + 900*time.Millisecond
 	return true
 }
+
+// ShortenRejoin must be called before the process starts a server. NATS keeps a removed server out for
+// five minutes, but a node that was removed during a reboot must count toward the quorum when it is back.
+func ShortenRejoin() { natsRejoinDelay = 5 * time.Second }

@@ -34,6 +34,9 @@ func TestElectionTimingIsLinked(t *testing.T) {
 	if !hasDefaultTiming() {
 		t.Errorf("NATS has changed its Raft timing (%v, %v, %v); review elections.go", natsHeartbeat, natsMinElection, natsMaxElection)
 	}
+	if natsRejoinDelay != 5*time.Minute {
+		t.Errorf("NATS has changed its delay for removed servers (%v); review elections.go", natsRejoinDelay)
+	}
 }
 
 func must(t *testing.T, err error) {

@@ -89,6 +89,8 @@ type QueueServer struct {
 	Messages uint64 `json:"messages"`
 	Bytes    uint64 `json:"bytes"`
 	MaxBytes uint64 `json:"max_bytes"`
+	// Servers is the number of queue servers that count toward their quorum, running or not.
+	Servers int `json:"servers,omitempty"`
 	// Queues lists the queues of the whole cluster. Only the leading queue server reports them.
 	Queues []Queue `json:"queues,omitempty"`
 	// Resets are the queues that this node has seen come back empty in the last 24 hours.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
 // queues returns the embedded queues that depend on the failed node. The queue server's own alerts
@@ -42,7 +43,35 @@ func (a *assessment) queues(failed string) (risks []api.Risk) {
 			risks = append(risks, c.risk(api.RiskQueue, q.Name, effect))
 		}
 	}
-	return risks
+	if len(risks) > 0 {
+		return risks
+	}
+	return a.queueQuorum(failed)
+}
+
+// queueQuorum returns the risk that the queue servers lose their own quorum, although every queue keeps
+// enough replicas. They all vote, whereas the ledger of four nodes has three voters.
+func (a *assessment) queueQuorum(failed string) []api.Risk {
+	var servers, remaining int
+	c := cause{text: "the queue servers still count a node that has left", remedy: "this takes a few seconds; if it persists, check the nodes' logs"}
+	for _, n := range a.Status.Nodes {
+		switch q := n.QueueServer; {
+		case !a.healthy(n.Name):
+			c = a.unavailable(n.Name)
+		case q == nil:
+		case q.State != "running":
+			c = cause{text: "the queue server of node " + n.Name + " is not running", remedy: "see `fairlead status`", reported: true}
+		case n.Name != failed:
+			remaining++
+		}
+		if q := n.QueueServer; q != nil && len(q.Queues) > 0 {
+			servers = q.Servers
+		}
+	}
+	if servers <= queueserver.FullReplicas || 2*remaining > servers { // with fewer, the replicas show every risk
+		return nil
+	}
+	return []api.Risk{c.risk(api.RiskQueue, "", "the queue servers lose quorum")}
 }
 
 // content returns the locations with undelivered content that only the failed node has. The

@@ -70,7 +70,7 @@ func (q *Queues) newServer(f *config.Node, disk string) *queueserver.Server {
 		MaxBytes: f.QueueServer.MaxBytes, Secret: serversSecret(f), FastElections: f.KnownProfile() != "wan",
 		CAFile: f.TLS.CA, CertFile: f.TLS.Cert, KeyFile: f.TLS.Key,
 		ClientListen: clientAddress(f.QueueServer), Tokens: q.admittedTokens, Import: q.importState,
-		Peers: q.peers, Members: q.members, Witnesses: q.witnesses, Removed: q.removed, Revoked: q.revoked,
+		Peers: q.peers, Members: q.members, Witnesses: q.witnesses, Revoked: q.revoked,
 		Log: q.cfg.Log.With("component", "queue server"),
 	})
 }
@@ -121,19 +121,6 @@ func (q *Queues) witnesses() (servers []string) {
 	}
 	slices.Sort(servers)
 	return servers
-}
-
-// removed differs from revoked, which is empty with an external CA and also lists nodes that have rejoined.
-func (q *Queues) removed() (nodes []string) {
-	q.cfg.Ledger.View(func(s *pb.State) {
-		for name, node := range s.GetNodes() {
-			if node.GetOrder() == pb.SetNode_REMOVE {
-				nodes = append(nodes, name)
-			}
-		}
-	})
-	slices.Sort(nodes)
-	return nodes
 }
 
 // revoked returns when each removed node was removed.
@@ -196,6 +183,7 @@ func (q *Queues) Status() *api.QueueServer {
 	st := server.Status()
 	out := &api.QueueServer{State: st.State, Reason: st.Reason, Messages: st.Messages, Bytes: st.Bytes, MaxBytes: st.MaxBytes}
 	out.Queues, out.ClientAddress, out.ClientProblem = describeQueues(st.Queues, q.usage, time.Now()), st.ClientAddress, st.ClientProblem
+	out.Servers = st.Servers
 	out.RebuiltFrom = q.rebuiltFrom()
 	resets := q.resets(st.Resets)
 	for _, name := range slices.Sorted(maps.Keys(resets)) {
