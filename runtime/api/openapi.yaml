@@ -5666,6 +5666,9 @@ components:
           type: integer
           format: int64
           description: '`messages` and `bytes` are stored on the node''s disk. `max_bytes` is the limit for `bytes`.'
+        servers:
+          type: integer
+          description: '`servers` is the number of queue servers that count toward their quorum, running or not.'
         queues:
           items: {$ref: '#/components/schemas/Queue'}
           type: array

@@ -45,7 +45,7 @@ func (f *Filter) Status(ctx context.Context) (*api.Status, error) {
 		}
 		if n.Readiness != nil {
 			shown.Readiness = &api.Readiness{Risks: only(n.Readiness.Risks, func(r api.Risk) bool {
-				return r.Kind == api.RiskQuorum || r.Kind == api.RiskQueue && seesQueue(r.Name) ||
+				return r.Kind == api.RiskQuorum || r.Kind == api.RiskQueue && (r.Name == "" || seesQueue(r.Name)) ||
 					(r.Kind == api.RiskHost || r.Kind == api.RiskContent) && own.Owns(r.Name)
 			})}
 		}
