@@ -14,8 +14,8 @@ func newGrantCommand(c *cli) *cobra.Command {
 		Use:   "grant",
 		Short: "Manage the resources that an application may use",
 		Long: `A grant allows an application to use a resource. It has the form KIND:VALUE, where KIND is secret,
-env, file, directory, command, queue, server, listen, address, node or feature. A deployment that
-lacks a grant is refused, and the error names the grant.
+env, file, directory, command, queue, server, listen, address, node, adapter or feature. A deployment
+that lacks a grant is refused, and the error names the grant.
 
 The grant set-secret:NAME lets users who can deploy the application set that secret.
 

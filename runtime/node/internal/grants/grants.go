@@ -28,9 +28,10 @@ const (
 	Address   = "address"
 	Node      = "node"
 	Feature   = "feature"
+	Adapter   = "adapter"
 )
 
-var kinds = []string{Secret, SetSecret, Env, File, Directory, Command, Queue, Server, Listen, Address, Node, Feature}
+var kinds = []string{Secret, SetSecret, Env, File, Directory, Command, Queue, Server, Listen, Address, Node, Feature, Adapter}
 
 // Features are settings that can reach resources which the deployment does not name.
 const (

@@ -51,7 +51,8 @@ func (st *Store) Authorize(ctx context.Context, application string, d *config.De
 		return nil
 	}
 	findings := st.unknownPins(d)
-	for _, u := range st.missing(d, granted) {
+	added := st.addedAdapters(d, st.running(application), granted)
+	for _, u := range slices.Concat(added, st.missing(d, granted)) {
 		remedy := fmt.Sprintf("ask an admin to run: fairlead grant add %s %s", application, humanize.ShellWord(u.resource()))
 		if u.kind == Node {
 			remedy = "list only the nodes in `fairlead grant list " + application + "`"
@@ -114,7 +115,7 @@ func (st *Store) running(application string) (d *config.Deployment) {
 // Grants implements api.GrantStore.
 func (st *Store) Grants(ctx context.Context, application string) (*apitypes.Grants, error) {
 	g := &apitypes.Grants{Application: application, Granted: api.List(st.GrantedTo(application))}
-	for _, u := range st.missing(st.running(application), g.Granted) {
+	for _, u := range st.inUseWithout(application, g.Granted) {
 		if u.kind == Command { // arguments may be passwords
 			if program, _, more := strings.Cut(u.value, " "); more {
 				u.value = program + " ..."
@@ -172,7 +173,7 @@ func (st *Store) checkEdit(application string, e apitypes.GrantsEdit) error {
 		return err
 	}
 	// A revocation does not stop an endpoint, so it must not appear to.
-	for _, u := range st.missing(st.running(application), after) {
+	for _, u := range st.inUseWithout(application, after) {
 		if len(e.Remove) > 0 && before.Allows(u.kind, u.value) {
 			return api.Conflict("%s still needs a %s grant that this would revoke; first deploy application %s without it, or remove the application", u.key, u.kind, application)
 		}
