@@ -100,6 +100,18 @@ func TestGeneratedPythonAdaptersPassConformance(t *testing.T) {
 	}
 }
 
+// The container image has no C library, and grants cover only the paths that an adapter has tagged.
+func TestStartersSuitContainersAndTeams(t *testing.T) {
+	for _, kind := range []string{"files", "polled", "pushed", "sink"} {
+		dir := newProject(t, "go", kind)
+		for file, want := range map[string]string{"Makefile": "export CGO_ENABLED ?= 0", "main.go": `local:"true"`} {
+			if text, err := os.ReadFile(filepath.Join(dir, file)); !strings.Contains(string(text), want) {
+				t.Errorf("%s of the %s starter lacks %s (%v)", file, kind, want, err)
+			}
+		}
+	}
+}
+
 func TestPythonProjectExplainsMissingPrerequisites(t *testing.T) {
 	if _, err := exec.LookPath("make"); err != nil {
 		t.Skip("needs make")

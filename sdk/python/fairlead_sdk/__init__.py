@@ -39,7 +39,7 @@ from .errors import (
 from .examine import Examination, Examiner
 from .lease import check_lease, guard
 from .login import log_in
-from .properties import DESTINATION, DESTINATION_PATH, SOURCE, Duration, Keywords, Secret, decode, reach, schema, several
+from .properties import DESTINATION, DESTINATION_PATH, LOCAL, SOURCE, Duration, Keywords, Secret, decode, reach, schema, several
 from .process import serve
 from .sink import (
     MAX_RECEIPT_BYTES,
@@ -80,7 +80,7 @@ __all__ = [
     "Adapter", "AdapterError", "Arrival", "Busy", "Content", "Deliver", "Delivery", "Disconnected", "Duration",
     "Env", "Examination", "Examiner", "GivenOnce", "Gone", "Item", "Keywords", "Message", "MessagePart", "Omission",
     "Omitter", "Part", "Permanent", "PolledSource", "Prober", "PropertyError", "PropertyErrors", "PushedSource",
-    "Recaller", "SOURCE", "Secret", "Sink", "SizeKind", "Verdict", "body", "check_lease", "decode", "guard", "polled",
+    "Recaller", "LOCAL", "SOURCE", "Secret", "Sink", "SizeKind", "Verdict", "body", "check_lease", "decode", "guard", "polled",
     "pushed", "reach", "schema", "sends", "serve", "several", "MAX_RECEIPT_BYTES", "Publication", "StagingSink",
     "MAX_STEP_PROPERTY_BYTES", "Step", "StepEnv", "StepError", "StepFileValidator", "StepInput", "StepOutput",
     "StepType", "StepWarner", "Truncated", "step", "Format", "Queue", "pulled", "LoginRefused", "log_in",

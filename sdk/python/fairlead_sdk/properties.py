@@ -120,6 +120,9 @@ Mark all of them, including the address. The default is the properties marked wi
 "user"; a deployment that changes any other, except a secret or duration, must then say whether the source
 is still the same. Marks in nested dataclasses are ignored."""
 
+LOCAL = Keywords({"x-fairlead-local-path": True})
+"""Marks a path on the node. A team needs a directory grant for it, or a file grant if its name ends in _file."""
+
 DESTINATION = Keywords({"x-fairlead-destination": True})
 """Marks the send port properties that determine where messages go, in addition to those marked with
 reach. If none is marked, all properties count except secrets and durations."""
