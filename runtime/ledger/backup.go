@@ -22,6 +22,9 @@ func (l *Ledger) Snapshot(ctx context.Context) ([]byte, error) {
 	go func() { taken <- future.Error() }() // raft always responds, even during shutdown
 	select {
 	case err := <-taken:
+		if errors.Is(err, raft.ErrNothingNewToSnapshot) { // the node has had no quorum since it started
+			return l.encodeState()
+		}
 		if err != nil {
 			return nil, fmt.Errorf("snapshot the ledger: %w", err)
 		}
@@ -34,6 +37,12 @@ func (l *Ledger) Snapshot(ctx context.Context) ([]byte, error) {
 	}
 	defer r.Close()
 	return io.ReadAll(r)
+}
+
+func (l *Ledger) encodeState() (_ []byte, err error) {
+	var encoded bytes.Buffer
+	l.View(func(s *pb.State) { err = copyOf(s).writeTo(&encoded) })
+	return encoded.Bytes(), err
 }
 
 // Restored holds the parameters of Restore.
