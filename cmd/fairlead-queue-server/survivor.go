@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"sync"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
@@ -56,5 +57,18 @@ func exportAll(ctx context.Context, q *queues, w io.Writer) error {
 	if len(manifest.Unavailable) > 0 {
 		return fmt.Errorf("read the replicas in %s: %v", q.settings.Dir, manifest.Unavailable)
 	}
+	for _, s := range manifest.Streams {
+		q.log.Warn(describeEnd(s))
+	}
 	return manifest.Write(w)
+}
+
+// describeEnd tells an operator from which point on to look for lost messages. A replica cannot know
+// what the other servers stored after it fell behind.
+func describeEnd(s queuedump.Stream) string {
+	text := fmt.Sprintf("rebuilding queue %s from a replica that ends at message %d", s.Config.Name, s.State.LastSeq)
+	if s.State.LastTime.Unix() > 0 {
+		text += ", stored at " + s.State.LastTime.UTC().Format(time.RFC3339)
+	}
+	return text + "; any later messages are lost"
 }

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -19,6 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/testhttp"
+	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
 // throughQueues passes each file through two queues, a batch and a third queue. The source keeps
@@ -164,7 +163,7 @@ send_ports:
 func (m *machine) awaitReplica(t *testing.T, stream, content string) {
 	t.Helper()
 	await.Success(t, testcluster.Timeout, func() error {
-		blocks, _ := filepath.Glob(filepath.Join(m.Dir, "data", "queue", "jetstream", "*", "streams", stream, "msgs", "*.blk"))
+		blocks, _ := filepath.Glob(filepath.Join(queueserver.StorageIn(filepath.Join(m.Dir, "data")).StreamDir(stream), "*", "*"))
 		for _, block := range blocks {
 			if data, _ := os.ReadFile(block); strings.Contains(string(data), content) {
 				return nil
@@ -179,11 +178,7 @@ func TestRecoverKeepsTheQueues(t *testing.T) {
 	m, second, third := newQueueMachine(t), newQueueMachine(t), newQueueMachine(t)
 	m.Init("edi")
 	m.startHealthy()
-	for _, other := range []*machine{second, third} {
-		other.Create("cluster", "join", m.Address(1), regexp.MustCompile(`fairlead_join_\S+`).FindString(m.Run("cluster", "token")))
-		other.startHeld()
-	}
-	m.AwaitOutput("nothing needs attention", "status")
+	m.joinedBy(second, third)
 	m.Run("cluster", "set", "queue_server.enabled=true")
 	m.AwaitOutput("QUEUES", "queue", "list")
 	in, out, daily := m.folder("in"), m.folder("out"), m.folder("daily")
@@ -204,10 +199,8 @@ func TestRecoverKeepsTheQueues(t *testing.T) {
 	second.Stop()
 	second.Start()
 	second.AwaitOutput("NO QUORUM", "status")
-	text, err := second.Try("backup", "alone.age")
-	if exit, _ := errors.AsType[*exec.ExitError](err); exit == nil || exit.ExitCode() != 3 {
-		t.Errorf("backup without a quorum: %s, %v, want exit status 3", text, err)
-	}
+	second.incomplete("could not reach a quorum", "backup", "alone.age")
+	second.incomplete("can be restored", "restore", "alone.age", "--verify-only")
 	second.Stop()
 	m.Run("cluster", "recover", "-c", "node.yaml", "--confirm", "edi")
 	m.Start()
@@ -222,10 +215,16 @@ func TestRecoverKeepsTheQueues(t *testing.T) {
 	}
 
 	// Now the other disks are lost, and empty servers replace them.
+	m.noError(os.RemoveAll(filepath.Join(third.Dir, "data", "raft")))
+	third.Start()
+	m.AwaitOutput("nothing stops", "node", "show", m.Name)
 	m.awaitReplica(t, "orders", "content of new")
 	m.awaitReplica(t, "daily~batches", "content of new")
-	second.Stop()
 	m.Stop()
+	in.put("lost") // the survivor's replicas lag by this message
+	in.has()
+	third.Stop()
+	second.Stop()
 	m.Run("cluster", "recover", "-c", "node.yaml", "--confirm", "edi")
 	m.Start()
 	for _, other := range []*machine{second, third} {
@@ -235,8 +234,37 @@ func TestRecoverKeepsTheQueues(t *testing.T) {
 	}
 	m.AwaitOutput("BATCHES", "queue", "list")
 	m.AwaitOutput(alert, "status")
+	if end := "rebuilding queue orders from a replica that ends at message 4, stored at"; !strings.Contains(m.readFile("log"), end) {
+		t.Errorf("the survivor's log lacks %q", end)
+	}
 	m.Run("location", "start", "reader")
 	m.AwaitSuccess("batch", "close", "daily") // the queue servers do not answer during an election
 	out.hasLines(4)
 	daily.hasLines(4)
+}
+
+func TestQueueServersFollowTheLedgersMembers(t *testing.T) {
+	t.Parallel()
+	m, second, third, fourth := newQueueMachine(t), newQueueMachine(t), newQueueMachine(t), newQueueMachine(t)
+	m.Init("edi")
+	m.startHealthy()
+	m.joinedBy(second, third, fourth)
+	m.Run("cluster", "set", "queue_server.enabled=true")
+	m.AwaitOutput("QUEUES", "queue", "list")
+	awaitServers := func(want int) {
+		t.Helper()
+		await.Success(t, time.Minute, func() error { // less than the minutes for which NATS would keep a server out
+			status, err := m.Try("status", "-o", "json")
+			if got := strings.Count(status, fmt.Sprintf(`"servers": %d`, want)); got != want {
+				return fmt.Errorf("%d nodes count %d queue servers (%v)", got, want, err)
+			}
+			return nil
+		})
+	}
+	awaitServers(4)
+	fourth.Stop()
+	awaitServers(3)
+	fourth.Start()
+	awaitServers(4)
+	m.AwaitOutput("nothing needs attention", "status")
 }

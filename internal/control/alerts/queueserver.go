@@ -203,7 +203,7 @@ func (l *list) queueResets(q *api.QueueServer) {
 			typ: typeQueueReset, id: "rebuilt queues", applications: l.usersOfAnyQueue(),
 			title:  "queues and batches may lack their newest messages",
 			cause:  "they were rebuilt from node " + q.RebuiltFrom + " alone, which may have lagged behind the other nodes",
-			action: "check the last messages before the outage for gaps and duplicates; this alert clears after 24 hours",
+			action: "that node's log shows where each queue ends; check the messages around that time for gaps and duplicates; this alert clears after 24 hours",
 		})
 	}
 }
