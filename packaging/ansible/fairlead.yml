@@ -23,17 +23,39 @@
         group: fairlead
         mode: "0640"
       diff: false
-    # This precedes the package, which would otherwise start a cluster of one.
-    - name: Write the node file
-      ansible.builtin.template: {src: node.yaml.j2, dest: /etc/fairlead/node.yaml, mode: "0644"}
     - name: Copy the package
       ansible.builtin.copy: {src: "{{ fairlead_package }}", dest: /var/cache/fairlead.deb, mode: "0644"}
-    - name: Install the package
-      ansible.builtin.apt: {deb: /var/cache/fairlead.deb}
+    - name: Unpack the package's program
+      ansible.builtin.shell: >-
+        dpkg-deb --fsys-tarfile /var/cache/fairlead.deb | tar -xO ./usr/bin/fairlead >/etc/fairlead/validator
+        && chmod 700 /etc/fairlead/validator
+      changed_when: false
+    - name: Configure the node
+      block:
+        # This precedes the package, which would otherwise start a cluster of one.
+        - name: Write the node file, if the package's version accepts it
+          ansible.builtin.template:
+            src: node.yaml.j2
+            dest: /etc/fairlead/node.yaml
+            mode: "0644"
+            validate: /etc/fairlead/validator validate %s
+      always:
+        - name: Remove the unpacked program
+          ansible.builtin.file: {path: /etc/fairlead/validator, state: absent}
+          changed_when: false
+    - name: Check whether the node is running
+      ansible.builtin.command: systemctl is-active fairlead
+      register: service
+      changed_when: false
+      failed_when: false
+      check_mode: false
+    - name: Install the package where no node is running
+      ansible.builtin.import_tasks: install.yml
+      when: service.rc != 0
     - name: Start the node
       ansible.builtin.systemd: {name: fairlead, state: started, enabled: true}
 
-- name: Restart outdated nodes
+- name: Update the running nodes
   hosts: fairlead
   become: true
   gather_facts: false
@@ -51,6 +73,8 @@
       until: readiness is succeeded
       retries: 150
       delay: 2
+    - name: Install the package
+      ansible.builtin.import_tasks: install.yml
     # Unlike a handler, this also finds the changes of a run that was interrupted.
     - name: Find files that changed after the node started
       ansible.builtin.shell: >-
