@@ -57,13 +57,18 @@ type exposure struct {
 	// quorum lists the nodes whose failure would cost the quorum. That outweighs all other effects.
 	quorum       []string
 	quorumEffect string
-	others       []string
+	// queueQuorum lists the nodes whose failure would cost the queue servers their quorum.
+	queueQuorum []string
+	others      []string
 }
 
 func (e *exposure) add(node string, r api.Risk) {
-	if r.Kind == api.RiskQuorum {
+	switch {
+	case r.Kind == api.RiskQuorum:
 		e.quorum, e.quorumEffect = append(e.quorum, node), r.Effect
-	} else {
+	case r.Kind == api.RiskQueue && r.Name == "":
+		e.queueQuorum = append(e.queueQuorum, node)
+	default:
 		e.others = append(e.others, fmt.Sprintf("if %s fails, %s", node, r.Effect))
 	}
 }
@@ -72,6 +77,9 @@ func (e *exposure) add(node string, r api.Risk) {
 func (e *exposure) String() string {
 	if len(e.quorum) > 0 {
 		return fmt.Sprintf("if %s fails, %s", strings.Join(e.quorum, " or "), e.quorumEffect)
+	}
+	if len(e.queueQuorum) > 0 {
+		return fmt.Sprintf("if %s fails, the queue servers lose quorum", strings.Join(e.queueQuorum, " or "))
 	}
 	if more := len(e.others) - 1; more > 0 {
 		return fmt.Sprintf("%s (and %s)", e.others[0], Count(more, "more host"))

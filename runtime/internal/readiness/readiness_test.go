@@ -139,7 +139,7 @@ func TestEachCauseRaisesOneAlert(t *testing.T) {
 		"queue servers count a fourth node": {"ABC", func(c *cluster) {
 			c.addQueue(api.Queue{Name: "q", Replicas: 3})
 			c.Status.Nodes[0].QueueServer.Servers = 4
-		}, "a:queue b:queue c:queue", "the queue servers lose quorum"},
+		}, "a:queue b:queue c:queue", "if a or b or c fails, the queue servers lose quorum"},
 		"content on one disk": {"ABC", func(c *cluster) {
 			c.Status.ReceiveLocations = []api.LocationStatus{{Name: "in", KeptOn: map[string]int{"b": 2}}}
 		}, "b:content", "on the disk of node b"},
