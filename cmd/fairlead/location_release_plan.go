@@ -21,7 +21,13 @@ func (r *locationRelease) render(p *page, previews []api.ReleasePreview, limit i
 			}
 			rows = append(rows, []cell{{text: item.Name}, {text: size}, r.actionFor(item)})
 		}
-		p.section(v.Location+": "+r.summaryOf(&v), []string{"ITEM", "SIZE", "ACTION"}, rows)
+		title := v.Location + ": " + r.summaryOf(&v)
+		if v.Unlisted {
+			p.WriteByte('\n')
+			p.linef(plain, "%s", title)
+			continue
+		}
+		p.section(title, []string{"ITEM", "SIZE", "ACTION"}, rows)
 		if more := v.Count - len(rows); more > 0 {
 			p.linef(dim, "and %d more; --dry-run lists up to %d", more, api.MaxReleaseItems)
 		}

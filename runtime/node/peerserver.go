@@ -79,7 +79,7 @@ func (s *peerServer) Poll(ctx context.Context, r *peerpb.PollRequest) (*peerpb.P
 		return s.n.backend.ServePosition(ctx, r), nil
 	}
 	if r.GetPreview() {
-		return s.n.backend.ServePreview(ctx, r)
+		return s.n.backend.ServePlan(ctx, r)
 	}
 	return &peerpb.PollReply{Asked: s.n.groups.Poll(ctx, r.GetLocation())}, nil
 }

@@ -28,14 +28,14 @@ func (rn *Runner) PlanRelease(ctx context.Context, name string, stopped time.Tim
 
 // Release implements api.RestoreReleaser.
 func (rn *Runner) Release(ctx context.Context, name string, r apitypes.ReleaseRequest) (*api.LocationStatus, error) {
-	l, stoppedMs, err := rn.restoredLocation(ctx, name, r.StoppedAt)
+	_, stoppedMs, err := rn.restoredLocation(ctx, name, r.StoppedAt)
 	if err != nil {
 		return nil, err
 	}
 	if err := rn.releaseLocation(ctx, &pb.ReleaseLocation{Location: name, Delivered: r.Delivered, StoppedMs: stoppedMs}); err != nil {
 		return nil, err
 	}
-	return rn.awaitLocation(ctx, name, l.Stopped || rn.isDisabled(name))
+	return rn.awaitLocation(ctx, name, rn.isDisabled(name))
 }
 
 // restoredLocation returns a location that a restore has put on hold, and when the old cluster stopped.
