@@ -3,7 +3,9 @@
 package week
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -32,7 +34,9 @@ func (k knownFailure) flows() []string { return slices.Concat(k.Always, k.Some, 
 func readKnownFailures(t *testing.T) (known []knownFailure) {
 	decoder := yaml.NewDecoder(strings.NewReader(readFile(t, knownFailuresFile)))
 	decoder.KnownFields(true)
-	must(t, decoder.Decode(&known))
+	if err := decoder.Decode(&known); !errors.Is(err, io.EOF) { // the list may be empty
+		must(t, err)
+	}
 	return known
 }
 
