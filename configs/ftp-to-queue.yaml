@@ -222,6 +222,8 @@ send_ports:
     #   response_routes: [{when: 'context["http.status"] == "202"', to: [pending]}]
     # Keep only the message's custom properties, instead of all of them:
     #   response_keeps: custom
+    # With ordered, hold makes later items wait for one that is suspended on its way to this port.
+    #   on_failure: suspend
     # Give each message a number, as the property counter.interchange:
     #   counters: [interchange]
     # Limit the send rate and the time of day:

@@ -58,6 +58,9 @@ var excluded = map[string][]string{
 	"it changes only the properties of a result, not where or how often it arrives": {
 		`send_ports\.\*\.response_keeps`,
 	},
+	"it only narrows the location's on_failure, which scenarios use": {
+		`send_ports\.\*\.on_failure`,
+	},
 	"response steps load files like the other steps, whose files scenarios use": {
 		`send_ports\.\*\.response_steps\.files`,
 	},

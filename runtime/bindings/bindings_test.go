@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -83,8 +84,9 @@ func TestEveryAdapterIsConverted(t *testing.T) {
 	if !d.Hosts["receive-host"].Clustered || d.Hosts["send-host"].Clustered {
 		t.Errorf("hosts: %+v", d.Hosts)
 	}
-	if l := d.ReceiveLocations["payments"]; l.OnFailure != config.FailureHolds {
-		t.Errorf("a port that stops at a failure makes on_failure %s", l.OnFailure)
+	holds := func(p config.SendPort) bool { return p.OnFailure == config.FailureHolds }
+	if !slices.ContainsFunc(slices.Collect(maps.Values(d.SendPorts)), holds) || d.ReceiveLocations["payments"].OnFailure == config.FailureHolds {
+		t.Error("a port that stops at a failure must hold, and its location must not")
 	}
 }
 

@@ -106,6 +106,7 @@ func (c *converter) checkCompleteness() {
 	c.awaitPrograms()
 	incomplete := c.subscribers(func(_ *subscription, p *port) bool { return len(p.gaps) > 0 })
 	for _, l := range c.locations {
+		c.refuseBlockedTypes(l)
 		l.checkFailedTo()
 		l.inheritArchives()
 		if titles := incomplete(l); len(titles) > 0 {

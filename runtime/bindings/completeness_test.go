@@ -95,7 +95,7 @@ func TestOrderingStaysValid(t *testing.T) {
 	const ordered = "<OrderedDelivery>true</OrderedDelivery><StopSendingOnFailure>true</StopSendingOnFailure>"
 	parts := []string{receivePort("in", xmlReceive, ""), receivePort("raw", "", ""), sendPort("orders", "BTS.MessageType == Order", ordered)}
 	f := importFlow(t, nil, append(parts, sendPort("out", "BTS.ReceivePortName == raw", ""))...)
-	if in, raw := f.ReceiveLocations["in"], f.ReceiveLocations["raw"]; !in.Ordered || in.OnFailure != "hold" || raw.OnFailure == "hold" {
+	if in, raw := f.ReceiveLocations["in"], f.ReceiveLocations["raw"]; !in.Ordered || f.SendPorts["orders"].OnFailure != "hold" || raw.OnFailure == "hold" {
 		t.Errorf("got %+v and %+v", in, raw)
 	}
 	importFlow(t, nil, append(parts, sendPort("out", fromIn, backupToDisk))...).lacks("orders", "ordered delivery was dropped")

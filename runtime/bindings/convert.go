@@ -331,6 +331,9 @@ func (c *converter) convertPort(p *port) {
 	if p.ordered {
 		s.add("ordered", true, "")
 	}
+	if p.ordered && p.stops {
+		s.add("on_failure", config.FailureHolds, "")
+	}
 	if backup := p.backup(); backup != nil {
 		s.add("backup", backup.name, "")
 		backup.namelessSource = p.namelessSource

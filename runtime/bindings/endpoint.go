@@ -65,7 +65,6 @@ type location struct {
 
 	subscriptions []*subscription // only those that select the location explicitly
 	orderedFor    string          // an ordered port that the location feeds
-	holds         bool            // a port that it feeds stops at the first failure
 	backupPort    string          // a port that it feeds and whose backup rules out ordering
 }
 

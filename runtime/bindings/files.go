@@ -115,6 +115,9 @@ func receiveFiles(e *entry, _ *section) (string, time.Duration) {
 	p := e.props
 	last, adapter := e.folder()
 	if mask := p.text("FileMask"); mask != "" {
+		if last != "" && !hasPlaceholder(last+mask) && !strings.EqualFold(last, mask) {
+			e.lacks("its address and its FileMask have different masks: %s and %s; check which one BizTalk used, and set pattern", shortened(last), shortened(mask))
+		}
 		last = mask
 	}
 	e.mask(last, true)

@@ -141,9 +141,7 @@ func (c *converter) walkProgram(o *orchestration, visit func(*endpoint)) {
 }
 
 func (c *converter) walkLocation(l *location, visit func(*endpoint)) {
-	if visit(&l.endpoint); l.skipped {
-		return
-	}
+	visit(&l.endpoint)
 	for s := range c.subscriptionsOf(l) {
 		c.follow(visit, s.to...)
 	}

@@ -171,3 +171,35 @@ func TestSwitchesKeepTheirNames(t *testing.T) {
 		}
 	}
 }
+
+func TestSkippedLocationHasItsPortsAndTheirBlockers(t *testing.T) {
+	importFlow(t, nil, withAdapter(receivePort("a", "", ""), "Schedule"), withAdapter(sendPort("erp", from("a"), ""), "SAP"), sendPort("copy", from("a"), "")).
+		ranking("a[erp copy][1 2] adapter:SAP=1 adapter:Schedule=1")
+}
+
+func TestSubscriberByTypeDoesNotBlockALocationWithItsOwn(t *testing.T) {
+	f := newArtifacts("string").convert(t, receivePort("orders", xmlReceive, ""), sendPort("out", from("orders"), ""),
+		withAdapter(sendPort("erp", "BTS.MessageType == urn:a#Invoice", ""), "SAP"), sendPort("faults", "BTS.MessageType == urn:soap#Fault", ""))
+	f.ranking("orders[out][]")
+	steps := f.ReceiveLocations["orders"].Steps
+	if when := steps[len(steps)-1].When; when != hasType("urn:a#Invoice") {
+		t.Errorf("the last step applies when %s; want it to fail invoices", when)
+	}
+	if got := fmt.Sprint(f.Flows[0].Warnings); !strings.Contains(got, "#Invoice") || !strings.Contains(got, "#Fault") {
+		t.Errorf("the warnings lack a type: %s", got)
+	}
+}
+
+func TestDoubtfulSourcesAreNotReady(t *testing.T) {
+	masked := receivePort("a", "<ReceiveLocationTransportTypeData>"+sqlProperties("FileMask", "*.xml")+"</ReceiveLocationTransportTypeData>", "")
+	importFlow(t, nil, masked, sendPort("out", from("a"), "")).lacks("a", "different masks")
+
+	file := config.AdapterFacts{
+		ReceiveSchema: []byte(`{"x-fairlead-reads": {"directory": "directory"}}`), SendSchema: []byte(`{}`),
+		Source: func(map[string]any) string { return "" },
+	}
+	rival := strings.Replace(receivePort("b", "", ""), "/in/b/", "/in/a/", 1)
+	export := exportOf(receivePort("a", "", ""), rival, receivePort("c", "", ""), sendPort("out", "BTS.ReceivePortName exists", ""))
+	file.Steps = []config.StepFacts{{Name: "filter", Schema: []byte(`{}`)}}
+	new(artifacts).application(t, Checks{Adapters: map[string]config.AdapterFacts{"file": file}}, export).ready("c")
+}

@@ -23,9 +23,8 @@ func (c *converter) order() {
 	}
 	c.dropConflictingOrder()
 	ordered := c.firstRouted(func(p *port) bool { return p.ordered })
-	stopping := c.subscribers(func(s *subscription, p *port) bool { return p.ordered && p.stops && !p.skipped && !s.unconverted })
 	for _, l := range c.locations {
-		l.orderedFor, l.holds = cmp.Or(ordered[l], ordered[nil]), len(stopping(l)) > 0
+		l.orderedFor = cmp.Or(ordered[l], ordered[nil])
 		if ordered[l] == "" && ordered[nil] != "" {
 			l.note("delivers one message at a time, because the route to ordered port %s is not limited to particular locations", l.orderedFor)
 		}
@@ -69,7 +68,7 @@ func (l *location) writeOrder() {
 	default:
 		return
 	}
-	if l.holds || l.stops {
+	if l.stops {
 		l.section.add("on_failure", config.FailureHolds, "")
 	}
 }

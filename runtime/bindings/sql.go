@@ -41,7 +41,7 @@ func receiveWCFSQL(e *entry, _ *section) (string, time.Duration) {
 		check = strings.TrimSpace(binding.attribute("polledDataAvailableStatement"))
 	}
 	level := pollingIsolation.FindStringSubmatch(e.props.text("ServiceBehaviorConfiguration"))[1]
-	batch := e.isolation(usesAmbientTransaction(binding), level) + pollingBatch(check, statement)
+	batch := pollingBatch(check, e.isolation(usesAmbientTransaction(binding), level), statement)
 	e.pollingStatement(statement, batch, isTrue(binding.attribute("pollWhileDataFound")))
 	e.ordered = e.props.flag("OrderedProcessing")
 	return "sql", time.Duration(min(wholeNumber(binding.attribute("pollingIntervalInSeconds"), 30), 1<<28)) * time.Second

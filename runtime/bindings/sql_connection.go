@@ -35,10 +35,7 @@ func usesAmbientTransaction(binding *element) bool {
 // returns the binding.
 func (e *entry) wcfSQLConnection() *element {
 	binding := e.wcfBinding()
-	// url.Parse rejects the placeholders of deployment frameworks.
-	_, rest, _ := strings.Cut(e.address, "://")
-	rest, query, _ := strings.Cut(rest[strings.LastIndex(rest, "@")+1:], "?")
-	parts := append(strings.SplitN(rest, "/", 3), "", "")
+	parts, query := e.sqlAddress()
 	s := sqlServer{user: e.props.text("UserName"), encrypted: isTrue(binding.attribute("encrypt"))}
 	s.host, s.port, _ = strings.Cut(parts[0], ":")
 	s.instance, s.database = unescaped(parts[1]), unescaped(strings.TrimSuffix(parts[2], "/"))
@@ -57,14 +54,32 @@ func (e *entry) wcfSQLConnection() *element {
 	if strings.EqualFold(binding.attribute("columnEncryptionSetting"), "Enabled") {
 		e.lacks("it used Always Encrypted, which is not supported; check that it uses no encrypted column")
 	}
-	if timeout := timeSpan(binding.attribute("sendTimeout")); timeout > time.Minute {
-		e.set("timeout", duration(timeout))
-	}
+	transaction := transactionTimeout.FindStringSubmatch(e.props.text("ServiceBehaviorConfiguration"))[1]
+	e.set("timeout", duration(cmp.Or(max(timeSpan(transaction), timeSpan(binding.attribute("sendTimeout"))), time.Minute)))
 	e.props.ignore("BindingType", "Password", "UseSSO", "CredentialType", "Identity", "IsolationLevel", "EnableTransaction",
 		"InboundBodyLocation", "InboundBodyPathExpression", "InboundNodeEncoding", "OutboundBodyLocation", "OutboundXmlTemplate",
 		"ServiceBehaviorConfiguration", "PropagateFaultMessage", "IncludeExceptionDetailInFaults",
 		"DisableLocationOnFailure", "SuspendMessageOnFailure", "ProxyPassword")
 	return binding
+}
+
+var transactionTimeout = regexp.MustCompile(`(?i)transactionTimeout\s*=\s*["']([\d.:]+)|$`)
+
+// sqlAddress splits an address into its server, instance and database, and its options. url.Parse
+// rejects the placeholders of deployment frameworks.
+func (e *endpoint) sqlAddress() (parts []string, query string) {
+	_, rest, _ := strings.Cut(e.address, "://")
+	rest, query, _ = strings.Cut(rest[strings.LastIndex(rest, "@")+1:], "?")
+	return append(strings.SplitN(rest, "/", 3), "", ""), query
+}
+
+// namespaceDatabase returns the element that the binding adds to the namespaces of its schemas, or "".
+func (e *endpoint) namespaceDatabase() string {
+	if !isTrue(e.wcfBinding().attribute("useDatabaseNameInXsdNamespace")) {
+		return ""
+	}
+	parts, _ := e.sqlAddress()
+	return strings.TrimSuffix(parts[2], "/") + "/"
 }
 
 func unescaped(text string) string {

@@ -75,7 +75,7 @@ func (s *schemaSet) portOperations(e *endpoint) (*sqlOperations, error) {
 		case action == "CompositeOperation":
 			err = o.addComposites(s, typedResponses)
 		case call != nil:
-			space := sqlNamespace + strings.TrimPrefix(call[1], "Xml") + "Procedures/" + call[2]
+			space := sqlNamespace + strings.TrimPrefix(call[1], "Xml") + "Procedures/" + e.namespaceDatabase() + call[2]
 			name := strings.NewReplacer(" ", "_x0020_", "$", "_x0024_", "#", "_x0023_").Replace(call[3])
 			err = o.addProcedure(s, space, name, typedResponses)
 		default:

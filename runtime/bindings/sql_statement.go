@@ -98,14 +98,16 @@ func sqlString(text string) string { return "N'" + strings.ReplaceAll(text, "'",
 
 // pollingBatch runs statement if check is empty or returns a positive number first. As batches of
 // their own, both can start with a procedure's name, and their return values are ignored.
-func pollingBatch(check, statement string) string {
+func pollingBatch(check, isolation, statement string) string {
 	poll := "EXEC (" + sqlString(statement) + ")"
 	if check == "" {
-		return poll
+		return isolation + poll
 	}
-	return `DECLARE @available TABLE (position int IDENTITY, amount bigint);
+	// The check must keep no locks, even on a connection that has the level of the previous poll.
+	return `SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+DECLARE @available TABLE (position int IDENTITY, amount bigint);
 INSERT INTO @available (amount) EXEC (` + sqlString(check) + `);
-IF (SELECT amount FROM @available WHERE position = 1) > 0 ` + poll
+` + isolation + `IF (SELECT amount FROM @available WHERE position = 1) > 0 ` + poll
 }
 
 var isolationLevels = map[string]string{

@@ -63,12 +63,12 @@ func TestSQLConnectionsAreConverted(t *testing.T) {
 	for _, c := range []struct{ location, want, lacks string }{
 		{sqlLocation("WCF-Custom", "mssql://u:hunter2@db:1444/EDI/My%20Shop?FailoverPartner=db2&InboundId=x", "UserName", "app", "Password", "hunter2",
 			"BindingConfiguration", polling("EXEC p", `pollingIntervalInSeconds="5" pollWhileDataFound="true" polledDataAvailableStatement="SELECT 1" useAmbientTransaction="false"`)),
-			"5s map[address:db:1444 database:My Shop " + rest + " instance:EDI message:result options:map[failoverpartner:db2] password:${secret:app-at-db} procedure:EXEC (N'EXEC p') repeat:true user:app]",
+			"5s map[address:db:1444 database:My Shop " + rest + " instance:EDI message:result options:map[failoverpartner:db2] password:${secret:app-at-db} procedure:EXEC (N'EXEC p') repeat:true timeout:1m user:app]",
 			"untyped polling"},
 		{sqlLocation("WCF-SQL", "mssql://.//shop", "BindingConfiguration", polling("EXEC p", `inboundOperationType="Notification"`)),
-			"30s map[address:localhost database:shop " + rest + " message:result procedure:" + unfinishedSQL + "]", "notifications are not supported"},
+			"30s map[address:localhost database:shop " + rest + " message:result procedure:" + unfinishedSQL + " timeout:1m]", "notifications are not supported"},
 		{sqlLocation("WCF-SQL", "mssql://db:x", "BindingConfiguration", polling("EXEC p", "")),
-			"30s map[address:${secret:sql-server-of-in} database:master " + rest + " message:result procedure:" + serializable + "EXEC (N'EXEC p')]", "default database"},
+			"30s map[address:${secret:sql-server-of-in} database:master " + rest + " message:result procedure:" + serializable + "EXEC (N'EXEC p') timeout:1m]", "default database"},
 		{sqlLocation("SQL", "SQL://db/shop/", "sqlCommand", "EXEC p", "pollingInterval", "2", "pollingUnitOfMeasure", "Minutes",
 			"connectionString", `Provider=SQLOLEDB.1;Password="a;User ID=hunter2";User ID=app;Initial Catalog=shop;Data Source=db\EDI,1444`),
 			"2m0s map[address:db:1444 database:shop " + rest + " instance:EDI message:result password:${secret:app-at-db} procedure:EXEC p user:app]", "BizTalk's XML"},
@@ -106,5 +106,14 @@ func TestSQLPortsAreGuardedUntilTheirStatementsAreFinished(t *testing.T) {
 		if got := f.SendPorts["out"].Endpoint["statement"]; got != unfinishedSQL {
 			t.Errorf("%s: got statement %v", c.action, got)
 		}
+	}
+}
+
+func TestPollKeepsItsTimeoutAndChecksBeforeItLocks(t *testing.T) {
+	f := importFlow(t, nil, sendPort("out", fromIn, ""), sqlLocation("WCF-SQL", "mssql://db//shop",
+		"BindingConfiguration", polling("EXEC p", `polledDataAvailableStatement="SELECT 1"`), "ServiceBehaviorConfiguration", `<b transactionTimeout="00:05:00"/>`))
+	e := f.ReceiveLocations["in"].Endpoint
+	if e["timeout"] != "5m" || !strings.Contains(fmt.Sprint(e["procedure"]), "(N'SELECT 1');\n"+serializable) {
+		t.Errorf("got %v", e)
 	}
 }

@@ -172,7 +172,7 @@ func (c *converter) addSteps() {
 			b.needsFor(missingSchemas, "filters use promoted properties, whose XPaths are in the schemas and not in the export; add properties: {NAME: XPATH} to an extract step for: %s", listed(names))
 		}
 		if names := unknownTypes(l); len(names) > 0 && b.acceptsDeployed {
-			b.needsFor(causeSchema.of(names[0]), "filters use message types that no imported schema defines: %s; import their assemblies too", listed(names))
+			b.reportUnknownTypes(l, names)
 		}
 		if b.onlyValidates {
 			b.checkTypeIsUnused(l)

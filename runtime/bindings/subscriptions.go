@@ -94,6 +94,7 @@ type routing struct {
 	locations     []*location
 	selector      *selector[*location]
 	byOperation   *selector[*location] // the outputs of orchestrations
+	skipped       *selector[*location] // the locations that are not in the deployment
 	subscriptions []*subscription
 	byClass       map[class][]*subscription
 	populated     map[class]bool // classes that have a location
@@ -141,6 +142,7 @@ func (c *converter) subscribe() {
 	r := &c.routing
 	r.selector = newSelector(slices.DeleteFunc(slices.Clone(c.locations), (*location).isProgramOutput), locationProperties("BTS"))
 	r.locations = c.locations
+	r.skipped = newSelector(slices.DeleteFunc(slices.Clone(c.x.locations), func(l *location) bool { return !l.skipped }), locationProperties("BTS"))
 	outputs := slices.DeleteFunc(slices.Clone(c.locations), func(l *location) bool { return l.soleOperation == "" })
 	r.byOperation = newSelector(outputs, map[string]func(*location) string{operationProperty: func(l *location) string { return l.soleOperation }})
 	r.byClass, r.populated, r.nameless = map[class][]*subscription{}, map[class]bool{}, map[class]bool{}
@@ -189,7 +191,8 @@ func (c *converter) subscribeOwner(o filterOwner) {
 		fromProgram := testsOperation && c.routing.subscribeGroup(o, g, c.routing.byOperation, false)
 		// Messages of an EDI type can also arrive as XML, or come out of a map.
 		asEDI := slices.ContainsFunc(g, isEDIType) && c.routing.subscribeGroup(o, g, c.routing.selector, true)
-		if asXML := c.routing.subscribeGroup(o, g, c.routing.selector, false); asXML || asEDI || fromProgram {
+		fromSkipped := c.routing.subscribeToSkipped(o, g)
+		if asXML := c.routing.subscribeGroup(o, g, c.routing.selector, false); asXML || asEDI || fromProgram || fromSkipped {
 			continue
 		}
 		if slices.ContainsFunc(g, c.isResponseAddress) {
@@ -198,6 +201,23 @@ func (c *converter) subscribeOwner(o filterOwner) {
 			o.note("%s %s was not converted: it matches no imported location; import all related files together", o.title, g)
 		}
 	}
+}
+
+// subscribeToSkipped adds the ports to the flows of the skipped locations that a filter group selects, and
+// reports whether there are any. They get no route, but their blockers count.
+func (r *routing) subscribeToSkipped(o filterOwner, g filterGroup) bool {
+	own, rest := r.skipped.partition(g)
+	if len(own) == 0 {
+		return false
+	}
+	s := &subscription{to: o.ports, locations: r.skipped.matching(own), statements: rest, unconverted: true}
+	for _, l := range s.locations {
+		l.subscriptions = append(l.subscriptions, s)
+		for _, p := range s.to {
+			p.subscribed = true
+		}
+	}
+	return len(s.locations) > 0
 }
 
 // subscribeGroup translates a filter group, and reports whether it applies to any location. If one

@@ -20,6 +20,9 @@ type rejections map[rejected]string
 // endpoint's other settings, and without either for the whole deployment.
 type rejected struct{ endpoint, step string }
 
+// contested takes the place of the step for a location that reads its own output or another's items.
+const contested = "contested"
+
 // Checks are the optional parts of validation.
 type Checks struct {
 	Adapters map[string]config.AdapterFacts
@@ -50,6 +53,12 @@ func (x *Export) ValidatedDeployment(o Options, checks Checks) (*Result, error) 
 		if err == nil && checks.Step != nil {
 			err = checks.steps(d)
 		}
+		if err == nil && known.addContested(d.Warnings) {
+			continue
+		}
+		if err == nil {
+			r.addWarnings(d.Warnings)
+		}
 		if !errors.As(err, &findings) {
 			r.Parsed = d
 			return r, err
@@ -64,9 +73,39 @@ func (x *Export) ValidatedDeployment(o Options, checks Checks) (*Result, error) 
 		}
 		before := len(known)
 		unplaced := slices.DeleteFunc(slices.Clone(findings), c.reject)
-		if len(known) == before || round == maxRounds {
+		if len(known) == before || round >= maxRounds {
 			known[rejected{}] = problemOf(append(unplaced, findings[0])[0])
 		}
+	}
+}
+
+// addContested records the warnings that keep a flow from being ready, and reports whether any is new.
+func (known rejections) addContested(warnings config.Findings) bool {
+	before := len(known)
+	for _, f := range warnings {
+		for location := range strings.FieldsSeq(f.Contested) {
+			known[rejected{"receive_locations." + location, contested}] = problemOf(f)
+		}
+	}
+	return len(known) > before
+}
+
+// addWarnings adds each of the validator's warnings to the flows through its endpoint.
+func (r *Result) addWarnings(warnings config.Findings) {
+	byEndpoint := map[string][]string{}
+	for _, f := range warnings {
+		if found := findingPath.FindStringSubmatch(f.Path); found != nil {
+			byEndpoint[found[1]] = append(byEndpoint[found[1]], found[1]+": "+problemOf(f))
+		}
+	}
+	for i := range r.Flows {
+		flow := &r.Flows[i]
+		all := slices.Concat(flow.Warnings, byEndpoint["receive_locations."+flow.Location])
+		for _, port := range flow.Ports {
+			all = append(all, byEndpoint["send_ports."+port]...)
+		}
+		flow.Warnings = firstOfFlow(all)
+		flow.Truncated = flow.Truncated || len(all) > maxPerFlow
 	}
 }
 
@@ -185,6 +224,9 @@ func (c *converter) blockRejectedEndpoints() {
 	for _, path := range slices.Sorted(maps.Keys(all)) {
 		if e, problem := all[path], c.rejections[rejected{endpoint: path}]; problem != "" {
 			e.skipFor(causeInvalid.of(e.of), "correct it in the bindings, or add it by hand, because it fails validation: "+problem)
+		}
+		if e, problem := all[path], c.rejections[rejected{path, contested}]; problem != "" {
+			e.block(causeInvalid.of(e.of), e.at, "validation warns about its source: %s", problem)
 		}
 	}
 	if problem := c.rejections[rejected{}]; problem != "" {

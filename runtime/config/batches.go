@@ -119,7 +119,7 @@ func (d *document) expandBatch(name string) {
 
 	settings := batch.without("steps", "counters")
 	settings.set("store", cmp.Or(settings.child("store"), scalar(name)))
-	gatherer := port.only("description", "host", "steps", "counters", "failed_to", "ordered", "in_doubt")
+	gatherer := port.only("description", "host", "steps", "counters", "failed_to", "ordered", "on_failure", "in_doubt")
 	gatherer.set("adapter", scalar(batchconfig.Adapter))
 	gatherer.set("endpoint", settings)
 	retry := batch.only() // the port's own policy is for its destination

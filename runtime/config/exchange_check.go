@@ -165,7 +165,8 @@ func (c *deploymentCheck) order(name string) {
 	if n, ok := number64(c.lookup(p.with("max_in_flight"))); ok && n > 1 && !keyed {
 		c.errorf(p.with("max_in_flight"), "remove it, or set order_by", "is %d, but an ordered location delivers one item at a time", n)
 	}
-	if l["on_failure"] == FailureHolds && l["delivery"] == AtLeastOnce {
+	holds := l["on_failure"] == FailureHolds || slices.ContainsFunc(c.reach(name), c.holdsOnFailure)
+	if holds && l["delivery"] == AtLeastOnce {
 		c.errorf(p.with("delivery"), "use exactly-once, or set on_failure: suspend", "cannot be combined with on_failure: hold, which needs a record of each item")
 	}
 	for _, port := range c.reach(name) {
@@ -256,6 +257,9 @@ func (c *deploymentCheck) port(name string) {
 	c.failedTo("send_ports", name)
 	c.responses(name)
 	c.fedInOrder(p.with("ordered"), name)
+	if c.holdsOnFailure(name) && !c.flag("send_ports", name, "ordered", false) {
+		c.errorf(p.with("on_failure"), "set ordered: true, or remove it", "has no effect: the port is not ordered")
+	}
 }
 
 // backup rejects a backup port that does not exist or forms a cycle.
@@ -319,4 +323,8 @@ func (c *deploymentCheck) fedInOrder(p keyPath, name string) {
 			c.errorf(p, "set ordered: true on that location", "the port gets items from %s, which is not ordered", c.formatPosition(keyPath{"receive_locations", location}))
 		}
 	}
+}
+
+func (c *deploymentCheck) holdsOnFailure(port string) bool {
+	return c.text("send_ports", port, "on_failure") == FailureHolds
 }

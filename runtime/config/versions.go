@@ -76,7 +76,8 @@ var keyVersions = []keyVersion{
 	{8, "receive_locations.*.keep", "none"},
 	{8, "receive_locations.*", "settle_after"},
 	{8, "receive_locations.*.settle_after", "chain call"},
-	{8, "send_ports.*", "implicit_overwrite response_keeps"},
+	{8, "send_ports.*", "implicit_overwrite response_keeps on_failure"},
+	{8, "send_ports.*.on_failure", "suspend hold"},
 	{8, "send_ports.*.response_keeps", "all custom"},
 	{8, "send_ports.*.implicit_overwrite", "warn refuse"},
 	{8, "send_ports.*.batch", "own_format"}, // never stored

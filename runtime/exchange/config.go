@@ -115,6 +115,8 @@ type Location struct {
 	Route func(properties map[string]string) ([]string, error)
 	// Loops is set if the location may read its own output.
 	Loops LoopGuard `json:"-"`
+	// HoldFor is Hold for the items that one of these ports has yet to get.
+	HoldFor []string `json:",omitempty"`
 	// Listens means that senders connect to the location, so nothing waits at its source.
 	Listens bool `json:"-"`
 	// BelongsElsewhere, if not nil, reports whether another endpoint reads or writes an entry that the

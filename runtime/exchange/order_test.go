@@ -248,3 +248,30 @@ func TestInlineOfferContentIsNotReadAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestPortHoldsOnlyForItsOwnFailures(t *testing.T) {
+	for port, want := range map[string]int{"out": 0, "other": 2} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, "a00", "a01", "a02")
+			w.location = func(l *Location) { ordered(l); l.HoldFor = []string{port} }
+			w.fail = func(_ string, m *Message) error {
+				if strings.HasSuffix(string(m.GetParts()[0].GetInline()), "a00") {
+					return refusing("", m)
+				}
+				return nil
+			}
+			e, s := w.owner(map[string]PortPolicy{"out": {}})
+			defer e.Close()
+			s.list()
+			waitIdle()
+			if got := w.contents("out"); len(got) != want {
+				t.Errorf("holding for %s: %v arrived, want %d", port, got, want)
+			}
+			w.command(e, pb.OrderItems_DISCARD, "", "a00")
+			waitIdle()
+			if got := w.contents("out"); len(got) != 2 {
+				t.Errorf("holding for %s: %v arrived after the discard", port, got)
+			}
+		})
+	}
+}

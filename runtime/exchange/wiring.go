@@ -53,7 +53,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	limitsPolls := l.PollItems != 0 || l.PollBytes != 0
 	settings := intake.Config{
 		Name: l.Name, Record: record, MaxInFlight: l.MaxInFlight, PollItems: l.PollItems, PollBytes: l.PollBytes,
-		Ordered: l.Ordered, Hold: l.Hold, Lane: l.Lane, IgnoresRecords: l.IgnoresRecords, Timetable: l.Timetable,
+		Ordered: l.Ordered, Hold: l.Hold, HoldFor: l.HoldFor, Lane: l.Lane, IgnoresRecords: l.IgnoresRecords, Timetable: l.Timetable,
 		ReadsAhead: oneLane && !l.KeepShared && !limitsPolls,
 		Ports:      l.Ports, Routed: l.Route != nil, SeveralPorts: l.Route != nil || len(l.Ports) > 1,
 		StoresFirst: l.storesFirst(), HoldsClaims: l.HoldsClaims, CompleteLedger: l.CompleteLedger, Epoch: cfg.Tenure.Epoch,
@@ -92,7 +92,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 	return &delivery.Config{
 		Settings: delivery.Settings{
 			Steps: l.Steps, StepsID: l.StepsID, SkipBadParts: l.SkipBadParts, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom, SettleAfter: l.SettleAfter,
-			Ordered: l.Ordered, Hold: l.Hold, ArchiveAll: l.Keep, ArchiveSuspended: l.KeepSuspended,
+			Ordered: l.Ordered, Hold: l.Hold, HoldFor: l.HoldFor, ArchiveAll: l.Keep, ArchiveSuspended: l.KeepSuspended,
 			ArchiveSuspendedOffers: l.KeepSuspendedOffers, StoresFirst: l.storesFirst(),
 			Shared: l.Shared, AtLeastOnce: l.AtLeastOnce && !l.Shared, // other nodes need the fates
 		},

@@ -1,9 +1,11 @@
 package planning
 
 import (
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
@@ -114,4 +116,15 @@ func responseRoute(d *config.Deployment, p config.SendPort) func(map[string]stri
 		location := properties["fairlead.location"]
 		return table.Route(route.Message{Location: location, Adapter: d.ReceiveLocations[location].Adapter, Context: properties})
 	}
+}
+
+// holdingPorts returns an application's ports with on_failure: hold.
+func holdingPorts(d *config.Deployment, application string) (names []string) {
+	for name := range d.SendPorts {
+		if d.SendPorts[name].OnFailure == config.FailureHolds && appname.Of(name) == application {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }

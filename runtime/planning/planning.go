@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -224,6 +225,9 @@ func (g *Group) addHost(routes *route.Table, d *config.Deployment, name string, 
 		of := exchangeLocation(location, l, routes)
 		of.Stopped, of.Shared = n.Stopped(location, true), d.IsShared(location)
 		of.Claims, of.HoldsClaims = l.Claims, readsClaims[location]
+		if l.Ordered {
+			of.HoldFor = holdingPorts(d, appname.Of(location))
+		}
 		g.Locations = append(g.Locations, of)
 		h.Endpoints[l.Adapter] = append(h.Endpoints[l.Adapter], locationEndpoint(location, l, &of))
 	}

@@ -59,6 +59,8 @@ type Settings struct {
 	Ordered, Hold                                        bool
 	AtLeastOnce, Shared                                  bool
 	ArchiveAll, ArchiveSuspended, ArchiveSuspendedOffers bool
+	// HoldFor is Hold for failures at these ports.
+	HoldFor []string
 	// StoresFirst means that requests are answered as soon as they are stored.
 	StoresFirst bool
 }

@@ -283,6 +283,9 @@ func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcom
 	defer s.mu.Unlock()
 	if suspended {
 		s.failed++
+		if items.AwaitsAny(d.fate.current(), s.cfg.HoldFor) {
+			s.maxFailed = s.failed
+		}
 	} else {
 		s.err = cmp.Or(s.err, err)
 	}

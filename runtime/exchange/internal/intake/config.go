@@ -35,7 +35,8 @@ type Config struct {
 	Now     func() time.Time
 	Version func() uint32 // of the ledger's state machine
 
-	// Listens and BelongsElsewhere are those of exchange.Location.
+	// These are as in exchange.Location.
+	HoldFor          []string
 	Listens          bool
 	BelongsElsewhere func(name string) bool
 

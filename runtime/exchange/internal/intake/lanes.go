@@ -271,11 +271,12 @@ func (q *lanes) drop(key string, l *lane) {
 // holdSuspended makes an item block its lane from its suspension until it is resumed and delivered. If on
 // is false, it unblocks the lane.
 func (q *lanes) holdSuspended(key string, f *pb.Fate, on bool) {
-	if !q.cfg.Ordered || !q.cfg.Hold {
+	if !q.cfg.Ordered {
 		return
 	}
 	resumed := f.GetState() == pb.Fate_INTENDED && f.GetRecall()
-	if resumed || f.GetState() == pb.Fate_SUSPENDED {
+	failed := resumed || f.GetState() == pb.Fate_SUSPENDED
+	if failed && (q.cfg.Hold || items.AwaitsAny(f, q.cfg.HoldFor)) {
 		lane, _ := items.OrderOf(f)
 		q.hold(lane, key, on)
 	}

@@ -1,6 +1,8 @@
 package items
 
 import (
+	"slices"
+
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -31,3 +33,8 @@ func MissingReason(f *pb.Fate) reasons.Reason {
 
 // AwaitsContent reports whether an item is suspended only because its content was unavailable.
 func AwaitsContent(f *pb.Fate) bool { return f.Suspension().LacksContent() }
+
+// AwaitsAny reports whether one of the ports has yet to get a message.
+func AwaitsAny(f *pb.Fate, ports []string) bool {
+	return slices.ContainsFunc(ports, func(port string) bool { return slices.Contains(f.AwaitedPorts(), port) })
+}
