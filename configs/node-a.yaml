@@ -124,6 +124,11 @@ secrets:
 #   issuer: https://login.example/realms/staff
 #   client_id: fairlead
 #   client_secret: ${secret:login}
+#   # For an issuer with a private CA, or behind a proxy:
+#   # ca_file: /etc/fairlead/company-ca.pem
+#   # proxy: http://proxy.example:3128
+#   # proxy_user: fairlead
+#   # proxy_password: ${secret:proxy}
 #   # External URL of this node. Default: the URL that the browser requested.
 #   address: https://fairlead.example
 #   # Requested in addition to openid. Default: profile and email.

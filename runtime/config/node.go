@@ -101,10 +101,14 @@ type SignInSection struct {
 	Issuer   string `json:"issuer,omitempty" jsonschema_description:"URL of the OpenID Connect issuer, exactly as it appears in its tokens, such as https://login.example/realms/staff. Default: single sign-on is off."`
 	ClientID string `json:"client_id,omitempty" jsonschema_description:"Fairlead's client ID at the issuer. Tokens must have it as their audience."`
 	// ClientSecret may contain references, which are resolved at each use.
-	ClientSecret sdk.Secret `json:"client_secret,omitempty" jsonschema_description:"Fairlead's client secret, as ${secret:NAME}, ${file:/path}, ${env:NAME} or ${command:NAME}. Default: none, for a public client."`
-	Address      string     `json:"address,omitempty" jsonschema_description:"External URL of this node's web console, such as https://fairlead.example. Register this URL plus /sign-in/done as a redirect URI at the issuer. Default: the URL that the browser requested."`
-	Scopes       []string   `json:"scopes,omitempty" jsonschema_description:"Scopes to request in addition to openid. Default: profile and email."`
-	Claim        string     `json:"claim,omitempty" jsonschema_description:"Token claim that determines a user's role; its value is a string or a list. Use dots for nested claims, as in realm_access.roles. Default: groups."`
+	ClientSecret  sdk.Secret `json:"client_secret,omitempty" jsonschema_description:"Fairlead's client secret, as ${secret:NAME}, ${file:/path}, ${env:NAME} or ${command:NAME}. Default: none, for a public client."`
+	Address       string     `json:"address,omitempty" jsonschema_description:"External URL of this node's web console, such as https://fairlead.example. Register this URL plus /sign-in/done as a redirect URI at the issuer. Default: the URL that the browser requested."`
+	Scopes        []string   `json:"scopes,omitempty" jsonschema_description:"Scopes to request in addition to openid. Default: profile and email."`
+	Claim         string     `json:"claim,omitempty" jsonschema_description:"Token claim that determines a user's role; its value is a string or a list. Use dots for nested claims, as in realm_access.roles. Default: groups."`
+	CAFile        string     `json:"ca_file,omitempty" jsonschema_description:"Path to a PEM file with CA certificates to trust in addition to the system's."`
+	Proxy         string     `json:"proxy,omitempty" jsonschema_description:"Proxy for requests to the issuer: socks5://host:port or http://host:port. Default: HTTPS_PROXY."`
+	ProxyUser     string     `json:"proxy_user,omitempty" jsonschema_description:"User name for the proxy."`
+	ProxyPassword sdk.Secret `json:"proxy_password,omitempty" jsonschema_description:"Password for proxy_user. Use a reference such as ${secret:NAME}."`
 	// Roles and Groups have the claim's values as keys.
 	Roles  map[string]string `json:"roles,omitempty" jsonschema_description:"Maps claim values to roles: viewer, operator or admin. A user gets the highest matching role, and is rejected if neither a role nor an entry of applications matches."`
 	Groups map[string]string `json:"groups,omitempty" jsonschema_description:"Maps claim values with the operator role to the host groups they may manage, separated by spaces. Default: all groups."`

@@ -46,7 +46,7 @@ func (c *nodeCheck) run() {
 // followed lists the keys in which references are resolved.
 var followed = []keyPath{
 	{"cluster", "gossip_key"}, {"cluster", "secret"}, {"secrets", "passphrase"}, {"notify", "password"}, {"notify", "url"}, {"notify", "authorization"}, {"sign_in", "client_secret"}, {"tracing", "headers"},
-	{"notify", "client_certificate"}, {"notify", "client_key"}, {"notify", "client_secret"}, {"notify", "proxy_password"},
+	{"notify", "client_certificate"}, {"notify", "client_key"}, {"notify", "client_secret"}, {"notify", "proxy_password"}, {"sign_in", "proxy_password"},
 }
 
 // noReferences rejects references in all other keys.
@@ -64,7 +64,7 @@ func (c *nodeCheck) noReferences() {
 			if slices.ContainsFunc(followed, func(f keyPath) bool { return slices.Equal(f, p) }) {
 				continue
 			}
-			c.refuseReferences(item, p, "use a literal value, or an environment variable such as FAIRLEAD_NODE__DATA_DIR", "references are only allowed in cluster.gossip_key, cluster.secret, secrets.passphrase, sign_in.client_secret, tracing.headers, notify.client_certificate, notify.client_key, notify.client_secret, notify.proxy_password, notify.password, notify.url and notify.authorization")
+			c.refuseReferences(item, p, "use a literal value, or an environment variable such as FAIRLEAD_NODE__DATA_DIR", "references are only allowed in cluster.gossip_key, cluster.secret, secrets.passphrase, sign_in.client_secret, sign_in.proxy_password, tracing.headers, notify.client_certificate, notify.client_key, notify.client_secret, notify.proxy_password, notify.password, notify.url and notify.authorization")
 		}
 	}
 }

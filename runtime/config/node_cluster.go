@@ -117,7 +117,7 @@ func flatten(sections map[string]any) ClusterValues {
 
 // CredentialKeys returns the cluster settings whose whole value is a credential.
 func CredentialKeys() []string {
-	return []string{"notify.authorization", "notify.client_key", "notify.client_secret", "notify.password", "notify.proxy_password", "notify.url", "sign_in.client_secret"}
+	return []string{"notify.authorization", "notify.client_key", "notify.client_secret", "notify.password", "notify.proxy_password", "notify.url", "sign_in.client_secret", "sign_in.proxy_password"}
 }
 
 // secretKeys adds the settings that may contain one. A template may contain an API key.
@@ -201,7 +201,7 @@ func (n *Node) FileValues() ClusterValues {
 		"notify.authorization": escape(n.Notify.Authorization), "notify.password": escape(n.Notify.Password),
 		"notify.url": escape(n.Notify.URL), "sign_in.client_secret": n.SignIn.ClientSecret.Reveal(),
 		"notify.client_key": n.Notify.ClientKey.Reveal(), "notify.client_secret": n.Notify.ClientSecret.Reveal(),
-		"notify.proxy_password": n.Notify.ProxyPassword.Reveal(),
+		"notify.proxy_password": n.Notify.ProxyPassword.Reveal(), "sign_in.proxy_password": n.SignIn.ProxyPassword.Reveal(),
 	} {
 		if delete(v, key); text != "" {
 			encoded, _ := json.Marshal(text)

@@ -254,8 +254,8 @@ cluster: {bootstrap_expect: 3, join: ["127.0.0.1:7956", "10.0.0.1:7946", "127.0.
 		{"reference where none is followed", `
 node: {name: "${env:HOSTNAME}", labels: {a: "${file:/x}"}}
 `, []string{
-			`node.yaml:1:14: node.name: references are only allowed in cluster.gossip_key, cluster.secret, secrets.passphrase, sign_in.client_secret, tracing.headers, notify.client_certificate, notify.client_key, notify.client_secret, notify.proxy_password, notify.password, notify.url and notify.authorization; use a literal value, or an environment variable such as FAIRLEAD_NODE__DATA_DIR`,
-			`node.yaml:1:45: node.labels.a: references are only allowed in cluster.gossip_key, cluster.secret, secrets.passphrase, sign_in.client_secret, tracing.headers, notify.client_certificate, notify.client_key, notify.client_secret, notify.proxy_password, notify.password, notify.url and notify.authorization; use a literal value, or an environment variable such as FAIRLEAD_NODE__DATA_DIR`}},
+			`node.yaml:1:14: node.name: references are only allowed in cluster.gossip_key, cluster.secret, secrets.passphrase, sign_in.client_secret, sign_in.proxy_password, tracing.headers, notify.client_certificate, notify.client_key, notify.client_secret, notify.proxy_password, notify.password, notify.url and notify.authorization; use a literal value, or an environment variable such as FAIRLEAD_NODE__DATA_DIR`,
+			`node.yaml:1:45: node.labels.a: references are only allowed in cluster.gossip_key, cluster.secret, secrets.passphrase, sign_in.client_secret, sign_in.proxy_password, tracing.headers, notify.client_certificate, notify.client_key, notify.client_secret, notify.proxy_password, notify.password, notify.url and notify.authorization; use a literal value, or an environment variable such as FAIRLEAD_NODE__DATA_DIR`}},
 		{"who signs in", `
 node: {name: node-a}
 sign_in: {issuer: "http://login.example", roles: {staff: boss}, groups: {staff: intake}, client_secret: plain}

@@ -1,12 +1,16 @@
 package config
 
 import (
+	"errors"
 	"net/netip"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
 
 // accessRoles must match the roles in runtime/api.
@@ -55,11 +59,32 @@ func (c *nodeCheck) signIn() {
 			}
 		}
 	}
-	refs, err := references(s.ClientSecret.Reveal())
+	c.signInSecret(at.with("client_secret"), s.ClientSecret, "oidc")
+	c.signInSecret(at.with("proxy_password"), s.ProxyPassword, "proxy")
+	if s.CAFile != "" && !filepath.IsAbs(s.CAFile) {
+		c.errorf(at.with("ca_file"), "use an absolute path", "is a relative path")
+	}
+	for _, err := range s.Connection().Proxy.Problems() {
+		if p, ok := errors.AsType[*sdk.PropertyError](err); ok {
+			c.errorf(at.with(p.Property), "see docs/reference/connections.md", "%s", p.Problem)
+		}
+	}
+}
+
+func (c *nodeCheck) signInSecret(at keyPath, value sdk.Secret, name string) {
+	refs, err := references(value.Reveal())
 	if err != nil {
-		c.errorf(at.with("client_secret"), err.remedy, "%s", err.problem)
-	} else if s.ClientSecret != "" && len(refs) == 0 {
-		c.warnf(at.with("client_secret"), "run `fairlead secret set oidc` and use ${secret:oidc}", "is a secret stored in plain text")
+		c.errorf(at, err.remedy, "%s", err.problem)
+	} else if value != "" && len(refs) == 0 {
+		c.warnf(at, "run `fairlead secret set "+name+"` and use ${secret:"+name+"}", "is a secret stored in plain text")
+	}
+}
+
+// Connection returns the settings for connections to the issuer, with unresolved references.
+func (s *SignInSection) Connection() netconf.Client {
+	return netconf.Client{
+		ClientTLS: netconf.ClientTLS{CAFile: s.CAFile},
+		Proxy:     netconf.Proxy{Proxy: s.Proxy, ProxyUser: s.ProxyUser, ProxyPassword: s.ProxyPassword},
 	}
 }
 

@@ -32,6 +32,7 @@ const (
 // issuer is the OpenID Connect provider. Its metadata and keys are fetched on first use and cached.
 type issuer struct {
 	url, clientID string
+	transport     http.RoundTripper
 
 	mu     sync.Mutex
 	known  *issuerMetadata
@@ -69,8 +70,8 @@ func (l limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // withClient returns a context for go-oidc and oauth2, which take their HTTP client from it.
-func withClient(ctx context.Context, l *rate.Limiter) context.Context {
-	return oidc.ClientContext(ctx, &http.Client{Timeout: callTimeout, Transport: limitedTransport{http.DefaultTransport, l}})
+func (i *issuer) withClient(ctx context.Context, l *rate.Limiter) context.Context {
+	return oidc.ClientContext(ctx, &http.Client{Timeout: callTimeout, Transport: limitedTransport{i.transport, l}})
 }
 
 // metadata returns the issuer's endpoints and keys. Concurrent callers share one request.
@@ -99,7 +100,7 @@ func (i *issuer) discover(done chan struct{}) {
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
 	var found *issuerMetadata
-	provider, err := oidc.NewProvider(withClient(ctx, nil), i.url)
+	provider, err := oidc.NewProvider(i.withClient(ctx, nil), i.url)
 	var methods struct {
 		Supported []string `json:"token_endpoint_auth_methods_supported"`
 	}
@@ -112,7 +113,7 @@ func (i *issuer) discover(done chan struct{}) {
 		if len(methods.Supported) > 0 && !slices.Contains(methods.Supported, "client_secret_basic") {
 			endpoint.AuthStyle = oauth2.AuthStyleInParams
 		}
-		keys := withClient(context.Background(), rate.NewLimiter(rate.Every(keysEvery), keysBurst))
+		keys := i.withClient(context.Background(), rate.NewLimiter(rate.Every(keysEvery), keysBurst))
 		found = &issuerMetadata{endpoint, provider.VerifierContext(keys, &oidc.Config{ClientID: i.clientID}), provider}
 	} else {
 		err = fmt.Errorf("cannot reach the issuer %s: %.300s", i.url, err.Error()) // the error may contain a whole HTML page

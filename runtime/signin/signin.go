@@ -51,7 +51,7 @@ func New(c Config) *Provider {
 		s.Scopes = []string{"profile", "email"}
 	}
 	return &Provider{
-		cfg: c, issuer: issuer{url: s.Issuer, clientID: s.ClientID},
+		cfg: c, issuer: issuer{url: s.Issuer, clientID: s.ClientID, transport: issuerTransport{&c}},
 		rules: rules{claim: s.Claim, roles: s.Roles, groups: s.Groups, applications: s.Applications},
 	}
 }
@@ -183,7 +183,7 @@ func (p *Provider) redeem(r *http.Request, a attempt) (*api.Principal, error) {
 			return nil, err
 		}
 	}
-	token, err := p.oauth(r, known, secret).Exchange(withClient(r.Context(), nil), q.Get("code"), oauth2.VerifierOption(a.verifier))
+	token, err := p.oauth(r, known, secret).Exchange(p.issuer.withClient(r.Context(), nil), q.Get("code"), oauth2.VerifierOption(a.verifier))
 	if err != nil {
 		return nil, err
 	}

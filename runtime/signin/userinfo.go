@@ -23,7 +23,7 @@ func (p *Provider) signedIn(ctx context.Context, issuer *oidc.Provider, id *oidc
 	}
 	// An issuer may return the claims of a scope only from UserInfo (OpenID Connect Core, section 5.4).
 	if len(valuesAt(claims, p.rules.claim)) == 0 && issuer.UserInfoEndpoint() != "" {
-		more, err := userInfo(ctx, issuer, id.Subject, access)
+		more, err := userInfo(p.issuer.withClient(ctx, nil), issuer, id.Subject, access)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", p.rules.describe(claims), err)
 		}
@@ -42,7 +42,7 @@ func (p *Provider) signedIn(ctx context.Context, issuer *oidc.Provider, id *oidc
 }
 
 func userInfo(ctx context.Context, issuer *oidc.Provider, subject string, access *oauth2.Token) (claims map[string]any, err error) {
-	info, err := issuer.UserInfo(withClient(ctx, nil), oauth2.StaticTokenSource(access))
+	info, err := issuer.UserInfo(ctx, oauth2.StaticTokenSource(access))
 	if err != nil {
 		// The error contains the response, which may quote the token.
 		return nil, fmt.Errorf("the UserInfo request failed: %.300s", strings.ReplaceAll(err.Error(), access.AccessToken, "***"))
