@@ -113,7 +113,7 @@ func (e *endpoint) connectError(step string, err error) error {
 		err = errors.New(hidden)
 	}
 	hint := netconf.Hint(err)
-	denied := code == ftpclient.StatusNotLoggedIn || code == ftpclient.StatusNotAvailable
+	denied := code >= ftpclient.StatusBadCommand || code == ftpclient.StatusNotAvailable || code == ftpclient.StatusInvalidCredentials
 	switch {
 	case strings.Contains(text, "remote error: tls:"):
 		hint = e.refusedTLS(text)

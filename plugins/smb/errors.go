@@ -132,7 +132,8 @@ var kdcRefusalText = regexp.MustCompile(`KDC_ERR_(PREAUTH_FAILED|CLIENT_REVOKED|
 // markRefusal marks a login's error if the server or the KDC has rejected the credentials.
 func markRefusal(err error) error {
 	switch statusOf(err) {
-	case logonFailure, accountDisabled, accountLocked, accountExpired, passwordExpired, passwordMustChange:
+	case logonFailure, accountDisabled, accountLocked, accountExpired, passwordExpired, passwordMustChange,
+		accountRestriction, invalidLogonHours, invalidWorkstation, logonTypeRefused, ntlmBlocked:
 		return sdk.LoginRefused(err)
 	}
 	if err != nil && kdcRefusalText.MatchString(err.Error()) {

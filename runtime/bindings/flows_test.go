@@ -198,7 +198,7 @@ func TestDoubtfulSourcesAreNotReady(t *testing.T) {
 		ReceiveSchema: []byte(`{"x-fairlead-reads": {"directory": "directory"}}`), SendSchema: []byte(`{}`),
 		Source: func(map[string]any) string { return "" },
 	}
-	rival := strings.Replace(receivePort("b", "", ""), "/in/b/", "/in/a/", 1)
+	rival := strings.Replace(receivePort("b", "", ""), "/in/b/", "/in/a/b", 1)
 	export := exportOf(receivePort("a", "", ""), rival, receivePort("c", "", ""), sendPort("out", "BTS.ReceivePortName exists", ""))
 	file.Steps = []config.StepFacts{{Name: "filter", Schema: []byte(`{}`)}}
 	new(artifacts).application(t, Checks{Adapters: map[string]config.AdapterFacts{"file": file}}, export).ready("c")

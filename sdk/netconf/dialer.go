@@ -115,6 +115,13 @@ func (d *Dialer) Unfenced(sockets DialFunc) DialFunc {
 	}
 }
 
+// Direct returns a dialer that ignores the proxy.
+func (d *Dialer) Direct() *Dialer {
+	direct := *d
+	direct.client.Proxy = Proxy{}
+	return &direct
+}
+
 // Client returns the properties of the dialer.
 func (d *Dialer) Client() Client { return d.client }
 

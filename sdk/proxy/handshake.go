@@ -83,7 +83,7 @@ func (d *Dialer) handshakeHTTP(conn net.Conn, address string) error {
 	case code == http.StatusProxyAuthRequired || code == http.StatusUnauthorized:
 		hint = "; check proxy_user and proxy_password"
 	case code == http.StatusForbidden || code == http.StatusMethodNotAllowed:
-		hint = "; ask the proxy's administrator to allow CONNECT to this address and port"
+		return fmt.Errorf("the proxy returned %s; %w", response.Status, errNoTunnel)
 	}
 	return fmt.Errorf("the proxy returned %s%s", response.Status, hint)
 }

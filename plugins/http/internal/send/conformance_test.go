@@ -1,13 +1,22 @@
 package send
 
 import (
+	"cmp"
+	"integration/servers"
 	"slices"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-func TestConformance(t *testing.T) {
+func TestConformance(t *testing.T) { testConformance(t, "") }
+
+// Squid's packaged rules allow no tunnel to the server's port.
+func TestConformanceThroughSquid(t *testing.T) {
+	testConformance(t, servers.Start(t, "squid").Address(0))
+}
+
+func testConformance(t *testing.T, squid string) {
 	if testing.Short() {
 		t.Skip("takes seconds")
 	}
@@ -15,9 +24,13 @@ func TestConformance(t *testing.T) {
 		Adapter: adapter(), Deduplicates: true, Concurrent: true, DeliveryIDs: true,
 		New: func(t testing.TB) adaptertest.SinkFixture {
 			s := serve(t, nil)
-			proxy := adaptertest.NewProxy(t, s.Listener.Addr().String())
+			proxy := adaptertest.NewProxy(t, cmp.Or(squid, s.Listener.Addr().String()))
+			properties := settings("http://"+proxy.Addr+"/orders", "idempotent", true)
+			if squid != "" {
+				properties = settings(s.URL+"/orders", "idempotent", true, "proxy", "http://"+proxy.Addr)
+			}
 			return adaptertest.SinkFixture{
-				Properties: settings("http://"+proxy.Addr+"/orders", "idempotent", true),
+				Properties: properties,
 				Proxy:      proxy, Down: proxy.Down, Up: proxy.Up,
 				Received: func(testing.TB) (all []adaptertest.Received) {
 					for _, r := range s.requests() {

@@ -45,6 +45,8 @@ type conn struct {
 	idleSince time.Time
 	// loggedIn means that an NTLM handshake has succeeded on this connection.
 	loggedIn bool
+	// forwarded means that a proxy reads the requests.
+	forwarded bool
 }
 
 // get returns an idle connection, or nil.
@@ -81,10 +83,15 @@ func (p *pool) close() {
 // dial opens a connection that is fenced by the lease.
 func (p *pool) dial(ctx context.Context) (*conn, error) {
 	socket, err := p.dialer.DialContext(ctx, "tcp", p.target.address())
+	// A tunnel comes first, because it passes requests and NTLM logins unchanged.
+	forwarder := p.dialer.Client().Forwarder(err)
+	if forwarder != nil && p.target.scheme == "http" {
+		socket, err = p.dialer.Direct().DialContext(ctx, "tcp", forwarder.Host)
+	}
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{wire: &wire{Conn: socket, socket: socket, readEndedCh: make(chan struct{})}}
+	c := &conn{wire: &wire{Conn: socket, socket: socket, readEndedCh: make(chan struct{})}, forwarded: forwarder != nil}
 	if p.target.scheme == "https" {
 		secure, err := p.dialer.Handshake(ctx, socket, p.target.address(), netconf.AllowRenegotiation)
 		if err != nil {
@@ -94,7 +101,7 @@ func (p *pool) dial(ctx context.Context) (*conn, error) {
 	}
 	transport := &http.Transport{
 		DialContext:        func(context.Context, string, string) (net.Conn, error) { return c.wire, nil },
-		DisableCompression: true, MaxResponseHeaderBytes: maxHeaderBytes,
+		DisableCompression: true, MaxResponseHeaderBytes: maxHeaderBytes, Proxy: http.ProxyURL(forwarder),
 	}
 	if c.client, err = transport.NewClientConn(ctx, "http", p.target.address()); err != nil {
 		_ = socket.Close()
@@ -140,6 +147,9 @@ func (c *conn) roundTrip(ctx context.Context, r *request, authorization string, 
 	req, err := r.open(ctx, authorization)
 	if err != nil {
 		return nil, sdk.Disconnected(fmt.Errorf("read the message: %w", err))
+	}
+	if c.forwarded {
+		req.Header.Add("Cache-Control", "no-cache") // a lookup or poll must not get an old answer
 	}
 	watchdog := time.AfterFunc(timeout, func() { cancel(fmt.Errorf("timed out after %s; increase timeout if the server needs longer", timeout)) })
 	defer watchdog.Stop()
