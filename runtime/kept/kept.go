@@ -105,7 +105,7 @@ type id struct{ Record, Key string }
 
 type entry struct {
 	Item
-	size int64
+	size  int64
 	files *itemFiles
 }
 
