@@ -136,7 +136,7 @@ func TestQueueSurvivesTwoOfFiveServersAndTheirRemoval(t *testing.T) {
 					return ""
 				}
 				q.janitor.setMembers(members)
-				_ = q.janitor.removeDeparted(t.Context(), time.Now())
+				_ = q.janitor.removeDeparted(t.Context())
 			}
 			return name + " is still a member"
 		})
