@@ -39,7 +39,18 @@ func StartObjectStore(t testing.TB, adapter string, settings ...string) *ObjectS
 	if adapter == "azureblob" {
 		start = StartAzurite
 	}
-	s := &ObjectStore{Server: start(t, settings...), Adapter: adapter}
+	return newObjectStore(t, start(t, settings...), adapter)
+}
+
+// StartMinIO starts a second kind of server for the s3 adapter. Info is as for [StartSeaweedFS].
+func StartMinIO(t testing.TB) *ObjectStore {
+	t.Helper()
+	return newObjectStore(t, Start(t, "minio", slowStart), "s3")
+}
+
+func newObjectStore(t testing.TB, server *Server, adapter string) *ObjectStore {
+	t.Helper()
+	s := &ObjectStore{Server: server, Adapter: adapter}
 	s.private = filepath.Join(s.Dir, "rclone")
 	if err := os.Mkdir(s.private, 0o700); err != nil {
 		t.Fatal(err)
