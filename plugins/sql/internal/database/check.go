@@ -2,21 +2,40 @@ package database
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"strings"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	mssql "github.com/microsoft/go-mssqldb"
 )
 
 // Check asks the server to compile a statement without running it. A statement that the server
 // cannot analyze passes.
 func (db *DB) Check(ctx context.Context, s *Statement) error {
-	return db.CheckOrWarn(ctx, s, func(string, ...any) {})
+	return db.compile(ctx, s, func(string, ...any) {})
 }
 
-// CheckOrWarn is Check, and warns about a statement that the server cannot analyze.
+// CheckOrWarn is Check for an examination. It also checks the account's privileges, and warns about
+// a statement that the server cannot analyze.
 func (db *DB) CheckOrWarn(ctx context.Context, s *Statement, warnf func(string, ...any)) error {
+	if err := db.compile(ctx, s, warnf); err != nil || db.Connection.Driver != Postgres {
+		return err
+	}
+	// PostgreSQL checks privileges only for a plan.
+	err := db.ReadOnly(ctx, func(ctx context.Context, tx *sql.Tx) error {
+		_, err := tx.ExecContext(ctx, "EXPLAIN (ANALYZE false) "+s.SQL, make([]any, len(s.Names))...)
+		return err
+	})
+	const insufficientPrivilege = "42501"
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code != insufficientPrivilege {
+		return nil // CALL has no plan, and a parameter may not accept NULL
+	}
+	return err
+}
+
+func (db *DB) compile(ctx context.Context, s *Statement, warnf func(string, ...any)) error {
 	ctx, cancel := db.Bound(ctx)
 	defer cancel()
 	switch db.Connection.Driver {

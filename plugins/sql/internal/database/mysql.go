@@ -83,6 +83,9 @@ func classifyMySQL(err error) (Class, bool) {
 	case 1021, 1114, 1290, 1792, 1836, 1927, 4031: // full, read-only, killed, idle
 		return Unavailable, true
 	}
+	if e.Number >= 3685 && e.Number <= 3700 { // an invalid or too complex regexp on MySQL 8
+		return Rejected, true
+	}
 	switch string(e.SQLState[:2]) {
 	case "08", "28":
 		return Unavailable, true

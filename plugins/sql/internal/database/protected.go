@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/go-sql-driver/mysql"
 )
@@ -15,9 +16,9 @@ import (
 // mySQLWrongXAState is the error for a statement that would end an XA transaction.
 const mySQLWrongXAState = 1399
 
-// mySQLNoXA lists the errors of a server or session that cannot use XA: a syntax error, an unknown
-// variable, an unsupported feature, and a transaction that has already begun.
-var mySQLNoXA = []uint16{1064, 1193, 1235, 1400}
+// mySQLNoXA lists the errors of a server or session that cannot use XA: a syntax error, an
+// unsupported feature, and a transaction that has already begun.
+var mySQLNoXA = []uint16{1064, 1235, 1400}
 
 // ErrTriedToEnd is wrapped by the error of a statement that a [ProtectedTx] stopped.
 var ErrTriedToEnd = errors.New("it tried to start, commit or roll back a transaction")
@@ -56,11 +57,10 @@ func (db *DB) BeginProtected(ctx context.Context) (*ProtectedTx, error) {
 // startXA leaves xid empty if the server does not support XA, as in a Galera cluster.
 func (t *ProtectedTx) startXA(ctx context.Context) error {
 	t.xid = "'fairlead-" + rand.Text() + "'"
-	// Otherwise MySQL rejects temporary tables. MariaDB ignores the comment.
-	_, err := t.conn.ExecContext(ctx, "/*!80029 SET xa_detach_on_prepare = OFF */")
-	if err == nil {
-		_, err = t.conn.ExecContext(ctx, "XA START "+t.xid)
-	}
+	// Only temporary tables need this setting, and it takes a privilege that few accounts have.
+	// MariaDB ignores the comment.
+	_, _ = t.conn.ExecContext(ctx, "/*!80029 SET xa_detach_on_prepare = OFF */")
+	_, err := t.conn.ExecContext(ctx, "XA START "+t.xid)
 	if e, ok := errors.AsType[*mysql.MySQLError](err); ok && slices.Contains(mySQLNoXA, e.Number) {
 		t.xid, err = "", nil
 	}
@@ -82,6 +82,8 @@ func (t *ProtectedTx) Read(ctx context.Context, statement string, limit int) (se
 	sets, err = t.db.Read(ctx, t.conn, statement, nil, limit)
 	if e, ok := errors.AsType[*mysql.MySQLError](err); ok && e.Number == mySQLWrongXAState {
 		err = ErrTriedToEnd
+	} else if ok && strings.Contains(e.Message, "xa_detach_on_prepare") {
+		err = fmt.Errorf("%w; grant SESSION_VARIABLES_ADMIN to the account, or turn that setting off on the server", err)
 	}
 	return sets, false, err
 }

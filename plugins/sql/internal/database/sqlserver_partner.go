@@ -71,6 +71,9 @@ func (m mirrorConnector) Connect(ctx context.Context) (driver.Conn, error) {
 		return conn, nil
 	}
 	conn, err := m.partner.Connect(ctx)
+	if err != nil && isLoginRefused(primaryErr) { // the partner's outage must not hide the refusal
+		return nil, fmt.Errorf("%w; failover partner %s: %v", primaryErr, m.partnerHost, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%v; failover partner %s: %w", primaryErr, m.partnerHost, err)
 	}

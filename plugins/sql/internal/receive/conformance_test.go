@@ -11,15 +11,15 @@ import (
 
 // Not parallel, because the kit looks for leaked goroutines.
 func TestConformance(t *testing.T) {
-	for _, d := range sqltest.Drivers {
-		t.Run(string(d), func(t *testing.T) {
+	for _, product := range sqltest.Products(t) {
+		t.Run(product.Name, func(t *testing.T) {
 			if !adaptertest.InSecondProcess() {
-				sqltest.New(t, d) // skips if there is no server
+				product.New(t) // skips if there is no server
 			}
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Adapter: adapter, NameProperty: "sql.column.name", Ordered: true, Concurrent: true, Timeout: patience, Local: d == database.SQLite,
+				Adapter: adapter, NameProperty: "sql.column.name", Ordered: true, Concurrent: true, Timeout: patience, Local: product.Driver == database.SQLite,
 				SecondProcess: true,
-				New:           func(t testing.TB) adaptertest.SourceFixture { return fixture(t, sqltest.New(t, d)) },
+				New:           func(t testing.TB) adaptertest.SourceFixture { return fixture(t, product.New(t)) },
 			})
 		})
 	}
@@ -30,30 +30,30 @@ func fixture(t testing.TB, db *sqltest.Database) adaptertest.SourceFixture {
 		database.SQLite: "text, body blob", database.Postgres: "text, body bytea",
 		database.MySQL: "varchar(200), body longblob", database.SQLServer: "nvarchar(200), body varbinary(max)",
 	}
-	db.Run(t, "CREATE TABLE files (id bigint PRIMARY KEY, version int NOT NULL, name "+columns[db.Driver]+")")
+	db.Run(t, "CREATE TABLE orders (id bigint PRIMARY KEY, version int NOT NULL, name "+columns[db.Driver]+")")
 	var lastID atomic.Int64
 	p := props{
-		"query": "SELECT * FROM files", "key": []string{"id", "version"}, "column": "body", "properties": []string{"name"},
-		"after": "DELETE FROM files WHERE id = :id AND version = :version",
+		"query": "SELECT * FROM orders", "key": []string{"id", "version"}, "column": "body", "properties": []string{"name"},
+		"after": "DELETE FROM orders WHERE id = :id AND version = :version",
 	}
 	if db.Driver == database.SQLite { // the digest alone must do
-		p["key"], p["after"] = []string{"id"}, "DELETE FROM files WHERE id = :id"
+		p["key"], p["after"] = []string{"id"}, "DELETE FROM orders WHERE id = :id"
 		p["version"] = []string{"body"}
 	}
 	replace := func(t testing.TB, name string, content []byte) {
-		db.Run(t, "UPDATE files SET version = version + 1, body = :body WHERE name = :name", content, name)
+		db.Run(t, "UPDATE orders SET version = version + 1, body = :body WHERE name = :name", content, name)
 	}
 	f := adaptertest.SourceFixture{
 		Put: func(t testing.TB, name string, content []byte) {
-			db.Run(t, "INSERT INTO files VALUES (:id, 1, :name, :body)", lastID.Add(1), name, append([]byte{}, content...))
+			db.Run(t, "INSERT INTO orders VALUES (:id, 1, :name, :body)", lastID.Add(1), name, append([]byte{}, content...))
 		},
-		Remaining: func(t testing.TB) []string { return db.Column(t, "SELECT name FROM files") },
+		Remaining: func(t testing.TB) []string { return db.Column(t, "SELECT name FROM orders") },
 		Replace:   replace, Rewrite: replace,
 	}
 	if db.Driver != database.SQLite {
 		f.Proxy = adaptertest.NewProxy(t, db.Connection.Address)
 		f.Down, f.Up, p["address"] = f.Proxy.Down, f.Proxy.Up, f.Proxy.Addr
 	}
-	f.Properties = db.Properties(p)
+	f.Properties = db.Restricted(t, p, "Receive and delete")
 	return f
 }

@@ -26,6 +26,7 @@ func reader(t *testing.T, db *sqltest.Database) props {
 	if db.Driver == database.MySQL {
 		password = " IDENTIFIED BY 'secret'"
 	}
+	sqltest.LocalOnly(t)
 	db.Run(t, "CREATE USER "+user+password)
 	db.Run(t, "GRANT SELECT ON orders TO "+user)
 	return db.Properties(with(byID, props{"user": user, "password": "secret"}))

@@ -287,6 +287,9 @@ func (s *procedure) Examine(ctx context.Context, x *sdk.Examination) error {
 	if err := examineConnection(ctx, s.db, x); err != nil {
 		return err
 	}
+	if err := s.tryTransaction(ctx); err != nil {
+		return s.db.Mark("begin a transaction", err)
+	}
 	if err := s.db.CheckOrWarn(ctx, s.statement, x.Warn); err != nil {
 		return s.db.Mark("prepare procedure", err)
 	}
@@ -295,4 +298,19 @@ func (s *procedure) Examine(ctx context.Context, x *sdk.Examination) error {
 		x.Warn("if the procedure combines its rows into one document, they cannot be recognized after a crash between delivery and commit, and may be delivered again")
 	}
 	return nil
+}
+
+// tryTransaction begins a transaction as a poll does, and rolls it back.
+func (s *procedure) tryTransaction(ctx context.Context) error {
+	ctx, cancel := s.db.Bound(ctx)
+	defer cancel()
+	tx, err := s.db.BeginProtected(ctx)
+	if err != nil {
+		return err
+	}
+	defer tx.Close()
+	if _, err := tx.ID(ctx); err != nil {
+		return err
+	}
+	return tx.Rollback(ctx)
 }

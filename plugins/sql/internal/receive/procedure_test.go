@@ -21,9 +21,9 @@ func consuming(t testing.TB, db *sqltest.Database) props {
 	switch db.Driver {
 	case database.MySQL:
 		// MySQL's default settings reject a temporary table in an XA transaction.
-		db.Run(t, `CREATE PROCEDURE take() BEGIN CREATE TEMPORARY TABLE taken (id bigint, note varchar(50));
+		db.Run(t, `CREATE PROCEDURE take_orders() BEGIN CREATE TEMPORARY TABLE taken (id bigint, note varchar(50));
 			INSERT INTO taken SELECT id, note FROM orders FOR UPDATE; DELETE FROM orders; SELECT * FROM taken; DROP TEMPORARY TABLE taken; END`)
-		statement = "CALL take()"
+		statement = "CALL take_orders()"
 	case database.SQLServer:
 		db.Run(t, "CREATE PROCEDURE take AS DELETE FROM orders OUTPUT deleted.id, deleted.note")
 		statement = "EXEC take"

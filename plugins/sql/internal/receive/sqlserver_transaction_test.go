@@ -2,7 +2,6 @@ package receive
 
 import (
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -53,7 +52,7 @@ func TestSQLServerProcedureThatEndsItsTransaction(t *testing.T) {
 				return answer
 			}).Properties, c.committed)
 		})
-		if !slices.Contains(sqltest.Drivers, database.SQLServer) {
+		if sqltest.Products(t)[0].Driver != database.SQLServer {
 			continue
 		}
 		t.Run("sqlserver/"+name, func(t *testing.T) {

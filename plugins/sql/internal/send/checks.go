@@ -134,9 +134,16 @@ func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	}
 	if s.ids == nil {
 		x.Warn("id_table is none, so a message can be written twice after a crash or a lost connection")
-	} else {
-		x.Step("check the ID table", s.ids.name)
+		return nil
 	}
+	if err := s.db.CheckOrWarn(ctx, s.ids.insert, func(string, ...any) {}); err != nil {
+		return s.db.Mark("check the ID table", err)
+	}
+	// The update needs both privileges, which a port may not miss until a send fails.
+	if err := s.db.CheckOrWarn(ctx, s.ids.update, func(string, ...any) {}); err != nil {
+		x.Warn("%v; grant SELECT and UPDATE on %s", err, s.ids.name)
+	}
+	x.Step("check the ID table", s.ids.name)
 	return nil
 }
 

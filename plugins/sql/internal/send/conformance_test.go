@@ -16,12 +16,12 @@ var binaryType = map[database.Driver]string{
 }
 
 func TestSinkConformance(t *testing.T) {
-	for _, d := range sqltest.Drivers {
-		t.Run(string(d), func(t *testing.T) {
-			sqltest.New(t, d) // skips once rather than in every check
+	for _, product := range sqltest.Products(t) {
+		t.Run(product.Name, func(t *testing.T) {
+			product.New(t) // skips once rather than in every check
 			adaptertest.Sink(t, adaptertest.SinkCase{
-				Adapter: adapter, Deduplicates: true, Probes: true, Concurrent: true, UniqueNames: true, Local: d == database.SQLite, DeliveryIDs: true,
-				New: func(t testing.TB) adaptertest.SinkFixture { return fixture(t, sqltest.New(t, d)) },
+				Adapter: adapter, Deduplicates: true, Probes: true, Concurrent: true, UniqueNames: true, Local: product.Driver == database.SQLite, DeliveryIDs: true,
+				New: func(t testing.TB) adaptertest.SinkFixture { return fixture(t, product.New(t)) },
 			})
 		})
 	}
@@ -29,16 +29,16 @@ func TestSinkConformance(t *testing.T) {
 
 func fixture(t testing.TB, db *sqltest.Database) adaptertest.SinkFixture {
 	db.Run(t, DDL(db.Driver, "fairlead_sent"))
-	db.Run(t, "CREATE TABLE documents (content "+binaryType[db.Driver]+" NOT NULL)")
-	properties := db.Properties(settings{
-		"statement":  "INSERT INTO documents VALUES (:content)",
+	db.Run(t, "CREATE TABLE payments (content "+binaryType[db.Driver]+" NOT NULL)")
+	properties := db.Restricted(t, settings{
+		"statement":  "INSERT INTO payments VALUES (:content)",
 		"parameters": settings{"content": "body"}, "types": settings{"content": "binary"},
-	})
+	}, "Send")
 	f := adaptertest.SinkFixture{
 		Properties: properties,
-		Take:       func(t testing.TB) { db.Run(t, "DELETE FROM documents") },
+		Take:       func(t testing.TB) { db.Run(t, "DELETE FROM payments") },
 		Received: func(t testing.TB) (all []adaptertest.Received) {
-			for _, text := range db.Column(t, "SELECT content FROM documents") {
+			for _, text := range db.Column(t, "SELECT content FROM payments") {
 				content, err := base64.StdEncoding.DecodeString(text)
 				if err != nil {
 					t.Fatal(err)
@@ -61,7 +61,7 @@ func TestREADMEHasTheDDL(t *testing.T) {
 		t.Fatal(err)
 	}
 	squeeze := func(text string) string { return strings.Join(strings.Fields(text), "") }
-	for _, d := range sqltest.Drivers {
+	for d := range columns {
 		if ddl := DDL(d, "fairlead_sent"); !strings.Contains(squeeze(string(readme)), squeeze(ddl)) {
 			t.Errorf("the README lacks the DDL for %s: %s", d, ddl)
 		}

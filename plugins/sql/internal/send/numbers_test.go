@@ -97,6 +97,7 @@ func TestStatementsWithUntypedParametersPassValidation(t *testing.T) {
 
 // Not parallel, because it changes the shared server.
 func TestAServerInAnotherTimeZoneIsReported(t *testing.T) {
+	sqltest.LocalOnly(t)
 	db := sqltest.New(t, database.MySQL)
 	defer db.Run(t, "SET GLOBAL time_zone = '"+db.Column(t, "SELECT @@global.time_zone")[0]+"'")
 	local := settings{"time_zone": "@@global.time_zone"}

@@ -28,6 +28,7 @@ func TestErrorThatDependsOnValuesFailsOnlyThatMessage(t *testing.T) {
 		check(settings{"statement": "CALL pay(:v)"}, "1", "0")
 		check(settings{"statement": "INSERT INTO payments VALUES (1, numnode(to_tsquery(:v)))"}, `"a"`, `"a b"`)
 		user := db.Connection.Database + "_app"
+		sqltest.LocalOnly(t)
 		db.Run(t, "CREATE USER "+user+" PASSWORD 'secret'")
 		db.Run(t, "GRANT ALL ON fairlead_sent TO "+user)
 		restricted := settings{"user": user, "password": "secret", "statement": "INSERT INTO payments VALUES (:v, 1)"}

@@ -1,20 +1,16 @@
 // Package sqltest gives each test an empty database on a real server.
 //
-// The tests of a package share one PostgreSQL and one MariaDB, which start on first use; call
-// [Main] from TestMain. To use other servers, set FAIRLEAD_TEST_POSTGRES, FAIRLEAD_TEST_MYSQL or
-// FAIRLEAD_TEST_SQLSERVER to a URL such as sqlserver://sa:secret@db:1433/master?tls=none. The query
-// holds endpoint properties, and the user must be allowed to create databases. Without it, SQL
-// Server is tested only against package tdstest.
+// The tests of a package share their servers, which start on first use; call [Main] from TestMain.
+// Under `make test-server`, they use the user's server instead. Otherwise, SQL Server is tested
+// only against package tdstest.
 package sqltest
 
 import (
-	"crypto/rand"
 	"database/sql"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,26 +21,52 @@ import (
 
 	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/userserver"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Drivers lists the drivers to test. SQL Server is among them only if the environment names a server.
-var Drivers = func() []database.Driver {
-	all := []database.Driver{database.SQLite, database.Postgres, database.MySQL}
-	if os.Getenv("FAIRLEAD_TEST_SQLSERVER") != "" {
-		all = append(all, database.SQLServer)
+// Product is a kind of server. A local server's Name is that of its start script.
+type Product struct {
+	Name   string
+	Driver database.Driver
+}
+
+// local lists the local products. The first one for a driver is its default.
+var local = []Product{
+	{"sqlite", database.SQLite},
+	{"postgres", database.Postgres}, {"postgres18", database.Postgres},
+	{"mariadb", database.MySQL}, {"mysql", database.MySQL},
+}
+
+// Products returns the products to test for the given drivers, or for all.
+func Products(t testing.TB, drivers ...database.Driver) []Product {
+	t.Helper()
+	all := slices.Clone(local)
+	if userserver.IsSet() {
+		d := Decode[database.Connection](t, userserver.Properties(t)).Driver
+		all = []Product{{string(d), d}}
+	}
+	all = slices.DeleteFunc(all, func(p Product) bool { return len(drivers) > 0 && !slices.Contains(drivers, p.Driver) })
+	if len(all) == 0 {
+		t.Skipf("needs %v; see make test-server", drivers)
 	}
 	return all
-}()
+}
 
-var scripts = map[database.Driver]string{database.Postgres: "postgres", database.MySQL: "mariadb"}
+// LocalOnly skips a test on a user's server, because it changes accounts or the whole server.
+func LocalOnly(t testing.TB) {
+	t.Helper()
+	if userserver.IsSet() {
+		t.Skip("needs a server of its own")
+	}
+}
 
 // Database is an empty database with a connection pool for the test's own use.
 type Database struct {
 	*database.DB
 	Driver database.Driver
-	// Server is nil for SQLite and for a server from the environment.
+	// Server is nil for SQLite and for a user's server.
 	Server *servers.Server
 
 	properties map[string]any
@@ -54,24 +76,25 @@ type Database struct {
 func Each(t *testing.T, test func(*testing.T, *Database), drivers ...database.Driver) {
 	t.Helper()
 	t.Parallel()
-	if len(drivers) == 0 {
-		drivers = Drivers
-	}
-	for _, d := range drivers {
-		if !slices.Contains(Drivers, d) {
-			continue
-		}
-		t.Run(string(d), func(t *testing.T) {
+	for _, p := range Products(t, drivers...) {
+		t.Run(p.Name, func(t *testing.T) {
 			t.Parallel()
-			test(t, New(t, d))
+			test(t, p.New(t))
 		})
 	}
 }
 
-// New creates a database on the shared server. It skips the test if there is no such server, and
-// under -short for all drivers but SQLite.
+// New creates a database on the driver's default product.
 func New(t testing.TB, d database.Driver) *Database {
 	t.Helper()
+	return Products(t, d)[0].New(t)
+}
+
+// New creates a database on the shared server. It skips the test if there is no such server, and
+// under -short for all drivers but SQLite.
+func (p Product) New(t testing.TB) *Database {
+	t.Helper()
+	d := p.Driver
 	if d == database.SQLite {
 		path := filepath.Join(t.TempDir(), "test.db")
 		if err := os.WriteFile(path, nil, 0o600); err != nil {
@@ -82,8 +105,8 @@ func New(t testing.TB, d database.Driver) *Database {
 	if testing.Short() {
 		t.Skipf("needs a real %s server", d)
 	}
-	server, properties := sharedServer(t, d)
-	admin, name := open(t, server, properties), "fairlead_"+strings.ToLower(rand.Text()[:12])
+	server, properties := sharedServer(t, p)
+	admin, name := open(t, server, properties), newName()
 	admin.Run(t, "CREATE DATABASE "+name)
 	if server == nil {
 		t.Cleanup(func() {
@@ -96,20 +119,23 @@ func New(t testing.TB, d database.Driver) *Database {
 	return open(t, server, admin.Properties(map[string]any{"database": name}))
 }
 
+func newName() string { return strings.ReplaceAll(userserver.NewName(), "-", "_") }
+
 // Private starts a server that the test may stop, kill and restart. The settings are passed to
 // its start script.
 func Private(t testing.TB, d database.Driver, settings ...string) *Database {
 	t.Helper()
-	server := start(t, d, settings...)
+	LocalOnly(t)
+	server := start(t, Products(t, d)[0], settings...)
 	return open(t, server, serverProperties(d, server))
 }
 
 // start starts a server that stops without waiting for its clients or saving its data.
-func start(t testing.TB, d database.Driver, settings ...string) *servers.Server {
+func start(t testing.TB, p Product, settings ...string) *servers.Server {
 	t.Helper()
-	server := servers.Start(t, scripts[d], settings...)
+	server := servers.Start(t, p.Name, append([]string{"START_TIMEOUT=300"}, settings...)...)
 	signal := "KILL"
-	if d == database.Postgres {
+	if p.Driver == database.Postgres {
 		signal = "QUIT" // releases its shared memory
 	}
 	t.Cleanup(func() { server.Control(t, "stop", signal) })
@@ -222,35 +248,20 @@ type sharedState struct {
 	cleanups []func()
 }
 
-var shared = map[database.Driver]*sharedState{database.Postgres: {}, database.MySQL: {}}
+var shared = map[string]*sharedState{"postgres": {}, "postgres18": {}, "mariadb": {}, "mysql": {}}
 
-func sharedServer(t testing.TB, d database.Driver) (*servers.Server, map[string]any) {
+func sharedServer(t testing.TB, p Product) (*servers.Server, map[string]any) {
 	t.Helper()
-	variable := "FAIRLEAD_TEST_" + strings.ToUpper(string(d))
-	if dsn := os.Getenv(variable); dsn != "" {
-		u, err := url.Parse(dsn)
-		if err != nil {
-			t.Fatalf("%s is not a URL", variable)
-		}
-		password, _ := u.User.Password()
-		properties := map[string]any{"driver": d, "address": u.Host, "database": strings.TrimPrefix(u.Path, "/"), "user": u.User.Username(), "password": password}
-		for name, values := range u.Query() {
-			if properties[name] = values[0]; name == "insecure_skip_verify" {
-				properties[name] = values[0] == "true"
-			}
-		}
-		return nil, properties
+	if userserver.IsSet() {
+		return nil, userserver.Properties(t)
 	}
-	s := shared[d]
-	if s == nil {
-		t.Skipf("set %s to test against a server", variable)
-	}
+	s := shared[p.Name]
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.server == nil {
-		s.server = start(outliving{t, s}, d)
+		s.server = start(outliving{t, s}, p)
 	}
-	return s.server, serverProperties(d, s.server)
+	return s.server, serverProperties(p.Driver, s.server)
 }
 
 // outliving defers a test's cleanups until Main returns.
