@@ -113,6 +113,8 @@ func (c *campaign) crashAtEachRequest(host string, b *bucket) {
 	}
 }
 
+var objectSteps = append([]exchange.Failpoint{exchange.AtStored, exchange.AtStaged}, exchange.Failpoints...)
+
 // Each item is received from a bucket, sent to a bucket and archived. With in_doubt: suspend, an
 // unknown outcome fails the test too.
 func TestObjectsArriveOnceAfterACrashAtAnyStep(t *testing.T) {
@@ -126,7 +128,7 @@ func TestObjectsArriveOnceAfterACrashAtAnyStep(t *testing.T) {
 			c := between(t, from, to, adapter)
 			c.node.deploy(plan(adapter, from.endpoint(), "schedule: {every: 300ms}", adapter, to.endpoint(), "in_doubt: suspend"))
 			c.sizes = []int{1 << 10, 300 << 10}
-			for _, step := range append([]exchange.Failpoint{exchange.AtStored, exchange.AtStaged}, exchange.Failpoints...) {
+			for _, step := range objectSteps {
 				c.crash(step, 2)
 			}
 			c.sizes = []int{9 << 20} // two parts
@@ -147,4 +149,18 @@ func TestObjectsArriveOnceAfterACrashAtAnyStep(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestObjectsArriveOnceThrough20KillsOnMinIO(t *testing.T) {
+	t.Parallel()
+	store := servers.StartMinIO(t)
+	from, to := newBucket(t, store, "in", ", stable_for: 0s"), newBucket(t, store, "out", "")
+	c := between(t, from, to, "s3")
+	c.node.deploy(plan("s3", from.endpoint(), "schedule: {every: 300ms}", "s3", to.endpoint(), "in_doubt: suspend"))
+	c.sizes = []int{1 << 10, 300 << 10}
+	for kill := range 20 {
+		c.crash(objectSteps[kill%len(objectSteps)], 2)
+	}
+	c.crashAtEachRequest(sinkHost, to)
+	c.epilogue()
 }

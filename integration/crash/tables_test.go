@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,9 +27,13 @@ type sqlServer struct {
 	db     *sql.DB
 }
 
-func startSQLServer(t *testing.T, driver string) *sqlServer {
+func startSQLServer(t *testing.T, product string) *sqlServer {
 	t.Helper()
-	s := &sqlServer{t: t, driver: driver, Server: servers.Start(t, map[string]string{"postgres": "postgres", "mysql": "mariadb"}[driver])}
+	driver := "mysql"
+	if strings.HasPrefix(product, "postgres") {
+		driver = "postgres"
+	}
+	s := &sqlServer{t: t, driver: driver, Server: servers.Start(t, product, "START_TIMEOUT=300")}
 	name, dsn := "pgx", "postgres://%s:%s@%s/%s?sslmode=disable"
 	if driver == "mysql" {
 		name, dsn = "mysql", "%s:%s@tcp(%s)/%s"
@@ -70,20 +75,20 @@ func (s *sqlServer) crash() {
 	s.Restart(s.t)
 }
 
-// tables copies the orders of a PostgreSQL and a MariaDB to each other.
+// tables copies the orders of two servers to each other.
 type tables struct {
 	t    *testing.T
 	both [2]*sqlServer
 	rows int // in each source
 }
 
-func newTables(t *testing.T) *tables {
+func newTables(t *testing.T, postgres, mysql string) *tables {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("needs PostgreSQL and MariaDB")
+		t.Skip("needs database servers")
 	}
 	t.Parallel()
-	return &tables{t: t, both: [2]*sqlServer{startSQLServer(t, "postgres"), startSQLServer(t, "mysql")}}
+	return &tables{t: t, both: [2]*sqlServer{startSQLServer(t, postgres), startSQLServer(t, mysql)}}
 }
 
 func (x *tables) deployment() string {
@@ -138,10 +143,20 @@ func (x *tables) arrivedOnce(when string) {
 }
 
 func TestRowsArriveOnceAfterACrashAtAnyStep(t *testing.T) {
-	x := newTables(t)
+	newTables(t, "postgres", "mariadb").crashAt(exchange.Failpoints)
+}
+
+func TestRowsArriveOnceThrough20KillsOnPostgres18AndMySQL(t *testing.T) {
+	const kills = 20
+	newTables(t, "postgres18", "mysql").crashAt(slices.Repeat(exchange.Failpoints, kills)[:kills])
+}
+
+// crashAt kills the node at each of the steps, and checks the copies every time.
+func (x *tables) crashAt(steps []exchange.Failpoint) {
+	t := x.t
 	node := newVictim(t, "sql")
 	node.deploy(x.deployment())
-	for _, step := range exchange.Failpoints {
+	for _, step := range steps {
 		node.running()
 		node.arm(step, 3, node.pid())
 		x.put(4)
@@ -158,7 +173,7 @@ func TestRowsArriveOnceAfterACrashAtAnyStep(t *testing.T) {
 // Each database and then the node crash while rows are in flight. With FAIRLEAD_SOAK, 100,000
 // rows go each way.
 func TestRowsArriveOnceAcrossDatabaseRestarts(t *testing.T) {
-	x := newTables(t)
+	x := newTables(t, "postgres", "mariadb")
 	batch := 100
 	if os.Getenv("FAIRLEAD_SOAK") != "" {
 		batch = 25_000

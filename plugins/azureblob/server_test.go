@@ -5,7 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
+
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/testkit/guide"
+	"github.com/fairlead-io/fairlead/internal/testkit/userserver"
 	"github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -32,6 +37,14 @@ func TestAzurite(t *testing.T) {
 		return properties{"url": "http://" + address + "/" + server.Info["user"], "container": servers.Bucket, "account_key": server.Info["key"]}
 	}
 	suite := objecttest.Suite{Adapter: adapter(), Service: service, Address: server.Address(0), Login: login, Store: open(t, login(server.Address(0)))}
+	suite.Account = func(t testing.TB, task string) properties {
+		key, err := container.NewSharedKeyCredential(server.Info["user"], server.Info["key"])
+		objecttest.Check(t, err)
+		values := sas.BlobSignatureValues{ContainerName: servers.Bucket, Permissions: guide.Row(t, "azureblob", task)[0], ExpiryTime: time.Now().UTC().Add(time.Hour)}
+		token, err := values.SignWithSharedKey(key)
+		objecttest.Check(t, err)
+		return properties{"account_key": "", "sas_token": token.Encode()}
+	}
 	t.Run("the server keeps idle connections", func(t *testing.T) {
 		client := http.Client{Timeout: time.Minute}
 		defer client.CloseIdleConnections()
@@ -43,5 +56,11 @@ func TestAzurite(t *testing.T) {
 		}
 	})
 	t.Run("conformance", suite.Conformance)
+	t.Run("permissions", suite.Permissions)
 	t.Run("behavior", suite.Behavior)
+}
+
+func TestUserServer(t *testing.T) {
+	p := userserver.Properties(t)
+	objecttest.Suite{Adapter: adapter(), Service: service, Store: open(t, p)}.OnUserServer(t, p)
 }

@@ -1,12 +1,17 @@
 package main
 
 import (
+	"encoding/json"
 	"log/slog"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/testkit/guide"
+	"github.com/fairlead-io/fairlead/internal/testkit/userserver"
 	"github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
@@ -46,4 +51,42 @@ func TestSeaweedFS(t *testing.T) {
 		objecttest.Equal(t, sdk.IsDisconnected(k.(sdk.BatchStager).Mark(t.Context(), m.ID)), true)
 		objecttest.Equal(t, sdk.IsDisconnected(k.Send(t.Context(), m)), true)
 	})
+}
+
+func TestUserServer(t *testing.T) {
+	p := userserver.Properties(t)
+	objecttest.Suite{Adapter: adapter(), Service: service, Store: open(t, p)}.OnUserServer(t, p)
+}
+
+func TestMinIO(t *testing.T) {
+	suite := objecttest.Suite{Adapter: adapter(), Service: service, Root: "orders/"}
+	if adaptertest.InSecondProcess() {
+		t.Run("conformance", suite.Conformance)
+		return
+	}
+	server := servers.StartMinIO(t)
+	suite.Address = server.Address(0)
+	suite.Login = func(address string) properties { return server.Properties(address, suite.Root) }
+	suite.Store = open(t, suite.Login(suite.Address))
+	suite.Account = func(t testing.TB, task string) properties {
+		user := uuid.NewString()
+		server.Control(t, "add-minio-user", user, server.Info["password"], policyFor(t, task))
+		return properties{"access_key_id": user}
+	}
+	t.Run("conformance", suite.Conformance)
+	t.Run("permissions", suite.Permissions)
+}
+
+// policyFor returns the guide's policy, with only the statements that it lists for a task.
+func policyFor(t testing.TB, task string) string {
+	var policy struct {
+		Version   string
+		Statement []map[string]any
+	}
+	objecttest.Check(t, json.Unmarshal([]byte(guide.Block(t, "s3", `"Statement"`)), &policy))
+	needed := guide.Row(t, "s3", task)
+	policy.Statement = slices.DeleteFunc(policy.Statement, func(s map[string]any) bool { return !slices.Contains(needed, s["Sid"].(string)) })
+	text, err := json.Marshal(policy)
+	objecttest.Check(t, err)
+	return strings.ReplaceAll(string(text), "acme-edi", servers.Bucket)
 }

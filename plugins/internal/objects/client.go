@@ -40,6 +40,11 @@ func (c *Client) Do(r *http.Request) (*http.Response, error) {
 	if netconf.IsRefusedHandshake(err) { // with TLS 1.3, this follows a request that the server never reads
 		return nil, sdk.ConnectFailed(fmt.Errorf("the server refused the TLS connection: %w%s", err, netconf.Hint(err)))
 	}
+	if err == nil && r.ContentLength != 0 && resp.StatusCode/100 == 4 {
+		// MinIO closes the connection after it refuses an upload, without announcing that. This call also
+		// covers a connection that becomes idle before the next request.
+		c.transport.CloseIdleConnections()
+	}
 	return resp, sdk.Interrupted(err)
 }
 

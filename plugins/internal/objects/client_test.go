@@ -2,6 +2,7 @@ package objects_test
 
 import (
 	"crypto/tls"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -45,4 +46,27 @@ func TestRefusedCertificateIsAFailedConnection(t *testing.T) {
 		_, err := client.Do(request)
 		return nettest.IsConnectFailed(err)
 	})
+}
+
+func TestConnectionIsNotReusedAfterARefusedUpload(t *testing.T) {
+	for status, connections := range map[int]int{http.StatusOK: 1, http.StatusPreconditionFailed: 2} {
+		address := ot.Mock(t, func(w http.ResponseWriter, r *http.Request) { http.Error(w, r.RemoteAddr, status) })
+		connection, err := ot.Decode[objects.Connection](ot.Properties{})
+		ot.Check(t, err)
+		client, err := connection.Open(t.Context())
+		ot.Check(t, err)
+		defer client.Close()
+		seen := map[string]bool{}
+		for range 2 {
+			request, err := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://"+address, strings.NewReader("x"))
+			ot.Check(t, err)
+			resp, err := client.Do(request)
+			ot.Check(t, err)
+			from, err := io.ReadAll(resp.Body)
+			ot.Check(t, err)
+			ot.Check(t, resp.Body.Close())
+			seen[string(from)] = true
+		}
+		ot.Equal(t, len(seen), connections)
+	}
 }

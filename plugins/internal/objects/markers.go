@@ -116,6 +116,9 @@ func (k *sink) abandon(ctx context.Context, r *receipt) {
 	if err == nil {
 		err = k.unmark(ctx, r)
 	}
+	if err == nil && r.Marker == nil && !k.service.DiscardsUploads { // the response to Mark may have been lost
+		err = k.abortAll(ctx, r.markerKey(), func(Upload) bool { return true })
+	}
 	k.logLeftover(r.Key, err)
 }
 
@@ -156,8 +159,8 @@ func (k *sink) removeAttempts(ctx context.Context, m *sdk.Message, keys []string
 	own := marks{}
 	err := k.abortAll(ctx, markerPrefix(path.Dir(keys[0]), m.DeliveryID()), own.add)
 	for _, key := range keys {
-		if err == nil && !k.service.DiscardsUploads && (len(own) > 0 || k.ownsName(m)) {
-			err = k.abortAll(ctx, key, func(u Upload) bool { return u.Key == key && (own[digest(u.ID)] || k.ownsName(m)) })
+		if err == nil && !k.service.DiscardsUploads {
+			err = k.removeUploads(ctx, m, key, own)
 		}
 	}
 	if err != nil && !errors.Is(err, fs.ErrPermission) {
@@ -165,6 +168,27 @@ func (k *sink) removeAttempts(ctx context.Context, m *sdk.Message, keys []string
 	}
 	k.logLeftover(keys[0], err)
 	return nil
+}
+
+// removeUploads aborts a message's uploads for one key. It first removes each one's marker by its
+// full name, because MinIO does not list uploads by prefix.
+func (k *sink) removeUploads(ctx context.Context, m *sdk.Message, key string, own marks) error {
+	var found []Upload
+	err := k.store.Uploads(ctx, key, func(u Upload) {
+		if u.Key == key && len(found) < maxRemembered {
+			found = append(found, u)
+		}
+	})
+	for i := 0; i < len(found) && err == nil; i++ {
+		r := receipt{Delivery: m.DeliveryID(), Upload: found[i]}
+		if !own[digest(r.ID)] {
+			err = k.abortAll(ctx, r.markerKey(), own.add)
+		}
+		if err == nil && (own[digest(r.ID)] || k.ownsName(m)) {
+			err = k.abort(ctx, r.Upload)
+		}
+	}
+	return err
 }
 
 // sweep occasionally removes old markers and their uploads, for messages that were never retried.

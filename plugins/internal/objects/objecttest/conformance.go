@@ -4,7 +4,9 @@ package objecttest
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
+	"io/fs"
 	"maps"
 	"strings"
 	"testing"
@@ -26,11 +28,24 @@ type Properties = map[string]any
 type Suite struct {
 	Adapter sdk.Adapter
 	Service objects.Service
-	// Address is the server's, and Store is connected to it.
+	// Address is the server's, and Store is connected to it. Without an address, no faults are injected.
 	Address string
 	Store   objects.Store
 	// Login returns the properties that connect to the server through an address.
 	Login func(address string) Properties
+	// Account, if set, returns credentials with only the permissions that the guide lists for a task.
+	Account func(t testing.TB, task string) Properties
+	// Root is the prefix of every key that the tests use.
+	Root string
+}
+
+// as returns a suite whose endpoints may only do the task.
+func (s Suite) as(t testing.TB, task string) Suite {
+	if s.Account != nil {
+		login, account := s.Login, s.Account(t, task)
+		s.Login = func(address string) Properties { return With(login(address), account) }
+	}
+	return s
 }
 
 // With returns the union of two sets of properties.
@@ -61,7 +76,9 @@ type folder struct {
 	contents map[string][]byte // by ETag
 }
 
-func (s Suite) folder() folder { return folder{s, uuid.NewString() + "/", map[string][]byte{}} }
+func (s Suite) folder() folder {
+	return folder{s, s.Root + uuid.NewString() + "/", map[string][]byte{}}
+}
 
 func (f folder) properties(address string, more Properties) Properties {
 	return With(With(f.Login(address), Properties{"directory": f.prefix}), more)
@@ -125,7 +142,17 @@ func (f folder) uploads(t testing.TB) (all []objects.Upload) {
 	if f.Service.DiscardsUploads {
 		prefix += files.TemporaryPrefix
 	}
-	Check(t, f.Store.Uploads(t.Context(), prefix, func(u objects.Upload) { all = append(all, u) }))
+	add := func(u objects.Upload) {
+		if strings.HasPrefix(u.Key, prefix) {
+			all = append(all, u)
+		}
+	}
+	Check(t, f.Store.Uploads(t.Context(), prefix, add))
+	if len(all) == 0 && !f.Service.DiscardsUploads { // MinIO lists the uploads of one key or of the whole bucket
+		if err := f.Store.Uploads(t.Context(), "", add); !errors.Is(err, fs.ErrPermission) {
+			Check(t, err)
+		}
+	}
 	return all
 }
 
@@ -142,24 +169,40 @@ func (f folder) cleanUp(t testing.TB) {
 	}
 }
 
+// route leads to the server through a proxy. Its zero value is a direct connection.
+type route struct {
+	address  string
+	proxy    *adaptertest.Proxy
+	down, up func(testing.TB)
+}
+
+func (s Suite) newRoute(t testing.TB) route {
+	if s.Address == "" {
+		return route{}
+	}
+	p := adaptertest.NewProxy(t, s.Address)
+	return route{p.Addr, p, p.Down, p.Up}
+}
+
 // Conformance runs the conformance kit.
 func (s Suite) Conformance(t *testing.T) {
 	for name, more := range map[string]Properties{
 		"delete": {}, "keep": {"after_delivery": "keep"}, "move": {"after_delivery": "move", "move_to": "done/{{now:2006}}"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			s := s.as(t, "Receive and "+name)
 			c := adaptertest.SourceCase{
 				Adapter: s.Adapter, Concurrent: true, Ordered: name == "move", NameProperty: s.Adapter.Name + ".name", Kept: name == "keep", Timeout: time.Minute,
 				Names:         []string{"with space.txt", " leading.txt", "größe 中文.txt", "a+b&c=d.txt", "100%25.txt", "what?#.txt", "a..b"},
 				SecondProcess: true,
 				New: func(t testing.TB) adaptertest.SourceFixture {
-					f, p := s.folder(), adaptertest.NewProxy(t, s.Address)
+					f, p := s.folder(), s.newRoute(t)
 					put := f.put
 					return adaptertest.SourceFixture{
 						MakeOrdered: func(testing.TB) { put = f.putInOwnSecond },
 						Put:         func(t testing.TB, name string, content []byte) { put(t, name, content) },
-						Properties:  f.properties(p.Addr, With(more, Properties{"stable_for": "0s"})),
-						Replace:     f.replace, Rewrite: f.replace, Remaining: f.names, Proxy: p, Down: p.Down, Up: p.Up,
+						Properties:  f.properties(p.address, With(more, Properties{"stable_for": "0s"})),
+						Replace:     f.replace, Rewrite: f.replace, Remaining: f.names, Proxy: p.proxy, Down: p.down, Up: p.up,
 					}
 				},
 			}
@@ -170,14 +213,15 @@ func (s Suite) Conformance(t *testing.T) {
 		})
 	}
 	t.Run("send", func(t *testing.T) {
+		s := s.as(t, "Send")
 		adaptertest.Sink(t, adaptertest.SinkCase{
 			Adapter: s.Adapter, Concurrent: true, DeliveryIDs: true, Deduplicates: true, Probes: true, Timeout: time.Minute,
 			Sizes: []int{0, 1, 300_000, 8<<20 + 1},
 			New: func(t testing.TB) adaptertest.SinkFixture {
-				f, p := s.folder(), adaptertest.NewProxy(t, s.Address)
+				f, p := s.folder(), s.newRoute(t)
 				return adaptertest.SinkFixture{
-					Properties: f.properties(p.Addr, nil), SameName: f.properties(p.Addr, Properties{"name": "orders.edi"}),
-					Received: f.received, Take: f.take, Left: f.left, CleanUp: f.cleanUp, Proxy: p, Down: p.Down, Up: p.Up,
+					Properties: f.properties(p.address, nil), SameName: f.properties(p.address, Properties{"name": "orders.edi"}),
+					Received: f.received, Take: f.take, Left: f.left, CleanUp: f.cleanUp, Proxy: p.proxy, Down: p.down, Up: p.up,
 				}
 			},
 		})
