@@ -163,6 +163,7 @@ func testRabbitMQ(t *testing.T, version int) {
 	t.Cleanup(func() { r.s.Kill(t) }) // faster than a shutdown
 	// The port opens during startup, when deleting a queue does not yet cancel its consumers.
 	r.eval(t, `ok = rabbit:await_startup().`)
+	r.addGuideUsers(t)
 	r.connect(t)
 	t.Cleanup(func() { r.conn.CloseDeadline(time.Now().Add(queuetest.WaitTimeout)) })
 	// Most calls of the test's AMQP clients take no deadline, but they end with their connection.
@@ -225,6 +226,7 @@ func (r *rabbit) runIndependent(t *testing.T) {
 		"refuses to read a stream":            r.refusesStream,                   // it hides a queue's type
 		"warns of queues that discard":        r.warnsOfDiscards,                 // it hides a queue's arguments
 		"waits for the write permission":      r.waitsForPermission,              // it disconnects without a reason
+		"validates permissions":               r.validatesPermissions,            // it disconnects without a reason
 		"reports an outage":                   r.reportsOutage,                   // its confirmations have no timeout
 		"refuses a message above capacity":    r.refusesAboveCapacity,            // it hides a queue's arguments
 		"does not route by CC":                r.doesNotRouteByCC,                // it drops the header
@@ -234,6 +236,7 @@ func (r *rabbit) runIndependent(t *testing.T) {
 		"keeps order while it stops":  r.keepsOrderWhileStopping,
 		"has one active consumer":     r.hasOneActiveConsumer,
 		"handles x-death headers":     r.handlesDeathHeaders,
+		"validates order":             r.validatesOrder,
 		"refuses sessions":            r.refusesSessions,
 		"bridges AMQP 0-9-1":          r.bridges091,
 		"bridges between brokers":     r.bridgesBrokers,
@@ -313,7 +316,7 @@ func (r *rabbit) receives(t *testing.T, scheme string) {
 			queue, dead := r.queue(t, nil), r.queue(t, nil)
 			names := map[string]string{} // by message ID
 			return adaptertest.SourceFixture{
-				Properties: r.properties(p, scheme, map[string]any{"queue": queue, "dead_letter_queue": dead, "retry_delay": "50ms"}),
+				Properties: r.properties(p, scheme, map[string]any{"user": "receiver", "queue": queue, "dead_letter_queue": dead, "retry_delay": "50ms"}),
 				Put: func(t testing.TB, name string, content []byte) {
 					t.Helper()
 					id := uuid.NewString()
@@ -362,7 +365,7 @@ func (r *rabbit) sends(t *testing.T, scheme string) {
 			p := queuetest.NewProxy(t, cuts.Addr)
 			queue := r.queue(t, nil)
 			return adaptertest.SinkFixture{
-				Properties: r.properties(p, scheme, map[string]any{"queue": queue}),
+				Properties: r.properties(p, scheme, map[string]any{"user": r.portUser(scheme), "queue": queue}),
 				Received: func(t testing.TB) []adaptertest.Received {
 					t.Helper()
 					var all []adaptertest.Received

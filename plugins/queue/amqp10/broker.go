@@ -135,10 +135,12 @@ func (b *broker) logIn(ctx context.Context) (*conn, error) {
 	return c, nil
 }
 
-// markRefusal marks a handshake's error if its SASL outcome is "auth". The other outcomes are system
-// errors (AMQP 1.0, 5.3.3.6). The library reports the outcome only as text.
+// markRefusal marks a handshake's error if its SASL outcome is any failure but a temporary one
+// (AMQP 1.0, 5.3.3.6). The library reports the outcome only as text.
 func markRefusal(err error) error {
-	if strings.Contains(err.Error(), "auth failed with code 0x1:") {
+	const temporary = "0x4:"
+	_, outcome, failed := strings.Cut(err.Error(), "auth failed with code ")
+	if failed && !strings.HasPrefix(outcome, temporary) {
 		return sdk.LoginRefused(err)
 	}
 	return err

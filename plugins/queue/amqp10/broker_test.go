@@ -1,6 +1,11 @@
 package amqp10
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
+)
 
 func TestQueueAddressDependsOnBroker(t *testing.T) {
 	for _, c := range []struct {
@@ -15,6 +20,14 @@ func TestQueueAddressDependsOnBroker(t *testing.T) {
 	} {
 		if got := (&conn{rabbit: c.rabbit}).address(c.queue); got != c.want {
 			t.Errorf("RabbitMQ version %d, queue %q: got %q, want %q", c.rabbit, c.queue, got, c.want)
+		}
+	}
+}
+
+func TestLoginsPauseUnlessTheFailureIsTemporary(t *testing.T) {
+	for outcome, want := range map[int]bool{1: true, 2: true, 3: true, 4: false} {
+		if got := logins.IsRefused(markRefusal(fmt.Errorf("SASL PLAIN auth failed with code %#x: ", outcome))); got != want {
+			t.Errorf("outcome %d: pauses is %t, want %t", outcome, got, want)
 		}
 	}
 }

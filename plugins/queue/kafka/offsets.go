@@ -31,7 +31,7 @@ func (b *broker) offsets(ctx context.Context, c *kgo.Client) (map[int32]storedOf
 	r.Groups = append(r.Groups, g)
 	answer, err := r.RequestWith(ctx, c)
 	if err != nil {
-		return nil, fmt.Errorf("offsets of group %q: %w", b.cfg.Group, err)
+		return nil, withRemedy(fmt.Errorf("offsets of group %q: %w", b.cfg.Group, err))
 	}
 	isTopic := func(topic string, id [16]byte) bool { return topic == b.cfg.Topic || topic == "" && id == t.TopicID }
 	for _, g := range answer.Groups {

@@ -22,6 +22,10 @@ const (
 	batchBytes = 256
 	// maxBatchBytes keeps a request below the default of socket.request.max.bytes.
 	maxBatchBytes = 99 << 20
+	// requestOverhead is an upper bound on what a request adds to its only batch.
+	requestOverhead = 2048
+	// minRequestBytes has room for the client's default batch, and is within the limit of Azure Event Hubs.
+	minRequestBytes = 1_000_012 + requestOverhead
 	// produceRetries is how often the client resends a batch after a temporary error. The retries are
 	// paced to end before the timeout, so that the send fails with the broker's error.
 	produceRetries = 8
@@ -90,7 +94,8 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 	if b.cfg.Split != "" {
 		return newSplitter(s, b.cfg.Split), nil
 	}
-	if s.single, err = kgo.NewClient(append(s.c.Opts(), kgo.ProducerBatchMaxBytes(maxBatchBytes))...); err != nil {
+	unlimited := append(s.c.Opts(), kgo.ProducerBatchMaxBytes(maxBatchBytes), kgo.BrokerMaxWriteBytes(maxBatchBytes+requestOverhead))
+	if s.single, err = kgo.NewClient(unlimited...); err != nil {
 		s.Close()
 		return nil, err
 	}
@@ -118,7 +123,10 @@ func (s *sender) inspect(ctx context.Context, b *broker) error {
 func (b *broker) producerOptions(limit int64) []kgo.Opt {
 	timeout := b.cfg.Servers.Timeout
 	opts := []kgo.Opt{kgo.ProducerLinger(0)}
+	// A request has a batch for each partition, and a broker closes the connection if it is too large.
+	request := max(limit, minRequestBytes)
 	if b.cfg.Split != "" {
+		request += requestOverhead // a record at the limit cannot be resent on its own
 		opts = append(opts, transactional(b.cfg.Transactions, timeout)...)
 	} else {
 		pace := min(max(timeout/(produceRetries+4), 10*time.Millisecond), 5*time.Second)
@@ -130,7 +138,7 @@ func (b *broker) producerOptions(limit int64) []kgo.Opt {
 	if limit > 0 {
 		opts = append(opts, kgo.ProducerBatchMaxBytes(int32(min(limit, maxBatchBytes))))
 	}
-	return opts
+	return append(opts, kgo.BrokerMaxWriteBytes(int32(request)))
 }
 
 // Largest implements mq.Sender.

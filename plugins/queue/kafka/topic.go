@@ -4,12 +4,15 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/fairlead-io/fairlead/internal/contract/product"
 )
 
 // Topic settings that can cause message loss.
@@ -18,7 +21,8 @@ const (
 	uncleanLeaders = "unclean.leader.election.enable"
 )
 
-// topicSettings holds a topic's configuration. It is empty if the user may not read it.
+// topicSettings holds a topic's configuration. It is empty if the user may not read it, or the
+// broker does not support that.
 type topicSettings map[string]string
 
 func settingsOf(ctx context.Context, c *kgo.Client, topic string) (topicSettings, error) {
@@ -27,6 +31,9 @@ func settingsOf(ctx context.Context, c *kgo.Client, topic string) (topicSettings
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, topic
 	r.Resources = append(r.Resources, resource)
 	answer, err := r.RequestWith(ctx, c)
+	if err != nil && isUnsupported(ctx, c, r) {
+		return topicSettings{}, nil
+	}
 	if err != nil {
 		return nil, fmt.Errorf("settings of topic %q: %w", topic, err)
 	}
@@ -39,6 +46,17 @@ func settingsOf(ctx context.Context, c *kgo.Client, topic string) (topicSettings
 		}
 	}
 	return settings, nil
+}
+
+// isUnsupported reports whether the broker is known to lack a request. The client's error for that is not exported.
+func isUnsupported(ctx context.Context, c *kgo.Client, r kmsg.Request) bool {
+	versions := kmsg.NewPtrApiVersionsRequest()
+	versions.ClientSoftwareName, versions.ClientSoftwareVersion = "fairlead", product.Version
+	answer, err := versions.RequestWith(ctx, c)
+	if err != nil || answer.ErrorCode != 0 {
+		return false
+	}
+	return !slices.ContainsFunc(answer.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == r.Key() })
 }
 
 // checkTopic returns an error if the topic's settings allow the loss of confirmed, unread messages.

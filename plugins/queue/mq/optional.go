@@ -29,6 +29,13 @@ type Checker interface {
 	ExamineSink(ctx context.Context, x *sdk.Examination) error
 }
 
+// DryRunner is a Broker whose Receive or Send can fail after Look has succeeded. Its methods take those
+// further steps for an examination. They must not move a message or disturb a running endpoint.
+type DryRunner interface {
+	DryRunReceive(ctx context.Context, ordered bool) error
+	DryRunSend(ctx context.Context, to Target) error
+}
+
 // closeBroker closes a Broker that shares one connection among its receivers, senders and browsers.
 func closeBroker(b Broker) error {
 	if c, ok := b.(io.Closer); ok {

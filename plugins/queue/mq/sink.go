@@ -149,6 +149,9 @@ func (s *Sink) Examine(ctx context.Context, x *sdk.Examination) error {
 		return c.ExamineSink(ctx, x)
 	}
 	found, err := s.broker.Look(ctx, s.cfg.To)
+	if d, ok := s.broker.(DryRunner); ok && err == nil {
+		err = d.DryRunSend(ctx, s.cfg.To)
+	}
 	if err == nil {
 		x.Step("target", found)
 	}

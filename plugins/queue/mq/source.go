@@ -213,6 +213,9 @@ func (s *Source) Examine(ctx context.Context, x *sdk.Examination) error {
 		return c.ExamineSource(ctx, x)
 	}
 	found, err := s.broker.Look(ctx, Target{})
+	if d, ok := s.broker.(DryRunner); ok && err == nil {
+		err = d.DryRunReceive(ctx, s.env.Ordered)
+	}
 	if err != nil {
 		return err
 	}
@@ -228,5 +231,10 @@ func (s *Source) Examine(ctx context.Context, x *sdk.Examination) error {
 		return fmt.Errorf("dead_letter_queue: %w", err)
 	}
 	x.Step("dead letters", found)
+	if d, ok := s.broker.(DryRunner); ok {
+		if err := d.DryRunSend(ctx, Target{Queue: s.cfg.DeadLetters}); err != nil {
+			x.Warn("messages cannot be suspended: %v", err)
+		}
+	}
 	return nil
 }

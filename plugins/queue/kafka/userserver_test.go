@@ -3,7 +3,6 @@ package kafka_test
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,31 +11,42 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/userserver"
 	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// kafkaTopic is a new topic with one partition, on the broker at FAIRLEAD_TEST_KAFKA (host:port) or
-// else on a simulated one. Its tests use only the Kafka protocol.
-type kafkaTopic struct{ address, name string }
+// kafkaTopic is a new topic with one partition, on the broker of `make test-server` or else on a
+// simulated one. Its tests use only the Kafka protocol.
+type kafkaTopic struct {
+	queuetest.UserBroker
+	name string
+}
 
 func newKafkaTopic(t *testing.T) kafkaTopic {
 	t.Helper()
 	t.Parallel()
-	k := kafkaTopic{os.Getenv("FAIRLEAD_TEST_KAFKA"), "fairlead-" + uuid.NewString()}
-	if k.address == "" {
-		k.address = queuetest.NewKafka(t, 1).ListenAddrs()[0]
+	k := kafkaTopic{name: userserver.NewName()}
+	if userserver.IsSet() {
+		k.UserBroker = queuetest.NewUserBroker(t, "kafka", "kafkas")
+	} else {
+		k.Address = queuetest.NewKafka(t, 1).ListenAddrs()[0]
+		k.Properties = map[string]any{"broker": "kafka://" + k.Address}
 	}
 	create, topic := kmsg.NewPtrCreateTopicsRequest(), kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = k.name, 1, 1
+	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = k.name, 1, -1
 	create.Topics = append(create.Topics, topic)
 	client := k.client(t)
 	if r, err := create.RequestWith(t.Context(), client); err != nil || r.Topics[0].ErrorCode != 0 {
 		t.Fatalf("create the topic: %+v, %v", r, err)
 	}
+	t.Cleanup(func() { k.remove(t, client) })
 	describe := kmsg.NewPtrMetadataRequest()
 	describe.Topics = []kmsg.MetadataRequestTopic{{Topic: &k.name}}
 	await.Success(t, await.Limit, func() error {
@@ -49,9 +59,26 @@ func newKafkaTopic(t *testing.T) kafkaTopic {
 	return k
 }
 
+// remove deletes the topic, and with it the group's offsets.
+func (k kafkaTopic) remove(t *testing.T, client *kgo.Client) {
+	ctx, cancel := context.WithTimeout(context.Background(), await.Limit)
+	defer cancel()
+	request := kmsg.NewPtrDeleteTopicsRequest()
+	request.TopicNames, request.Topics = []string{k.name}, []kmsg.DeleteTopicsRequestTopic{{Topic: &k.name}}
+	if r, err := request.RequestWith(ctx, client); err != nil || r.Topics[0].ErrorCode != 0 {
+		t.Errorf("delete topic %s: %+v, %v", k.name, r, err)
+	}
+}
+
 func (k kafkaTopic) client(t *testing.T, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	c, err := kgo.NewClient(append(opts, kgo.SeedBrokers(k.address), kgo.DefaultProduceTopic(k.name))...)
+	if k.User != "" {
+		user := scram.Auth{User: k.User, Pass: k.Password}
+		all := []sasl.Mechanism{user.AsSha512Mechanism(), user.AsSha256Mechanism(), plain.Auth{User: k.User, Pass: k.Password}.AsMechanism()}
+		isOther := func(m sasl.Mechanism) bool { return k.Mechanism != "" && !strings.EqualFold(m.Name(), k.Mechanism) }
+		opts = append(opts, kgo.SASL(slices.DeleteFunc(all, isOther)...))
+	}
+	c, err := kgo.NewClient(append(opts, kgo.SeedBrokers(k.Address), kgo.DialTLSConfig(k.TLS), kgo.DefaultProduceTopic(k.name))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,15 +87,19 @@ func (k kafkaTopic) client(t *testing.T, opts ...kgo.Opt) *kgo.Client {
 }
 
 func (k kafkaTopic) properties() map[string]any {
-	return map[string]any{"broker": "kafka://" + k.address, "topic": k.name}
+	return queuetest.With(k.Properties, map[string]any{"topic": k.name})
+}
+
+func (k kafkaTopic) location() map[string]any {
+	properties := queuetest.With(k.properties(), map[string]any{"consumer": k.name})
+	delete(properties, "compression") // only ports have it
+	return properties
 }
 
 // receive starts a location, checks its messages, settles the first one, and stops.
 func (k kafkaTopic) receive(t *testing.T, want ...string) {
 	t.Helper()
-	properties := k.properties()
-	properties["consumer"] = k.name
-	h := adaptertest.Start(t, queuetest.Adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Properties: properties})
+	h := adaptertest.Start(t, queuetest.Adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Properties: k.location()})
 	defer h.Kill()
 	h.SetTimeout(2 * await.Limit)
 	items := h.WaitItems("in", len(want))
@@ -83,7 +114,7 @@ func (k kafkaTopic) receive(t *testing.T, want ...string) {
 	}
 }
 
-func TestAnyKafkaGetsMessagesInOrderAndRejectsLargeOnes(t *testing.T) {
+func TestUserServerWithKafkaGetsMessagesInOrderAndRejectsLargeOnes(t *testing.T) {
 	k := newKafkaTopic(t)
 	s := queuetest.OpenSink(t, k.properties())
 	defer s.Close()
@@ -107,7 +138,7 @@ func TestAnyKafkaGetsMessagesInOrderAndRejectsLargeOnes(t *testing.T) {
 	}
 }
 
-func TestAnyKafkaResumesAfterTheSettledAndSkipsTheAborted(t *testing.T) {
+func TestUserServerWithKafkaResumesAfterTheSettledAndSkipsTheAborted(t *testing.T) {
 	k := newKafkaTopic(t)
 	c := k.client(t, kgo.TransactionalID(k.name))
 	for _, text := range []string{"first", "aborted", "second"} {
@@ -124,4 +155,9 @@ func TestAnyKafkaResumesAfterTheSettledAndSkipsTheAborted(t *testing.T) {
 	}
 	k.receive(t, "first", "second")
 	k.receive(t, "second")
+}
+
+func TestUserServerWithKafka(t *testing.T) {
+	k := newKafkaTopic(t)
+	queuetest.RoundTrip(t, k.properties(), k.location())
 }
