@@ -43,7 +43,7 @@ TESTRUN := GO=$(GO) $(GO) run ./internal/testkit/testrun $(TESTFLAGS)
 
 .DEFAULT_GOAL := all
 .PHONY: all packages demo compile-demo bench bench-report vuln generate fuzz chaos soak clean servers gate-servers bin/fairlead
-.PHONY: image check-tag publish test-kubernetes test-ansible
+.PHONY: image check-tag publish test-server test-kubernetes test-ansible
 .PHONY: check test test-short test-gate test-all test-long test-protocol1 test-race lint lint-go lint-python lint-workflows
 
 # all: bin/fairlead, and in bin/adapters one fairlead-adapter-NAME per folder in plugins/, the queue
@@ -121,6 +121,16 @@ test-all: export FAIRLEAD_SUITE_SEED := $(SUITE_SEED)
 test-all: all servers $(GOTESTSUM)
 	@echo "make test-all SUITE_SEED=$$FAIRLEAD_SUITE_SEED repeats this run's seeds"
 	@$(TESTRUN) -race short long protocol1
+
+# test-server: the tests of ADAPTER on the server that the YAML file ENDPOINT describes; see docs/reference/tested.md
+SERVER_TESTS_sql       := ./plugins/sql/internal/receive ./plugins/sql/internal/send ./plugins/sql/internal/database
+SERVER_TESTS_queue     := -run '^TestUserServer' ./plugins/queue ./plugins/queue/kafka
+SERVER_TESTS_s3        := -run '^TestUserServer' ./plugins/s3
+SERVER_TESTS_azureblob := -run '^TestUserServer' ./plugins/azureblob
+test-server:
+	@[ -n "$(SERVER_TESTS_$(ADAPTER))" ] && [ -f "$(ENDPOINT)" ] || \
+		{ echo "usage: make test-server ADAPTER=sql|queue|s3|azureblob ENDPOINT=FILE" >&2; exit 2; }
+	FAIRLEAD_TEST_ENDPOINT="$$(realpath "$(ENDPOINT)")" $(GO) test -count=1 -p 1 -timeout 60m -v $(SERVER_TESTS_$(ADAPTER))
 
 # test-kubernetes: the Helm chart on a real API server, and its pods in namespaces; needs root on Debian
 test-kubernetes: all

@@ -88,9 +88,9 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: go test -count=1 -v -timeout 20m -run /sqlserver ./plugins/sql/...
-        env:
-          FAIRLEAD_TEST_SQLSERVER: sqlserver://sa:Test-only-1433@127.0.0.1:1433/master?insecure_skip_verify=true
+      - run: |
+          echo '{driver: sqlserver, address: "127.0.0.1:1433", database: master, user: sa, password: Test-only-1433, insecure_skip_verify: true}' >server.yaml
+          make test-server ADAPTER=sql ENDPOINT=server.yaml
 
   # The job ci runs the same tests against a simulated broker.
   kafka:
@@ -110,9 +110,9 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: go test -count=1 -v -run '^TestAnyKafka' ./plugins/queue/kafka
-        env:
-          FAIRLEAD_TEST_KAFKA: localhost:9092
+      - run: |
+          echo 'broker: kafka://localhost:9092' >server.yaml
+          make test-server ADAPTER=queue ENDPOINT=server.yaml
 
   # The full suite runs the chart's pods in namespaces, without an API server.
   automation:
