@@ -32,14 +32,15 @@ func (r *rabbit) portUser(scheme string) string {
 }
 
 func (r *rabbit) validatesPermissions(t *testing.T, scheme string) {
-	queue := r.queue(t, nil)
+	queue, dead := r.queue(t, nil), r.queue(t, nil)
+	port := map[string]any{"broker": scheme + "://" + r.s.Address(0), "user": "sender", "password": "secret", "queue": queue}
 	as := func(user string) map[string]any {
-		return map[string]any{"broker": scheme + "://" + r.s.Address(0), "user": user, "password": "secret", "queue": queue}
+		return queuetest.With(port, map[string]any{"user": user, "dead_letter_queue": dead})
 	}
 	if scheme == "amqp" {
 		queuetest.CheckBacklog(t, as("receiver"))
 	}
-	queuetest.RoundTrip(t, as("sender"), as("receiver"))
+	queuetest.RoundTrip(t, port, as("receiver"))
 	r.noConsumer(t, queue)
 	r.put(t, queue, amqp.Publishing{Body: []byte("x")})
 	queuetest.WantProblem(t, true, as("sender"), "refused for user")
@@ -54,7 +55,7 @@ func (r *rabbit) validatesOrder(t *testing.T) {
 	ordered := queuetest.Adapter()
 	ordered.Receive = sdk.Pushed(func(_ context.Context, _ struct{}, env sdk.Env) (sdk.PushedSource, error) {
 		env.Ordered = true
-		return queuetest.OpenSourceAs(t, env, map[string]any{"broker": "amqp://" + r.s.Address(0), "user": "receiver", "password": "secret", "queue": queue}), nil
+		return queuetest.OpenSourceAs(t, env, map[string]any{"broker": "amqp://" + r.s.Address(0), "user": "receiver", "password": "secret", "queue": queue, "allow_loss": true}), nil
 	})
 	if got := queuetest.ProblemOf(adaptertest.Examine(t, ordered, true, struct{}{})); !strings.Contains(got, "x-single-active-consumer") {
 		t.Errorf("got %q, want the error that a host would report", got)

@@ -45,6 +45,9 @@ func TestUserServerWithJetStream(t *testing.T) {
 	queuetest.RoundTrip(t, port, queuetest.With(port, map[string]any{"consumer": name, "ack_wait": "5s"}))
 }
 
+// withoutDeadLetters lets an AMQP location do without a second queue. The tests suspend nothing.
+var withoutDeadLetters = map[string]any{"allow_loss": true}
+
 func TestUserServerWithAMQP091(t *testing.T) {
 	b := queuetest.NewUserBroker(t, "amqp", "amqps")
 	config := amqp.Config{Vhost: cmp.Or(b.VirtualHost, "/"), TLSClientConfig: b.TLS}
@@ -74,7 +77,7 @@ func TestUserServerWithAMQP091(t *testing.T) {
 		}
 	}()
 	p := queuetest.With(b.Properties, map[string]any{"queue": name})
-	queuetest.RoundTrip(t, p, p)
+	queuetest.RoundTrip(t, p, queuetest.With(p, withoutDeadLetters))
 }
 
 func TestUserServerWithAMQP10(t *testing.T) {
@@ -83,5 +86,5 @@ func TestUserServerWithAMQP10(t *testing.T) {
 	if !strings.HasPrefix(strings.ReplaceAll(strings.ToLower(b.Queue), "_", "-"), userserver.Prefix) {
 		t.Fatalf("AMQP 1.0 cannot create a queue; create an empty one whose name starts with %s, and set queue", userserver.Prefix)
 	}
-	queuetest.RoundTrip(t, b.Properties, b.Properties)
+	queuetest.RoundTrip(t, b.Properties, queuetest.With(b.Properties, withoutDeadLetters))
 }
