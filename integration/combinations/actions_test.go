@@ -55,6 +55,7 @@ var actions = map[string]func(*run, event) error{
 	"settle":   func(r *run, _ event) error { return r.settle() },
 	"progress": (*run).awaitProgress,
 	"close":    (*run).closeBatches,
+	"gather":   (*run).awaitOpenBatch,
 	"backup":   (*run).backUp,
 	"restore":  (*run).restore,
 	// Machines.

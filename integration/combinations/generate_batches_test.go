@@ -4,6 +4,7 @@ package combinations
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -123,6 +124,20 @@ func (r *run) closeBatches(e event) error {
 	}
 	return r.command(func(ctx context.Context, c *api.Client) error {
 		_, err := c.CloseBatches(ctx, nameOf(r.deployment(), ports, e.At), apitypes.BatchClose{})
+		return err
+	})
+}
+
+// awaitOpenBatch waits until some batch is gathering messages.
+func (r *run) awaitOpenBatch(event) error {
+	if !hasBatches(r.deployment()) {
+		return nil
+	}
+	return r.command(func(ctx context.Context, c *api.Client) error {
+		list, err := c.ListBatches(ctx, "")
+		if err == nil && !slices.ContainsFunc(list.Batches, func(b apitypes.Batch) bool { return b.Reason == "" }) {
+			return errors.New("no batch is open")
+		}
 		return err
 	})
 }

@@ -40,7 +40,7 @@ func (g *restoreGenerator) addLastPort(batch bool) {
 	g.port, g.first = id, id
 	g.maybe(30, p, "in_doubt", "suspend")
 	if batch {
-		p["batch"] = tree{"format": "lines", "store": id, "max_age": "8s", "max_messages": pick(g.generator, 5, 100)}
+		p["batch"] = tree{"format": "lines", "store": id, "max_age": "20s", "max_messages": pick(g.generator, 5, 100)}
 		set(p, "endpoint.name", "{{filename}}")
 	}
 	if g.chance(40) {
@@ -80,10 +80,12 @@ func (g *restoreGenerator) addEvents(batch bool) {
 	place := text(g.d, ports, g.port, "at")
 	g.emit(traffic(5), event{Do: "progress"})
 	g.emit(event{Do: "down", At: place}, traffic(12))
-	if !batch { // the last batch must still be open
+	if batch { // the backup must have an open batch, which grows afterward
+		g.emit(event{Do: "gather"})
+	} else {
 		g.emit(event{Do: "settle"})
 	}
-	g.emit(event{Do: "backup", After: 12})
+	g.emit(event{Do: "backup"})
 	g.emit(event{Do: "up", At: place}, traffic(6), event{Do: "progress"})
 	g.emit(traffic(12), event{Do: "restore", After: 3})
 	g.emit(traffic(5), event{Do: "progress"})

@@ -154,7 +154,7 @@ var seedRanges = []seedRange{
 		about:    "a backup, further traffic, the loss of every disk and a restore; seeds take turns at queues, batches, chains and counters",
 		first:    restoreSeeds,
 		generate: generateRestores,
-		sample:   []uint64{0, 1, 2, 3},
+		sample:   []uint64{0, 2, 3, 9}, // the last one has a batch that grows after the backup
 	},
 }
 

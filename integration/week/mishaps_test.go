@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -237,7 +238,9 @@ func restoreBackup(t *testing.T, w *week) {
 		must(t, n.Kill())
 		must(t, os.RemoveAll(filepath.Join(n.Dir, "data")))
 	}
-	stopped := time.Now().Format(time.RFC3339Nano)
+	stopped := time.Now()
+	// FTP reports whole seconds, so a file from the same second would be in doubt.
+	await.Every(t.Context(), time.Second, time.Minute, func() bool { return time.Since(stopped) > 2*time.Second })
 	w.each(t, "after the loss", func(a *application) { a.send(3) })
 
 	cli.Run("restore", "week.age", "--passphrase-file", "passphrase", "-c", filepath.Join(w.cluster.Nodes[0].Dir, "node.yaml"))
@@ -252,5 +255,5 @@ func restoreBackup(t *testing.T, w *week) {
 			cli.Run("counter", "release", counter)
 		}
 	}
-	cli.Run("location", "release", "--all", "--stopped-at", stopped)
+	cli.Run("location", "release", "--all", "--stopped-at", stopped.Format(time.RFC3339Nano))
 }
