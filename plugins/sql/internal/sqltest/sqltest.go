@@ -109,14 +109,21 @@ func (p Product) New(t testing.TB) *Database {
 	admin, name := open(t, server, properties), newName()
 	admin.Run(t, "CREATE DATABASE "+name)
 	if server == nil {
-		t.Cleanup(func() {
-			if d == database.SQLServer { // it may not have noticed yet that the sessions have closed
-				admin.Run(t, "ALTER DATABASE "+name+" SET SINGLE_USER WITH ROLLBACK IMMEDIATE")
-			}
-			admin.Run(t, "DROP DATABASE "+name)
-		})
+		t.Cleanup(func() { admin.drop(t, name) })
 	}
 	return open(t, server, admin.Properties(map[string]any{"database": name}))
+}
+
+// drop removes a test's database, even if the server has not noticed yet that its sessions have closed.
+func (db *Database) drop(t testing.TB, name string) {
+	statement := "DROP DATABASE " + name
+	switch db.Driver {
+	case database.SQLServer:
+		db.Run(t, "ALTER DATABASE "+name+" SET SINGLE_USER WITH ROLLBACK IMMEDIATE")
+	case database.Postgres:
+		statement += " WITH (FORCE)"
+	}
+	db.Run(t, statement)
 }
 
 func newName() string { return strings.ReplaceAll(userserver.NewName(), "-", "_") }
