@@ -161,6 +161,7 @@ func runCommands(t *testing.T, c *openapitest.Client, first, second string) {
 		{"POST /v1/tokens/night/remove", "{}"},
 		{"POST /v1/cluster/settings", `{"profile": "local"}`},
 		{"POST /v1/cluster/settings/values", fmt.Sprintf(`{"set": {"notify.url": %q}}`, webhook.URL)},
+		{"POST /v1/cluster/upgrade/finish", "{}"},
 		{"POST /v1/notify/test", "{}"},
 		{"POST /v1/deployments", `{"source": "application: hr\nhosts: {h: {clustered: true}}\nnotify: {to: [hr@example.com]}"}`},
 		{"POST /v1/applications/hr/notify/test", "{}"},

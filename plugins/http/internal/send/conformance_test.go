@@ -2,10 +2,10 @@ package send
 
 import (
 	"cmp"
-	"integration/servers"
 	"slices"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
