@@ -52,7 +52,7 @@ func (m metrics) sum(unit string, names ...string) string {
 
 func throughputCells(r row, m metrics) []string {
 	peer := r.peer + ": " + m.sum("", r.peer+"-"+r.unit)
-	return append([]string{m.sum(r.unit, r.unit), peer, m.sum("", "ratio-to-"+r.peer), r.target}, costCells(r, m)...)
+	return append([]string{m.sum(r.unit, r.unit), peer, m.sum("", "ratio-to-"+r.peer)}, costCells(r, m)...)
 }
 
 func latencyCells(r row, m metrics) []string {
@@ -64,7 +64,7 @@ func ledgerCells(_ row, m metrics) []string {
 }
 
 func failoverCells(r row, m metrics) []string {
-	return []string{m.sum("ms", "median-ms"), m.sum("ms", "max-ms"), r.target}
+	return []string{m.sum("ms", "median-ms"), m.sum("ms", "max-ms")}
 }
 
 func costCells(r row, m metrics) []string {

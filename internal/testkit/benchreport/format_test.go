@@ -9,8 +9,8 @@ import (
 func TestThroughputRow(t *testing.T) {
 	m := parse("cpu: 2 x 3 GHz\nBenchmarkX-2 1 1.25 adapter-syncs 60000 adapter-µs 237.8 files/s 1.06 loop-client-syncs " +
 		"1174 loop-files/s 0.75 node-syncs 60.0 node-µs 0.2026 ratio-to-loop\nPASS\n")
-	got := strings.Join(throughputCells(row{peer: "loop", unit: "files/s", target: "0.8"}, m), "|")
-	if want := "238 files/s|loop: 1174|0.20|0.8|60.0 µs|60.0 ms|2.00 (1.06)|-"; got != want {
+	got := strings.Join(throughputCells(row{peer: "loop", unit: "files/s"}, m), "|")
+	if want := "238 files/s|loop: 1174|0.20|60.0 µs|60.0 ms|2.00 (1.06)|-"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
