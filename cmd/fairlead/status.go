@@ -136,7 +136,7 @@ func renderStatus(p *page, s *api.Status) {
 	rows = nil
 	for _, l := range s.SendPorts {
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, state(l.State),
-			count(l.Sent, plain), count(l.Retrying, warn), {l.LastError, warn}, backlogCell(l.Waiting, l.BacklogUnknown)})
+			count(l.Sent, plain), count(l.Retrying, warn), {l.LastError, warn}, backlogCell(cmp.Or(l.Waiting, l.Retrying), l.BacklogUnknown)})
 	}
 	p.section("SEND PORTS", []string{"NAME", "HOST", "ADAPTER", "STATE", "SENT", "RETRYING", "LAST-ERROR", "WAITING"}, rows)
 }
