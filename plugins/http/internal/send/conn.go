@@ -126,6 +126,8 @@ type response struct {
 	spooled *sdk.SpooledBody
 	// large is what the port's checks need of a body that exceeds the limit, or nil.
 	large *largeBody
+	// forwarded means that the response may be a proxy's own.
+	forwarded bool
 	// early means that the response ended before the whole request was sent.
 	early bool
 	// notSOAP means that a SOAP port got something else, such as a proxy's maintenance page.
@@ -165,7 +167,7 @@ func (c *conn) roundTrip(ctx context.Context, r *request, authorization string, 
 		c.close()
 		return &response{status: resp.StatusCode, header: resp.Header}, nil
 	}
-	answer := &response{status: resp.StatusCode, header: resp.Header}
+	answer := &response{status: resp.StatusCode, header: resp.Header, forwarded: c.forwarded}
 	content := decodeBody(resp)
 	if r.download != nil && hasContent(resp.StatusCode) {
 		content.onRead = func() { watchdog.Reset(timeout) }

@@ -61,6 +61,12 @@ func (r statusRules) problems() (errs []error) {
 	return errs
 }
 
+// refusesForwarding reports whether a proxy that has refused a tunnel may have refused the request too.
+func refusesForwarding(resp *response) bool {
+	refusals := []int{http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented}
+	return resp.forwarded && slices.Contains(refusals, resp.status)
+}
+
 // classify returns the meaning of a response. f is its SOAP fault, or nil.
 func (s *sink) classify(m *sdk.Message, resp *response, f *fault) outcome {
 	configured := s.props.OnStatus.lookup(resp.status)
@@ -72,7 +78,7 @@ func (s *sink) classify(m *sdk.Message, resp *response, f *fault) outcome {
 		return configured
 	case s.isRefusedByFault(m, resp, f):
 		return permanent
-	case refusesTLS(resp):
+	case refusesTLS(resp), refusesForwarding(resp):
 		return pause
 	case resp.status == http.StatusNotModified && s.builder.method == http.MethodGet && hasHTTPCaller(m):
 		return delivered
@@ -183,6 +189,8 @@ func (s *sink) remedy(r *request, resp *response) string {
 		return "; set auth and the credentials"
 	case resp.status == http.StatusUnauthorized:
 		return "; check the credentials for auth: " + s.props.Auth
+	case refusesForwarding(resp):
+		return "; check that the proxy allows this address"
 	case refusesTLS(resp):
 		return "; check client_certificate and the scheme in url"
 	case resp.status/100 == 2 && resp.early:
