@@ -354,3 +354,18 @@ func TestQueuedResendsAreNotInDoubtAfterARestart(t *testing.T) {
 		c.wantFinished("copy")
 	})
 }
+
+// An email without its attachment is shown whole, which is not the form that the ports expect.
+func TestItemThatCanOnlyBeInspectedIsNotReplaced(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		c := newReplacing(t, "an email", func(w *world) {
+			w.readFail = func(string) *adapterpb.Error {
+				if w.inspecting {
+					return nil
+				}
+				return &adapterpb.Error{Kind: adapterpb.Error_PERMANENT, Text: "no attachment"}
+			}
+		})
+		c.wantRefusal("another email", "no attachment")
+	})
+}

@@ -31,6 +31,8 @@ import (
 // world is an exchange's environment: a ledger (the real state machine), a source, and a
 // destination that records every arrival. It outlives owners and can cut one off at any step.
 type world struct {
+	inspecting bool // the latest read was for an operator
+
 	traffic TrafficRecorder
 	tracer  *tracing.Tracer
 	t       *testing.T
@@ -356,6 +358,7 @@ func (s *source) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	s.w.mu.Lock()
 	switch k := m.GetKind().(type) {
 	case *adapterpb.ToAdapter_Take:
+		s.w.inspecting = k.Take.GetInspection()
 		answer = s.take(k.Take.GetKey())
 	case *adapterpb.ToAdapter_Settle:
 		if k.Settle.GetAnswer() != nil {

@@ -417,7 +417,7 @@ func (d *splitSource) Open(ctx context.Context, item sdk.Item) (*sdk.Content, er
 	h.mail.mu.Unlock()
 	uid := mail.Context["mail.uid"]
 	if whole == unmatched && d.Unmatched == UnmatchedSuspend && !sdk.IsInspection(ctx) {
-		return nil, sdk.Permanent(errors.New(whole + ", so it has no attachment to deliver; discard or replace it, or set unmatched"))
+		return nil, sdk.Permanent(errors.New(whole + ", so it has no attachment to deliver; discard it and ask for a new email, or set unmatched"))
 	}
 	text, err := d.read(ctx, h.mail, mail)
 	switch {

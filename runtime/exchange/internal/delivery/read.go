@@ -32,11 +32,10 @@ const (
 
 // reader reads an item's content into memory or the spool.
 type reader struct {
-	inspection bool // the content is for an operator
-	journal    *journal
-	session    *sources.Session
-	spool      *spool.Spool
-	claims     Claims
+	journal *journal
+	session *sources.Session
+	spool   *spool.Spool
+	claims  Claims
 
 	room *spool.Reservation
 	// hash is the hash of the content as the source gave it, or 0 until it has been read.
@@ -136,7 +135,7 @@ func (r *reader) take(ctx context.Context, mayStream func(*adapterpb.Content) bo
 		room = size
 	}
 	err := r.reserve(ctx, min(room, r.journal.item.GetSize()), room)
-	t := &adapterpb.Take{Serial: r.journal.item.GetRequest().GetSerial(), MaxBytes: 2*size + 1<<20, Inspection: r.inspection}
+	t := &adapterpb.Take{Serial: r.journal.item.GetRequest().GetSerial(), MaxBytes: 2*size + 1<<20}
 	var growth *growing.Content
 	switch {
 	case err != nil || size <= unspooledMax:

@@ -48,7 +48,6 @@ func CheckCorrectable(cfg *Config, job items.Job) error {
 // still have the same content. The caller must call free, even after an error.
 func ReadSuspended(ctx context.Context, cfg *Config, job items.Job, session *sources.Session) (m *Message, free func(), _ error) {
 	d := New(cfg, job, session)
-	d.reader.inspection = true
 	free = func() { d.reader.room.Free() }
 	stored := cfg.Store.Has(job.Key())
 	err := d.reread(ctx)
