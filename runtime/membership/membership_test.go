@@ -225,6 +225,16 @@ func TestForgottenNodeIsRediscovered(t *testing.T) {
 	sees(t, b, "a", "alive", in(Alive))
 }
 
+func TestReturnedNodeIsContacted(t *testing.T) {
+	t.Parallel()
+	a := gossip(t, Config{Node: "a"})
+	b := gossip(t, Config{Node: "b"})
+	for _, state := range []State{Dead, Alive} {
+		a.table.update(Member{Name: "b", Address: addressOf(b), State: state}, nil)
+	}
+	sees(t, b, "a", "alive", in(Alive))
+}
+
 func TestDifferentKeyOrClusterIsRejected(t *testing.T) {
 	key, other := bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)
 	for name, c := range map[string]struct{ one, two Config }{

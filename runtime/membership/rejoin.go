@@ -43,6 +43,8 @@ func (m *Membership) rejoin() {
 	began, found, logged := time.Now(), false, ""
 	for {
 		m.table.forget()
+		// A node that has returned by answering gossip may still know no other node.
+		_, _ = m.join(m.table.takeReturned()) // if this fails, memberlist's periodic exchange follows
 		if absent := m.joinTargets(time.Since(began) < forceJoinPeriod); len(absent) > 0 {
 			n, err := m.join(absent)
 			switch {

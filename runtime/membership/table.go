@@ -48,6 +48,8 @@ type table struct {
 	mu      sync.Mutex
 	members map[string]Member
 	subs    map[chan struct{}]bool
+	// returned holds the addresses of the dead nodes that are alive again.
+	returned []string
 	// foreignNodes maps the already logged nodes of other clusters to their cluster IDs.
 	foreignNodes map[string]string
 }
@@ -72,8 +74,20 @@ func (t *table) update(m Member, decodeErr error) {
 	if m.State != Alive && decodeErr != nil {
 		m.Meta = was.Meta
 	}
+	if ok && was.State == Dead && m.State == Alive && !slices.Contains(t.returned, m.Address) {
+		t.returned = append(t.returned, m.Address)
+	}
 	t.members[m.Name] = m
 	t.signalLocked()
+}
+
+// takeReturned returns the addresses of the nodes that have returned since the last call.
+func (t *table) takeReturned() []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	returned := t.returned
+	t.returned = nil
+	return returned
 }
 
 func (t *table) conflict(name, one, other string) {
