@@ -68,11 +68,14 @@ func stoppedSubjects(s *api.Status) map[subject]bool {
 	for _, l := range s.ReceiveLocations {
 		application := appname.Of(l.Name)
 		observed[application] = observed[application] || !stopped[subject{"host", l.Host}]
-		stopped[subject{"location", l.Name}] = !l.Disabled && (l.Stopped || l.State == "stopped")
+		stopped[subject{"location", l.Name}] = !l.Disabled && (l.Stopped || isPaused(l.State))
 	}
 	for _, p := range s.SendPorts {
 		isObserved, hasLocations := observed[appname.Of(p.Name)]
-		stopped[subject{"port", p.Name}] = p.State == "stopped" || hasLocations && !isObserved
+		stopped[subject{"port", p.Name}] = isPaused(p.State) || hasLocations && !isObserved
 	}
 	return stopped
 }
+
+// isPaused reports whether an endpoint in the given state makes no attempts that would show a fault.
+func isPaused(state string) bool { return state == "stopped" || state == "outside-window" }

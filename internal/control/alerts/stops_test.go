@@ -74,3 +74,10 @@ func TestDiscardingResolvesAnAlertDuringAStop(t *testing.T) {
 		t.Errorf("%q stays open", got)
 	}
 }
+
+func TestAClosingWindowResolvesNothing(t *testing.T) {
+	open := recordedAfter(nil, nil, locationIs("backing-off", "refused"))
+	if got := typesOf(recordedAfter(open, nil, locationIs("outside-window", ""))); got != typeLocationFailing {
+		t.Errorf("got %q, want %s", got, typeLocationFailing)
+	}
+}
