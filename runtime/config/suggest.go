@@ -53,7 +53,7 @@ func didYouMean(word string, known []string) string {
 var opposites = [][2]string{
 	{"include", "exclude"}, {"min", "max"}, {"enable", "disable"}, {"ascending", "descending"}, {"implicit", "explicit"},
 	{"secure", "insecure"}, {"encrypt", "decrypt"}, {"compress", "decompress"}, {"pack", "unpack"}, {"input", "output"},
-	{"ordered", "unordered"}, {"matched", "unmatched"}, {"allow", "disallow"},
+	{"ordered", "unordered"}, {"matched", "unmatched"}, {"allow", "disallow"}, {"move", "remove"},
 }
 
 // isOpposite reports whether the two names start with opposite words.

@@ -18,6 +18,7 @@ var synonyms = []struct{ names, keys string }{
 	{"folder", "mailbox"},
 	{"filename", "name pattern"},
 	{"ssl usessl usetls starttls", "tls"},
+	{"verify tlsverify sslverify verifyssl verifytls tlsca", "ca_file"},
 	{"db dbname", "database"},
 	{"type protocol transport", "adapter"},
 	{"interval", "every"},

@@ -108,7 +108,7 @@ func TestGuessedKeysLeadToTheRightOnes(t *testing.T) {
 	keys := map[string][]string{
 		"file":  strings.Fields(files),
 		"sftp":  strings.Fields(files + " address host_keys user"),
-		"queue": {"broker"},
+		"queue": {"broker", "ca_file", "tls"},
 	}
 	for i := range 40 { // a long list must stay complete
 		keys["sftp"] = append(keys["sftp"], fmt.Sprint("option", i))
@@ -118,6 +118,7 @@ func TestGuessedKeysLeadToTheRightOnes(t *testing.T) {
 		{"sftp", "patern", "pattern", "did you mean pattern?"},
 		{"sftp", "host", "address", "did you mean address?"},
 		{"queue", "host", "broker", "did you mean broker?"},
+		{"queue", "tls_verify", "ca_file", "did you mean ca_file?"},
 		{"sftp", "userName", "user", "did you mean user?"},
 		{"sftp", "port", "address", "after the host in address"},
 		{"file", "port", "", "known keys"},
@@ -136,5 +137,11 @@ func TestGuessedKeysLeadToTheRightOnes(t *testing.T) {
 				t.Errorf("%s rejects the suggested key %s", adapter, c.key)
 			}
 		}
+	}
+}
+
+func TestRemoveIsNoMisspellingOfMove(t *testing.T) {
+	if got := didYouMean("remove", []string{"delete", "keep", "move"}); got != "" {
+		t.Errorf("got %q, want no suggestion", got)
 	}
 }
