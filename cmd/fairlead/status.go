@@ -196,6 +196,9 @@ func backlogCell(n int, unknown bool) cell {
 	if n == 0 && unknown {
 		return cell{"unknown", dim}
 	}
+	if unknown {
+		return cell{fmt.Sprint(n, "+"), plain}
+	}
 	return count(n, plain)
 }
 

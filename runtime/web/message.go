@@ -60,7 +60,7 @@ func messagePage(r *request) (string, any, error) {
 	if v.Parent == "" && r.isOperatorOf(r.health.HostOf("location", m.Location), m.Location) {
 		r.offerCommands(v)
 	}
-	return cmp.Or(m.Name, m.Key), v, nil
+	return cmp.Or(m.Name, m.Subject, m.Key), v, nil
 }
 
 func (r *request) offerCommands(v *messageView) {

@@ -86,6 +86,12 @@ func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content
 		return nil, api.NotFound("message %s: %v", m.ID, err)
 	}
 	why := "no copy was kept; to keep copies, set track: content or keep: suspended on its location"
+	for _, member := range f.cfg.Members() {
+		if member.State != membership.Alive {
+			why = "a copy may be on node " + member.Name + ", which is down; otherwise " + why
+			break
+		}
+	}
 	undecided := m.State == api.MessageSuspended || m.State == api.MessageInFlight || m.State == api.MessageInDoubt
 	if found == nil && undecided && !m.Former {
 		ask.Source = true
