@@ -19,7 +19,7 @@ import (
 //
 // Only a committed receipt is published, and a receipt can be published only once. So an owner
 // that finds UNSENT can safely stage again, and one that finds STAGED publishes that receipt.
-// The full safety argument is in docs/reference/files.md#staged-sends.
+// The full safety argument is in the package comment.
 
 const (
 	// maxReceipt is the protocol's limit for a receipt, in bytes.
