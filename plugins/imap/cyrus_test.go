@@ -3,6 +3,8 @@ package main
 import (
 	"os"
 	"regexp"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,5 +34,32 @@ func TestCyrusWithTheRightsOfTheGuide(t *testing.T) {
 				},
 			})
 		})
+	}
+}
+
+func TestValidationFindsMissingRights(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a real Cyrus")
+	}
+	server := cyrustest.Start(t)
+	for i, c := range []struct{ source, target, want string }{
+		{"lrte", "lri", "may insert"},
+		{"lrswt", "lri", "grant the IMAP right e"},
+		{"lrte", "lr", "grant the IMAP right i"},
+		{"lrte", "", "was not checked"},
+	} {
+		name := "box" + strconv.Itoa(i)
+		p := map[string]any{
+			"address": server.Address(cyrustest.IMAP), "user": "tester", "password": "secret", "tls": "none",
+			"after_delivery": "move", "mailbox": server.Share(t, name, c.source), "move_to": "Missing",
+		}
+		if c.target != "" {
+			p["move_to"] = server.Share(t, name+"done", c.target)
+		}
+		steps := adaptertest.Examine(t, adapter(), true, p).GetSteps()
+		last := steps[len(steps)-1]
+		if failed := last.GetProblem() != ""; !strings.Contains(last.String(), c.want) || failed != strings.HasPrefix(c.want, "grant") {
+			t.Errorf("%+v: got %v", c, steps)
+		}
 	}
 }

@@ -73,6 +73,9 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Poll
 		s.watch = newWatch()
 		s.watch.running.Go(s.watchIdle)
 	}
+	if env.Examining {
+		return examinedSource{p.Source(s, env, env), s}, nil
+	}
 	return p.Source(s, env, env), nil
 }
 

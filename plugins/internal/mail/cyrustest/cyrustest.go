@@ -98,3 +98,12 @@ func (m Mailbox) Fixture(t testing.TB, port int, afterDelivery string) adapterte
 		Proxy: p, Down: p.Down, Up: p.Up,
 	}
 }
+
+// Share creates a mailbox in which the user has only the given rights, and returns the user's name for it.
+func (m Mailbox) Share(t testing.TB, name, rights string) string {
+	c := m.logIn(t, "admin")
+	defer c.Close()
+	must(t, c.Create(name, nil).Wait())
+	must(t, c.SetACL(name, "tester", imap.RightModificationReplace, imap.RightSet(rights)).Wait())
+	return "Shared Folders/" + name
+}
