@@ -23,14 +23,14 @@ func (db *DB) CheckOrWarn(ctx context.Context, s *Statement, warnf func(string, 
 	if err := db.compile(ctx, s, warnf); err != nil || db.Connection.Driver != Postgres {
 		return err
 	}
-	// PostgreSQL checks privileges only for a plan.
 	err := db.ReadOnly(ctx, func(ctx context.Context, tx *sql.Tx) error {
-		_, err := tx.ExecContext(ctx, "EXPLAIN (ANALYZE false) "+s.SQL, make([]any, len(s.Names))...)
-		return err
+		return checkPrivileges(ctx, tx, s, warnf)
 	})
 	const insufficientPrivilege = "42501"
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code != insufficientPrivilege {
-		return nil // CALL has no plan, and a parameter may not accept NULL
+		// Not every statement has a plan, and a parameter may not accept NULL.
+		warnf("the privileges for the statement were not checked, because PostgreSQL cannot plan it in advance")
+		return nil
 	}
 	return err
 }
