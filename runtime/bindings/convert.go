@@ -99,6 +99,8 @@ type converter struct {
 	listeners   listeners
 	// folderReaders has the locations that take files of any name, by folderKey.
 	folderReaders map[string]string
+	// typeSources caches the locations that are meant for each message type.
+	typeSources map[string][]*location
 	// windowsPaths means that the deployment is for Windows nodes.
 	windowsPaths bool
 
@@ -120,7 +122,7 @@ func (x *Export) Deployment(o Options) (*Result, error) {
 
 func newConverter(x *Export, o Options, known rejections) *converter {
 	return &converter{x: x, options: o, stylesheets: map[string]*portMap{}, secretNames: map[string]bool{}, componentUses: map[string]componentUse{},
-		hosts: map[string]string{}, queues: map[string]string{}, queueNames: names{}, folderReaders: map[string]string{},
+		hosts: map[string]string{}, queues: map[string]string{}, queueNames: names{}, folderReaders: map[string]string{}, typeSources: map[string][]*location{},
 		listeners: listeners{ports: map[string]int{}, paths: map[string]bool{}},
 		variables: variables{names: names{}, byAddress: map[[2]string]string{}}, rejections: known}
 }

@@ -177,10 +177,23 @@ func TestSkippedLocationHasItsPortsAndTheirBlockers(t *testing.T) {
 		ranking("a[erp copy][1 2] adapter:SAP=1 adapter:Schedule=1")
 }
 
+func TestSubscriberByTypeBlocksItsOnlyPossibleSource(t *testing.T) {
+	in, archive := receivePort("in", xmlReceive, ""), sendPort("archive", fromIn, "")
+	erp := withAdapter(sendPort("erp", "BTS.MessageType == urn:a#Invoice", ""), "SAP")
+	bare := receivePort("bare", xmlReceive, "")
+	a := newArtifacts("string")
+	a.convert(t, in, archive, erp).ready("")
+	a.convert(t, in, archive, erp, bare).ready("in")
+	a.convert(t, in, archive, erp, spare(bare)).ready("")
+	a.convert(t, in, archive, erp, bare, sendPort("orders", "BTS.MessageType == urn:a#Order", "")).ready("")
+	a.convert(t, in, archive, sendPort("other", "BTS.MessageType == urn:a#NotImported", "")).ready("")
+}
+
 func TestSubscriberByTypeDoesNotBlockALocationWithItsOwn(t *testing.T) {
 	f := newArtifacts("string").convert(t, receivePort("orders", xmlReceive, ""), sendPort("out", from("orders"), ""),
-		withAdapter(sendPort("erp", "BTS.MessageType == urn:a#Invoice", ""), "SAP"), sendPort("faults", "BTS.MessageType == urn:soap#Fault", ""))
-	f.ranking("orders[out][]")
+		receivePort("invoices", receiving("Acme.Invoice"), ""), withAdapter(sendPort("erp", "BTS.MessageType == urn:a#Invoice", ""), "SAP"),
+		sendPort("faults", "BTS.MessageType == http://schemas.xmlsoap.org/soap/envelope/#Fault", ""))
+	f.ready("orders")
 	steps := f.ReceiveLocations["orders"].Steps
 	if when := steps[len(steps)-1].When; when != hasType("urn:a#Invoice") {
 		t.Errorf("the last step applies when %s; want it to fail invoices", when)

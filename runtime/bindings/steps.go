@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/biztalk"
+	"github.com/fairlead-io/fairlead/internal/steps/expression"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -71,7 +72,7 @@ func onlyWhen(condition string, s *section) *section {
 
 // failingStep returns a step that fails every message, with the reason in its error.
 func failingStep(label, reason string) *section {
-	return step("set", mapping("properties", mapping(label, "context["+verbatim(quote(reason))+"]")))
+	return step("set", mapping("properties", mapping(label, "context["+verbatim(quote(expression.FailPrefix+reason))+"]")))
 }
 
 // stepToSupply returns the placeholder for a step that the user has to write.

@@ -53,11 +53,16 @@ func (x *Export) ValidatedDeployment(o Options, checks Checks) (*Result, error) 
 		if err == nil && checks.Step != nil {
 			err = checks.steps(d)
 		}
-		if err == nil && known.addContested(d.Warnings) {
-			continue
-		}
+		before := len(known)
 		if err == nil {
-			r.addWarnings(d.Warnings)
+			overlaps, err := c.checkSources(d, checks)
+			if err != nil {
+				return nil, err
+			}
+			if len(known) > before {
+				continue
+			}
+			r.addWarnings(slices.Concat(d.Warnings, overlaps))
 		}
 		if !errors.As(err, &findings) {
 			r.Parsed = d
@@ -71,23 +76,11 @@ func (x *Export) ValidatedDeployment(o Options, checks Checks) (*Result, error) 
 			r.Errors = strings.Split(findings.Error(), "\n")
 			return r, nil
 		}
-		before := len(known)
 		unplaced := slices.DeleteFunc(slices.Clone(findings), c.reject)
 		if len(known) == before || round >= maxRounds {
 			known[rejected{}] = problemOf(append(unplaced, findings[0])[0])
 		}
 	}
-}
-
-// addContested records the warnings that keep a flow from being ready, and reports whether any is new.
-func (known rejections) addContested(warnings config.Findings) bool {
-	before := len(known)
-	for _, f := range warnings {
-		for location := range strings.FieldsSeq(f.Contested) {
-			known[rejected{"receive_locations." + location, contested}] = problemOf(f)
-		}
-	}
-	return len(known) > before
 }
 
 // addWarnings adds each of the validator's warnings to the flows through its endpoint.
@@ -189,6 +182,9 @@ func (c *converter) reject(f config.Finding) bool {
 	if i, err := strconv.Atoi(found[2]); err == nil && i < len(steps) {
 		key.step = stepText(steps[i])
 	}
+	if strings.HasPrefix(f.Problem, "is the same source as") {
+		key.step = contested // the location stays in the file, so that checkSources blocks its rival too
+	}
 	if c.rejections[key] == "" {
 		c.rejections[key] = problemOf(f)
 	}
@@ -226,7 +222,7 @@ func (c *converter) blockRejectedEndpoints() {
 			e.skipFor(causeInvalid.of(e.of), "correct it in the bindings, or add it by hand, because it fails validation: "+problem)
 		}
 		if e, problem := all[path], c.rejections[rejected{path, contested}]; problem != "" {
-			e.block(causeInvalid.of(e.of), e.at, "validation warns about its source: %s", problem)
+			e.block(causeInvalid.of(e.of), e.at, "%s", problem)
 		}
 	}
 	if problem := c.rejections[rejected{}]; problem != "" {

@@ -35,8 +35,6 @@ type Finding struct {
 	// Unlisted is the number of omitted findings. It is set only on the last finding of a
 	// truncated list.
 	Unlisted int `json:"unlisted,omitempty"`
-	// Contested names the locations, separated by spaces, that read each other's items or their own output.
-	Contested string `json:"-"`
 }
 
 // String returns "file:line:column: path: problem; remedy".

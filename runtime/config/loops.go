@@ -3,7 +3,6 @@ package config
 import (
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/control/overlap"
@@ -19,7 +18,6 @@ func (c *deploymentCheck) loops(d *Deployment) {
 		}
 		port := d.writingPort(loop.Ports[len(loop.Ports)-1])
 		c.add(severity, keyPath{"send_ports", port, "endpoint"}, true, loop.Problem(), overlap.LoopRemedy)
-		c.findings[len(c.findings)-1].Contested = strings.Join(loop.Locations, " ")
 	}
 }
 

@@ -72,7 +72,6 @@ func (c *deploymentCheck) overlaps(reported map[string]bool) {
 			}
 			problem := strings.NewReplacer("{{other}}", c.formatPosition(keyPath{"receive_locations", other.name, "endpoint"}), "{{shared}}", shared)
 			c.add(severity, at, true, problem.Replace(rules.Problem), rules.Remedy)
-			c.findings[len(c.findings)-1].Contested = r.name + " " + other.name
 			break
 		}
 		bySource[r.source] = append(bySource[r.source], r)

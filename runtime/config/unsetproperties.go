@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/steps/expression"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -157,7 +158,9 @@ func (p propertyCheck) checkSteps(at keyPath, steps []Step, set propertySet) pro
 func (p propertyCheck) checkExpression(at keyPath, text string, set propertySet) {
 	var names []string
 	for _, use := range propertyUse.FindAllStringSubmatch(text, -1) {
-		names = append(names, use[1]+use[2])
+		if !strings.HasPrefix(use[1], expression.FailPrefix) {
+			names = append(names, use[1]+use[2])
+		}
 	}
 	p.warnUnset(at, names, set)
 }

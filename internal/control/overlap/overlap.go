@@ -107,6 +107,15 @@ func (r Rules) Intersect(a, b Endpoint) bool {
 	return ok
 }
 
+// Nested reports whether the pattern of one location includes that of the other, apart from their
+// extensions. That holds for *.xml and inv*, but not for *ORDERS* and *INVOIC*.
+func (r Rules) Nested(a, b Endpoint) bool {
+	pattern := func(e Endpoint) string { return strings.ToLower(cmp.Or(r.text(e, r.Pattern), "*")) }
+	stem := func(p string) string { return strings.TrimSuffix(p, path.Ext(p)) }
+	includes := func(x, y string) bool { return matchesAll(x, y) || matchesAll(stem(x), stem(y)) }
+	return includes(pattern(a), pattern(b)) || includes(pattern(b), pattern(a))
+}
+
 // Meets reports whether a location meets a condition of the form PROPERTY=VALUE.
 func (r Rules) Meets(e Endpoint, condition string) bool {
 	property, value, ok := strings.Cut(condition, "=")

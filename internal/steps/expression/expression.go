@@ -45,6 +45,10 @@ func (e *Error) Error() string {
 // ErrMissing means that the expression uses a property that the message does not have.
 var ErrMissing = errors.New("the message has no such property")
 
+// FailPrefix marks a lookup that is meant to fail, as in context["fail: REASON"]. Imports use it for
+// guards. Unlike a function, it also compiles in older adapters.
+const FailPrefix = "fail: "
+
 // Language is CEL with a set of variables. Safe for concurrent use.
 type Language struct {
 	variables []string
@@ -131,6 +135,8 @@ func (p *Program[T]) Eval(variables map[string]any) (result T, _ error) {
 	case err == nil:
 		result, _ = v.Value().(T) // Compile has checked the type
 		return result, nil
+	case strings.HasPrefix(err.Error(), "no such key: "+FailPrefix):
+		return result, errors.New(strings.TrimPrefix(err.Error(), "no such key: "+FailPrefix))
 	case strings.HasPrefix(err.Error(), "no such key"):
 		return result, fmt.Errorf("%w (%s)", ErrMissing, strings.TrimPrefix(err.Error(), "no such key: "))
 	case strings.Contains(err.Error(), "cost limit exceeded"):
