@@ -253,5 +253,27 @@ func TestWritePermissionIsCheckedWithoutWriting(t *testing.T) {
 		})
 		report := adaptertest.Examine(t, adapter(), false, p).String()
 		ot.Equal(t, strings.Contains(report, "(s3:PutObject), so the port cannot send"), denied)
+		ot.Equal(t, failsValidation(t, false, p), denied)
+	}
+}
+
+func failsValidation(t *testing.T, receive bool, p properties) bool {
+	steps := adaptertest.Examine(t, adapter(), receive, p).GetSteps()
+	return steps[len(steps)-1].GetProblem() != ""
+}
+
+func TestValidationFailsIfNoObjectMayBeRead(t *testing.T) {
+	for denied, want := range map[string]bool{"/in/": true, "/in/a": false, "/in/.fairlead": false} {
+		p := mock(t, func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case r.URL.Query().Has("list-type"):
+				fmt.Fprint(w, "<R><IsTruncated>false</IsTruncated><Contents><Key>in/a</Key></Contents></R>")
+			case strings.Contains(r.URL.Path, denied):
+				http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
+			default:
+				http.Error(w, "<Error><Code>NoSuchKey</Code></Error>", http.StatusNotFound)
+			}
+		})
+		ot.Equal(t, failsValidation(t, true, ot.With(p, properties{"directory": "in"})), want)
 	}
 }

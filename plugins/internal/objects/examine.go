@@ -43,12 +43,16 @@ func (k *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 		return k.explain(fmt.Errorf("list %s: %w", dir, err))
 	}
 	x.Step("connect and log in", "listed "+dir)
-	if warning, err := k.checkPermissions(ctx); err != nil {
+	switch missing, err := k.missingPermissions(ctx); {
+	case err != nil:
 		x.Warn("cannot check the permissions: %v", err)
-	} else if warning != "" {
-		x.Warn("%s", warning)
+	case k.preventsSending(missing) && !x.WriteTest(): // the write test reports the server's own error
+		return errors.New(k.describeMissing(missing))
+	case len(missing) > 0:
+		x.Warn("%s", k.describeMissing(missing))
 	}
 	if !x.WriteTest() {
+		x.Step("write", "not tried; only --write-test proves that the port may write")
 		return nil
 	}
 	key := keyOf(dir, files.AttemptName("write-test"))

@@ -21,18 +21,49 @@ func (s source) Examine(ctx context.Context, x *sdk.Examination) error {
 	if err != nil {
 		return err
 	}
-	if len(items) > 0 { // reading is a separate permission from listing
-		key := keyOf(s.directory, items[0].Context[s.protocol+".path"])
-		if body, err := s.tree.Open(ctx, key, 0); err == nil {
-			_ = body.Close()
-		} else if !isMissing(err) {
-			x.Warn("%s cannot be read: %v", key, err)
-		}
+	if err := s.examineReading(ctx, x, items); err != nil {
+		return err
+	}
+	if !x.WriteTest() && !s.tree.objectsStay {
+		x.Step("remove", "not checked; --write-test checks the permission to delete")
 	}
 	if !x.WriteTest() || s.tree.objectsStay { // Open compares the ETag itself, so only deletes rely on the server
 		return nil
 	}
 	return s.writeTest(ctx, x)
+}
+
+// examineReading fails if the credentials may list objects, but not read them.
+func (s source) examineReading(ctx context.Context, x *sdk.Examination, items []sdk.Item) error {
+	const maxTried = 10
+	if len(items) == 0 {
+		x.Step("read", "not checked, because no object is waiting")
+		return nil
+	}
+	var key string
+	var err error
+	for i, item := range items[:min(len(items), maxTried)] {
+		key = keyOf(s.directory, item.Context[s.protocol+".path"])
+		if err = s.tryReading(ctx, key); err != nil && i == 0 {
+			x.Warn("%s cannot be read: %v", key, err)
+		}
+		if !isDenied(err) {
+			return nil
+		}
+	}
+	// Single objects may have another owner or encryption key. A missing one has neither.
+	if isDenied(s.tryReading(ctx, keyOf(s.directory, files.AttemptName("read-test")))) {
+		return fmt.Errorf("read %s: %w", key, err)
+	}
+	return nil
+}
+
+func (s source) tryReading(ctx context.Context, key string) error {
+	body, err := s.tree.Open(ctx, key, 0)
+	if err == nil {
+		_ = body.Close()
+	}
+	return ignoreMissing(err)
 }
 
 func (s source) writeTest(ctx context.Context, x *sdk.Examination) error {

@@ -52,14 +52,14 @@ func (k *sink) watchPermissions(ctx context.Context, warn func(string)) {
 		}
 	}
 	for {
-		warning, err := k.checkPermissions(ctx)
+		missing, err := k.missingPermissions(ctx)
 		if err == nil { // sends report an outage themselves
-			warn(warning)
+			warn(k.describeMissing(missing))
 		}
 		wait := checkPermissionsEvery
 		if err != nil {
 			wait = recheckFailedEvery
-		} else if warning != "" {
+		} else if len(missing) > 0 {
 			wait = recheckDeniedEvery
 		}
 		if !pause.For(ctx, wait) {
@@ -112,26 +112,34 @@ func ignoreServerError(err error) error {
 	return err
 }
 
-// checkPermissions returns a warning that names the missing permissions, or "".
-func (k *sink) checkPermissions(ctx context.Context) (warning string, err error) {
+func (k *sink) missingPermissions(ctx context.Context) (missing []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, permissionsTimeout)
 	defer cancel()
-	var missing []string
 	for _, check := range k.permissionChecks(ctx) {
 		switch err := check.request(); {
 		case isDenied(err):
 			missing = append(missing, check.permission)
 		case sdk.IsDisconnected(outage(err)):
-			return "", err
+			return nil, err
 		}
 	}
+	return slices.Compact(missing), nil
+}
+
+func (k *sink) preventsSending(missing []string) bool {
+	write := k.service.Permissions.Write
+	return write != "" && slices.Contains(missing, write)
+}
+
+// describeMissing names the missing permissions and their effect, or returns "".
+func (k *sink) describeMissing(missing []string) string {
 	if len(missing) == 0 {
-		return "", nil
+		return ""
 	}
-	names := strings.Join(slices.Compact(missing), ", ")
-	if write := k.service.Permissions.Write; write != "" && slices.Contains(missing, write) {
-		return fmt.Sprintf("the credentials lack permissions (%s), so the port cannot send; grant them", names), nil
+	names := strings.Join(missing, ", ")
+	if k.preventsSending(missing) {
+		return fmt.Sprintf("the credentials lack permissions (%s), so the port cannot send; grant them", names)
 	}
 	return fmt.Sprintf("the credentials lack permissions (%s), so a failure can leave a message waiting or in doubt, and incomplete uploads can pile up; "+
-		"grant them, or set write_only: true for at-least-once delivery", names), nil
+		"grant them, or set write_only: true for at-least-once delivery", names)
 }
