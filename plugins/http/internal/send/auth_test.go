@@ -139,3 +139,12 @@ func TestNTLMWithAServerThatNeedsNoLogin(t *testing.T) {
 		t.Errorf("got %v, want a HEAD and then the message", seen)
 	}
 }
+
+func TestValidationReportsThatItReachedOnlyTheProxy(t *testing.T) {
+	server := serve(t, nil)
+	proxy := serve(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
+	report := adaptertest.Examine(t, adapter(), false, settings(server.URL, "proxy", proxy.URL)).String()
+	if !strings.Contains(report, server.URL+" was not checked") {
+		t.Error(report)
+	}
+}

@@ -39,7 +39,11 @@ func (s *sink) examineConnection(ctx context.Context, x *sdk.Examination) error 
 		return s.describe(err)
 	}
 	defer c.close()
-	x.Step("connect", s.builder.target.origin())
+	if origin := s.builder.target.origin(); c.forwarded {
+		x.Step("connect to the proxy", "the connection from there to "+origin+" was not checked, because the proxy allows no tunnel")
+	} else {
+		x.Step("connect", origin)
+	}
 	if c.tls != nil {
 		if err := s.examineTLS(ctx, c, x); err != nil {
 			return s.describe(err)
