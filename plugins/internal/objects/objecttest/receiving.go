@@ -16,12 +16,15 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// listOnlyStore denies reads and writes.
-type listOnlyStore struct{ objects.Store }
+// restrictedStore denies writes, and reads of a.txt.
+type restrictedStore struct{ objects.Store }
 
-func (listOnlyStore) Put(context.Context, objects.Write, []byte) error { return fs.ErrPermission }
+func (restrictedStore) Put(context.Context, objects.Write, []byte) error { return fs.ErrPermission }
 
-func (listOnlyStore) Get(context.Context, string, string, int64) (io.ReadCloser, string, error) {
+func (s restrictedStore) Get(ctx context.Context, key, etag string, offset int64) (io.ReadCloser, string, error) {
+	if !strings.HasSuffix(key, "/a.txt") {
+		return s.Store.Get(ctx, key, etag, offset)
+	}
 	return nil, "", fs.ErrPermission
 }
 
@@ -37,7 +40,7 @@ func (f folder) examineLocation(t *testing.T) {
 	f.put(t, "a.txt", []byte("theirs"))
 	for want, store := range map[string]objects.Store{
 		"enforces conditions on deletes": f.Store, "ignores conditions": laxStore{f.Store},
-		"cannot test whether": listOnlyStore{f.Store}, "a.txt cannot be read": listOnlyStore{f.Store},
+		"cannot test whether": restrictedStore{f.Store}, "a.txt cannot be read": restrictedStore{f.Store},
 	} {
 		a := f.Adapter
 		a.Send = sdk.Sends(func(ctx context.Context, l objects.Location, env sdk.Env) (sdk.Sink, error) {
