@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/testkit/guide"
 	"github.com/fairlead-io/fairlead/internal/testkit/userserver"
+	"github.com/fairlead-io/fairlead/plugins/internal/objects"
 	"github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
@@ -75,6 +76,15 @@ func TestMinIO(t *testing.T) {
 	}
 	t.Run("conformance", suite.Conformance)
 	t.Run("permissions", suite.Permissions)
+	t.Run("an account that may only list fails validation", func(t *testing.T) {
+		const policy = `{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::*"}]}`
+		server.Control(t, "add-minio-user", "lister", server.Info["password"], policy)
+		p := objecttest.With(suite.Login(suite.Address), properties{"access_key_id": "lister", "directory": "listed"})
+		objecttest.Equal(t, failsValidation(t, true, p), false) // nothing to read yet
+		objecttest.Check(t, suite.Store.Put(t.Context(), objects.Write{Key: "listed/a"}, []byte("x")))
+		objecttest.Equal(t, failsValidation(t, true, p), true)
+		objecttest.Equal(t, failsValidation(t, false, p), true)
+	})
 }
 
 // policyFor returns the guide's policy, with only the statements that it lists for a task.
