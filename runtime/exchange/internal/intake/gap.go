@@ -12,10 +12,13 @@ import (
 
 // A restored ledger lacks what the old cluster delivered after the backup. An item without a fate is
 // therefore in doubt if it came back with the backup, or if it may have been at its source when the old
-// cluster stopped. Not every source reports times, so the doubt also ends with the backlog that the
-// location finds after its release.
+// cluster stopped. An item without a time is in doubt if it is in the backlog that the location finds
+// after its release.
 
 const (
+	// lateItemWait is how long after a restore an old item may turn up, for example on a share that was
+	// not mounted. It is limited, because senders may preserve the modification times of new files.
+	lateItemWait = 7 * 24 * time.Hour
 	// brokerBacklogWait is how long a broker gets to redeliver the old cluster's messages.
 	brokerBacklogWait = 2 * time.Minute
 	// goneWait is how long a message that was in flight at the backup may stay in doubt without an offer.
@@ -37,6 +40,8 @@ type gap struct {
 	// backlog has the time at which each unknown item was last listed. Once it is complete, it only shrinks.
 	backlog  map[string]time.Time
 	complete bool
+	// dated and undated mean that the source has listed an item with a time, and one without.
+	dated, undated bool
 	// offered is when a broker last offered a message that is known to be older than stopped.
 	offered time.Time
 }
@@ -64,7 +69,7 @@ func (g *gap) covers(c items.Candidate) bool {
 		return false
 	case c.Kind == items.Listed:
 		_, inBacklog := g.backlog[c.Key()]
-		return inBacklog || !g.complete
+		return inBacklog || !g.complete || !items.Arrival(c.Item).IsZero()
 	}
 	return c.Kind == items.Pushed && !c.Fresh
 }
@@ -88,6 +93,11 @@ func (g *gap) listed(l *adapterpb.Listing, unopened bool) {
 	keys := slices.Clone(l.GetUnstableKeys())
 	for _, item := range slices.Concat(l.GetItems(), l.GetHeldBack()) {
 		keys = append(keys, item.GetKey())
+		if items.Arrival(item).IsZero() {
+			g.undated = true
+		} else {
+			g.dated = true
+		}
 	}
 	now := g.cfg.Now()
 	for _, key := range keys {
@@ -117,7 +127,8 @@ func (g *gap) CaughtUp() bool {
 		return false
 	}
 	if g.complete {
-		return len(g.backlog) == 0
+		lacksTimes := g.undated && !g.dated
+		return len(g.backlog) == 0 && (lacksTimes || g.cfg.Now().Sub(g.restored) >= lateItemWait)
 	}
 	return g.brokerHad(brokerBacklogWait) && g.cfg.Now().Sub(g.offered) >= brokerBacklogWait
 }

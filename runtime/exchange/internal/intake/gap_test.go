@@ -12,6 +12,7 @@ import (
 
 func TestDoubtEndsWithTheBacklog(t *testing.T) {
 	s := newSimulation(t, false)
+	s.Gap.restored = s.now
 	s.Gap.SetStopped(s.now)
 	for _, poll := range []struct {
 		key                      string
@@ -29,6 +30,26 @@ func TestDoubtEndsWithTheBacklog(t *testing.T) {
 			t.Errorf("%s: in doubt: %t, caught up: %t", poll.key, inDoubt, caughtUp)
 		}
 		s.SetFate(poll.key, &pb.Fate{State: pb.Fate_DELIVERED}, false)
+	}
+}
+
+func TestOldFilesOnALateMountAreInDoubt(t *testing.T) {
+	s := newSimulation(t, false)
+	s.Gap.restored = s.now
+	s.Gap.SetStopped(s.now)
+	s.listed(&adapterpb.Listing{Final: true})
+	if s.Gap.CaughtUp() {
+		t.Error("an empty listing ended the doubt")
+	}
+	for offset, want := range map[time.Duration]bool{-time.Second: true, time.Second: false} {
+		item := &adapterpb.Item{Key: "file", ArrivedNs: s.now.Add(offset).UnixNano()}
+		if got := s.Gap.covers(items.Candidate{Item: item}); got != want {
+			t.Errorf("%v after the stop: in doubt: %t", offset, got)
+		}
+	}
+	s.now = s.now.Add(lateItemWait)
+	if !s.Gap.CaughtUp() {
+		t.Error("the doubt does not end")
 	}
 }
 
