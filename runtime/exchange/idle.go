@@ -65,7 +65,7 @@ func (t *idleItems) apply(change *pb.FateChange) {
 	}
 	switch {
 	case change.GetSuspend().GetContext()[itemcontext.Overtaken] != "":
-		t.addEvent(key, was, "suspended", change.GetSuspend().GetReason()+"; a newer version has overtaken it")
+		t.addEvent(key, was, "suspended", change.GetSuspend().GetReason()+"; a later message has overtaken it")
 	case change.GetSuspend() != nil:
 		t.addEvent(key, was, "suspended", change.GetSuspend().GetReason())
 	case change.GetSettled() != nil:

@@ -41,8 +41,7 @@ func ReasonOf(m *apitypes.Message, now time.Time) Reason {
 		r.Causes = append(r.Causes, Cause{state.Level, text, text})
 	}
 	if m.Overtaken {
-		const summary = "overtaken by a newer version"
-		r.Causes = append(r.Causes, Cause{Warning, summary, summary + "; this message does not resume automatically, and resuming or replacing it may overwrite that version"})
+		r.Causes = append(r.Causes, describeOvertaken(m))
 	}
 	for _, n := range m.Notices {
 		r.Causes = append(r.Causes, describeNotice(n, now))
@@ -63,6 +62,15 @@ func (r Reason) Summary() string {
 		}
 	}
 	return strings.Join(parts, "; ")
+}
+
+func describeOvertaken(m *apitypes.Message) Cause {
+	if m.Context["batch.id"] != "" {
+		const summary = "a later batch went ahead without this batch's messages"
+		return Cause{Warning, summary, summary + "; this batch does not resume automatically, and resuming it may overwrite newer data"}
+	}
+	const summary = "overtaken by a newer version"
+	return Cause{Warning, summary, summary + "; this message does not resume automatically, and resuming or replacing it may overwrite that version"}
 }
 
 func describeNotice(n apitypes.Notice, now time.Time) Cause {

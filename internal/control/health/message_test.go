@@ -54,3 +54,13 @@ func TestReasonCoversFailuresAndNotices(t *testing.T) {
 		}
 	}
 }
+
+// An operator would discard a batch that seems to be superseded, and lose its messages.
+func TestLaterBatchIsNotCalledANewerVersion(t *testing.T) {
+	for id, want := range map[string]string{"": "overtaken by a newer version", "7": "a later batch went ahead without this batch's messages"} {
+		m := &apitypes.Message{Overtaken: true, Context: map[string]string{"batch.id": id}}
+		if got := ReasonOf(m, time.Now()).Summary(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
