@@ -246,7 +246,8 @@ func (r *restored) table(p *page) {
 		p.linef(warn, "These tokens work even if they were revoked after the backup. Revoke them again with `fairlead token revoke NAME`.")
 	}
 	p.WriteByte('\n')
-	p.linef(plain, "Start the nodes and repeat the deployments made after the backup. Locations are held until you run `fairlead location release --all`.")
+	p.linef(plain, "Stop the other nodes and empty their data directories. Then start this node and the others, and repeat the deployments made after the backup.")
+	p.linef(plain, "Locations are held until you run `fairlead location release --all --stopped-at TIME` with the time at which the old cluster stopped.")
 }
 
 // restore writes the backup to the node's empty disk.

@@ -57,7 +57,7 @@ func TestRestoreCausesNoDuplicates(t *testing.T) {
 	m.startHeld()
 	m.AwaitOutput("location keeps is not receiving", "status")
 	m.AwaitOutput("the ledger was restored from the backup of", "status")
-	m.AwaitOutput("fairlead location release --all", "status")
+	m.AwaitOutput("fairlead location release --all --stopped-at TIME", "status")
 	m.AwaitOutput("partner", "secret", "list")
 
 	m.Run("location", "release", "deletes", "--as", "new")

@@ -124,5 +124,5 @@ func HeldText(location string, h *pb.Hold) string {
 			" --as delivered` treats everything at the source as delivered, `--as new` sends it, and a rollback ends the hold"
 	}
 	return "the ledger was restored from the backup of " + at + ", so items at the source may already have been delivered: " +
-		"`fairlead location release --all` shows which ones are checked before they are sent"
+		"run `fairlead location release --all --stopped-at TIME` with the time at which the old cluster stopped"
 }

@@ -69,7 +69,8 @@ func routes(peers []Peer, servers int, formed bool) ([]string, error) {
 	if alive < want {
 		hint := ""
 		if servers == 0 && !formed {
-			hint = "; queues do not work until another node joins. If this node stays alone, run `fairlead cluster set queue_server.servers=1`"
+			hint = "; queues do not work until another node joins. After a restore, the other nodes can join only with empty data directories. " +
+				"If this is the only node, run `fairlead cluster set queue_server.servers=1`"
 		}
 		return nil, fmt.Errorf("is waiting for other queue servers: %d of %d are up%s", alive, want, hint)
 	}

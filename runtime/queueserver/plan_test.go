@@ -56,3 +56,10 @@ func TestChangedServerCountIsRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestLoneServerExplainsWhyOthersCannotJoinAfterRestore(t *testing.T) {
+	_, err := routes([]Peer{{Alive: true}}, 0, false)
+	if err == nil || !strings.Contains(err.Error(), "empty data directories") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -80,11 +80,6 @@ func locationPage(r *request) (string, any, error) {
 			command("Treat them as delivered", "releaseAsDelivered", l.Name).dangerous().
 				asking("Treat every item now at the source as delivered? They are not sent, and those that the location would remove are suspended."),
 		}
-		if v.Release != nil && v.Release.Restored {
-			check := command("Check and send them", "releaseLocation", l.Name).with(struct{}{}).
-				asking("Send the items that arrived after the restore, and check the others at their destinations first?")
-			v.ReleaseActions = append([]action{check}, v.ReleaseActions...)
-		}
 	}
 	return l.Name, v, nil
 }

@@ -19,6 +19,7 @@ const fill = (text, values, escape = String) => text.replace(/\{(\w+)\}/g, (_, n
 // converters turn a field's text into the JSON value that its data-type asks for.
 const converters = {
   number: Number,
+  endOfMinute: (text) => new Date(`${text}:59.999`).toISOString(),
   list: (text) => text.split(",").map((item) => item.trim()).filter(Boolean),
   base64: (text) => btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("")),
 };
