@@ -464,6 +464,10 @@ func (h *history) maySuspend(in *input, since time.Time) bool {
 	if in.restored && h.restoredAt.After(since) && h.deployment()["counters"] != nil {
 		return true // its number may be lost
 	}
+	overwrites := func(t target) bool { return onConflict(t.port) == "replace" && t.port["batch"] == nil }
+	if in.restored && h.restoredAt.After(since) && h.anyTarget(in, overwrites) {
+		return true // it could replace a newer file
+	}
 	repeats := len(h.namesakes(in)) > 0 || slices.ContainsFunc(plans, plan.retakes)
 	return h.anyTarget(in, func(t target) bool {
 		place := text(t.port, "at")

@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -144,10 +143,8 @@ func (h *history) whyNoRestoredCopy(in *input, place string, suspendsInDoubt, fi
 		}
 	}
 	reports := slices.DeleteFunc(slices.Clone(h.events), func(e api.Event) bool { return e.Kind != possibleDuplicate })
-	// A port that has sent an input to a queue again has reported it. The next port gets a new message.
-	requeued := h.currentPlan(in).queued() && slices.ContainsFunc(reports, func(e api.Event) bool { return strings.Contains(e.Text, stemOf(in.name)) })
 	switch {
-	case suspendsInDoubt && !in.resumed && !requeued:
+	case suspendsInDoubt && !in.resumed:
 		return "after a restore, despite in_doubt: suspend"
 	case final && (h.reports(possibleDuplicate, in) < max(parts, 1) || len(reports) < messages):
 		return "after a restore, without a " + possibleDuplicate + " event"

@@ -120,7 +120,7 @@ receive_locations:
   in: {adapter: file, endpoint: {directory: DIR/in, stable_for: 0s}, schedule: {every: 100ms}, to: [call]}
 send_ports:
   call: {adapter: http, endpoint: {url: "URL"}, response_to: [out]}
-  out: {adapter: file, endpoint: {directory: DIR/out, name: result, latest_only: true}}
+  out: {adapter: file, endpoint: {directory: DIR/out, name: result, if_exists: fail}}
 `
 
 func TestRestoredChainContinuesFromItsStoredResponse(t *testing.T) {
@@ -147,5 +147,43 @@ func TestRestoredChainContinuesFromItsStoredResponse(t *testing.T) {
 	in.has()
 	if n := calls.Load(); n != 1 {
 		t.Errorf("the service got %d calls, want 1", n)
+	}
+}
+
+const queueToReplacedFile = `
+receive_locations:
+  in: {adapter: file, endpoint: {directory: DIR/in, stable_for: 0s, after_delivery: keep}, schedule: {every: 100ms}, to: [enqueue]}
+  reader: {adapter: queue, endpoint: {broker: "embedded:", queue: prices}, to: [out]}
+send_ports:
+  enqueue: {adapter: queue, endpoint: {broker: "embedded:", queue: prices}}
+  out: {adapter: file, endpoint: {directory: DIR/out, name: "{{filename}}", if_exists: replace}}
+`
+
+func TestRestoreOverwritesNoNewerFile(t *testing.T) {
+	t.Parallel()
+	m := startQueueMachine(t)
+	in, out := m.folder("in"), m.folder("out")
+	m.deploy(queueToReplacedFile)
+	m.Run("port", "stop", "out")
+	in.put("queued")
+	m.AwaitOutput("send port out", "location", "show", "reader")
+	m.Run("backup", "edi.age")
+	m.Run("port", "start", "out")
+	in.put("kept")
+	out.has("kept", "queued")
+	m.loseDisk()
+	locations := map[string]string{"queued": "reader", "kept": "in"}
+	for name := range locations {
+		m.noError(os.WriteFile(filepath.Join(out.dir, name), []byte("newer"), 0o600))
+	}
+
+	m.restoreAndStart()
+	m.AwaitSuccess("port", "start", "out")
+	m.Run("location", "release", "--all")
+	for name, location := range locations {
+		m.AwaitOutput("overwrite a newer file", "message", "list", "--state", "suspended", "--location", location, "-o", "json")
+		if got := m.readFile("out/" + name); got != "newer" {
+			t.Errorf("%s was overwritten with %q", name, got)
+		}
 	}
 }

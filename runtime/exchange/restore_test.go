@@ -14,7 +14,7 @@ func restoredWorld(t *testing.T, ports map[string]PortPolicy) *world {
 	w := newWorld(t)
 	w.items["one"], w.settleFails = "a,b,c", true
 	w.probeByContent()
-	w.useSteps(func(l *Location) { l.Ordered, l.Hold = true, true }, splitting(","))
+	w.useSteps(func(l *Location) { l.Ordered, l.Hold, l.RestoredAt = true, true, time.Now() }, splitting(","))
 	w.term(0, ports)
 	f := w.machine.State().GetLocations()["in"].GetFates()["one"]
 	d := f.Details()
@@ -65,4 +65,33 @@ func TestProbeOfANewIDProvesNothingAfterRestore(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestHarmfulRepeatIsSuspendedAfterRestore(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		ports := map[string]PortPolicy{"out": {RestoreRisk: func() (string, bool) { return "it could overwrite", false }}}
+		w := newWorld(t)
+		w.items["one"] = "a,b"
+		w.probe = func(string, *Message) adapterpb.Arrival { return adapterpb.Arrival_ARRIVAL_UNKNOWN }
+		w.useSteps(func(l *Location) { l.RestoredAt, l.DoubtUntil, l.Ordered, l.Hold = time.Now(), time.Now(), true, true }, splitting(","))
+		w.term(0, ports)
+		w.wantSuspended("it could overwrite")
+		w.want("before the resume", "out")
+		w.resume("")
+		w.term(0, ports)
+		w.want("after the resume", "out", "a", "b")
+	})
+}
+
+// A restored queue has forgotten the IDs of the messages that passed through it after the backup.
+func TestRepeatToARestoredQueueIsReported(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		ports := map[string]PortPolicy{"out": {RestoreRisk: func() (string, bool) { return "", true }}}
+		w := restoredWorld(t, ports)
+		w.probe = func(string, *Message) adapterpb.Arrival { return adapterpb.Arrival_ARRIVAL_REPEATABLE }
+		w.term(0, ports)
+		if n := w.events("possible-duplicate"); n != 3 {
+			t.Errorf("%d notices, want 3", n)
+		}
+	})
 }

@@ -26,6 +26,10 @@ type Roles struct {
 	// latestOnly is the property that confirms the default of latestOnlyPolicy, which is to overwrite.
 	latestOnly       string
 	latestOnlyPolicy string
+
+	// fileName is the property that names the overwritten file.
+	fileName        string
+	defaultFileName string
 }
 
 // Parse reads the roles from a JSON Schema. An invalid schema declares nothing.
@@ -58,7 +62,11 @@ func Of(schema map[string]any) Roles {
 			r.replaceValue = value
 		}
 		rule, _ := keywords[protocol.LatestOnlyKeyword].(string)
-		_, condition, _ := strings.Cut(rule, " ")
+		fileName, condition, _ := strings.Cut(rule, " ")
+		if declared, ok := properties[fileName].(map[string]any); ok {
+			r.fileName = fileName
+			r.defaultFileName, _ = declared["default"].(string)
+		}
 		policy, overwrites, _ := strings.Cut(condition, "=")
 		if declared, _ := properties[policy].(map[string]any); declared["default"] == overwrites {
 			r.latestOnly = name
@@ -87,4 +95,12 @@ func (r Roles) Replaces(endpoint map[string]any) bool {
 		r = undeclared
 	}
 	return endpoint[r.replaceProperty] == r.replaceValue
+}
+
+// ReplacedName reports whether a send port overwrites existing files, even if only by default. It also
+// returns the template of their names, or "" if the adapter does not declare it.
+func (r Roles) ReplacedName(endpoint map[string]any) (template string, replaces bool) {
+	template, _ = endpoint[r.fileName].(string)
+	byDefault := r.latestOnlyPolicy != "" && endpoint[r.latestOnlyPolicy] == nil
+	return cmp.Or(template, r.defaultFileName), byDefault || r.Replaces(endpoint)
 }

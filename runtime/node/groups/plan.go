@@ -16,10 +16,12 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/internal/restorerisk"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/renewal"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
+	"github.com/fairlead-io/fairlead/runtime/node/queues"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
@@ -96,6 +98,9 @@ func (gs *Groups) planFor(group string, running chosenBinaries) *plan {
 	end() // planning does not run the adapters
 	node.Schemas = adapters.Adapters
 	p, err := planning.Of(group, facts, newest, node)
+	addRestoreRisks(p.Ports, func() *restorerisk.Flows {
+		return restorerisk.New(newest.Deployment, node.Schemas, queues.Uses(newest.Deployment, binaries.Lookup))
+	})
 	if err != nil { // the plan is empty in that case
 		gs.cfg.Log.Error("the deployment's routes need a newer version of Fairlead on this node", "deployment", p.Version, "error", err)
 	}

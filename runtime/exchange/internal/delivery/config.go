@@ -63,6 +63,8 @@ type Settings struct {
 	HoldFor []string
 	// StoresFirst means that requests are answered as soon as they are stored.
 	StoresFirst bool
+	// Restored means that the cluster was restored from a backup.
+	Restored bool
 }
 
 // Fates stores the fates of a location's record.

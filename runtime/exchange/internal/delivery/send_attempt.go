@@ -100,6 +100,9 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 	}
 	s.doubt = doubt{open: inDoubt, inherited: inDoubt, permitted: s.progress == pb.Progress_RESUMED, repeat: f.repeatsOriginal(port)}
 	s.doubt.lostID = inDoubt && s.receipt == "" && f.fate.hasLostID()
+	if inDoubt {
+		s.doubt.harm, s.doubt.rolledBack = f.restoreRisk(port)
+	}
 	s.tried = s.tried || inDoubt
 	if s.tried && s.progress == pb.Progress_UNSENT {
 		s.stray = inheritedStray

@@ -26,6 +26,9 @@ type doubt struct {
 	harmless bool
 	// lostID means that the attempt had another message ID; see send_gap.go.
 	lostID bool
+	// harm and rolledBack are the port's RestoreRisk, if the doubt comes from a restore.
+	harm       string
+	rolledBack bool
 	// reported means that the possible duplicate has been reported.
 	reported bool
 	// redelivered means that the message is being resent although it may have arrived.
@@ -45,7 +48,9 @@ func (d *doubt) raise() {
 
 // suspends reports whether to suspend the message when the port cannot determine whether it
 // arrived.
-func (d *doubt) suspends(policy ports.Policy) bool { return policy.SuspendInDoubt && !d.permitted }
+func (d *doubt) suspends(policy ports.Policy) bool {
+	return (policy.SuspendInDoubt || d.harm != "") && !d.permitted
+}
 
 func (s *portSend) mayHaveArrived() bool { return s.doubt.open && !s.doubt.absent }
 
@@ -91,12 +96,16 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 		return arrived, nil
 	case s.doubt.suspends(policy):
 		reason := fmt.Sprintf("send port %q: the message may have arrived, but the adapter cannot confirm it, and in_doubt is suspend", s.port)
+		if s.doubt.harm != "" {
+			reason = fmt.Sprintf("send port %q: the message may have been delivered before the restore, and %s; "+
+				"check the destination, then discard the message, or resume it to send it", s.port, s.doubt.harm)
+		}
 		return false, &suspension{code: reasons.InDoubt, port: s.port, reason: reason, final: true}
 	case s.doubt.reported:
 		return false, nil
 	}
 	s.doubt.reported = true
-	s.doubt.lostID = false // further probes are about this cluster's attempts
+	s.doubt.leaveGap()
 	return false, s.reportDuplicate(ctx, "an earlier attempt may have arrived; sending the message again")
 }
 
@@ -111,9 +120,11 @@ func (s *portSend) recordProbeResult(arrived bool, policy ports.Policy) {
 		return
 	case s.doubt.absent:
 		text = "no earlier attempt arrived; sending"
+	case s.doubt.suspends(policy) && s.doubt.harm != "":
+		text = "cannot determine whether the message arrived before the restore; suspending"
 	case s.doubt.suspends(policy):
 		text = "cannot determine whether an earlier attempt arrived; suspending (in_doubt: suspend)"
-	case policy.SuspendInDoubt:
+	case policy.SuspendInDoubt, s.doubt.harm != "":
 		text = "cannot determine whether an earlier attempt arrived; sending again because an operator resumed the message"
 	}
 	s.journal.addEvent(Event{Kind: "asked", Port: s.port, Text: text})

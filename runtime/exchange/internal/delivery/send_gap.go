@@ -71,8 +71,29 @@ func (s *portSend) probeID(ctx context.Context) string {
 	return items.ArrivalID(s.fate.store.Record, item)
 }
 
+// restoreRisk returns a port's RestoreRisk if a restore has put the message in doubt.
+func (f *fanOut) restoreRisk(port string) (harm string, rolledBack bool) {
+	if !f.cfg.Restored || f.fate.gap() == pb.FateDetails_NONE {
+		return "", false
+	}
+	if risk := f.ports.Policy(port).RestoreRisk; risk != nil {
+		return risk()
+	}
+	return "", false
+}
+
+// leaveGap notes that further probes are about this cluster's attempts.
+func (d *doubt) leaveGap() {
+	d.lostID = false
+	d.harm = ""
+	d.rolledBack = false
+}
+
 // isSafeToRepeat reports whether a probe's result rules out a duplicate.
 func (d *doubt) isSafeToRepeat(arrival adapterpb.Arrival, lookup bool) bool {
+	if d.harm != "" || d.rolledBack { // the evidence of a delivery may be overwritten or lost
+		return false
+	}
 	repeatable := arrival == adapterpb.Arrival_ARRIVAL_REPEATABLE
 	if d.lostID {
 		return repeatable && lookup // see reportRepeatedCall

@@ -32,6 +32,9 @@ type Policy struct {
 	// SuspendInDoubt suspends a message instead of resending it if the adapter cannot determine
 	// whether it arrived.
 	SuspendInDoubt bool
+	// RestoreRisk returns why the port must not repeat a message that a restore has left in doubt, or "".
+	// rolledBack means that the destination was restored too. RestoreRisk may be nil.
+	RestoreRisk func() (harm string, rolledBack bool) `json:"-"`
 	// HasRate means that the port limits its sends per second.
 	HasRate bool `json:"-"`
 	// Replaces has no effect.
