@@ -74,6 +74,7 @@ func (r *run) put(e event) error {
 		number := len(r.inputs) + 1 + i
 		extension := []string{".csv", ".xml"}[i%2]
 		in := &input{number: number, source: e.At, size: e.Size, hl7: e.HL7, name: fmt.Sprintf("u%05d%s", number, extension)}
+		in.afterRestore = !r.restoredAt.IsZero()
 		if half := (e.Count + 1) / 2; e.Pairs {
 			in.name = fmt.Sprintf("u%05d%s", len(r.inputs)+1+i%half, []string{".csv", ".xml"}[i/half])
 		}

@@ -60,6 +60,8 @@ type input struct {
 	growing bool
 	// restored: it was at its source during a restore, or the backup may have it in a queue.
 	restored bool
+	// afterRestore: it arrived after the old cluster had stopped.
+	afterRestore bool
 
 	// first is the oldest deployment that can have picked up the input. seen is the newest one
 	// under which it was seen at its source, and stayed is the oldest one that can still have

@@ -209,6 +209,9 @@ func (f *folder) put(inputs []*input, doneFiles bool) error {
 		}
 		name := filepath.Join(in.folder, in.name)
 		file, modified := filepath.Join(next, name), firstModified.Add(time.Duration(in.number)*7*time.Second)
+		if in.afterRestore { // a backdated file would be in doubt
+			modified = time.Now().Truncate(time.Second).Add(time.Duration(in.number) * time.Second)
+		}
 		err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, data, 0o600), os.Chtimes(file, modified, modified))
 		data = data[:0]
 		if names = append(names, name); doneFiles {
