@@ -12790,7 +12790,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*FateChange_Locking)(nil),
 		(*FateChange_Draw)(nil),
 	}
-	file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66].OneofWrappers = []any{}
+	file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
