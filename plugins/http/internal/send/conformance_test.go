@@ -27,6 +27,7 @@ func testConformance(t *testing.T, squid string) {
 			proxy := adaptertest.NewProxy(t, cmp.Or(squid, s.Listener.Addr().String()))
 			properties := settings("http://"+proxy.Addr+"/orders", "idempotent", true)
 			if squid != "" {
+				s.Config.SetKeepAlivesEnabled(false) // Squid's idle connections would outlive the adapter
 				properties = settings(s.URL+"/orders", "idempotent", true, "proxy", "http://"+proxy.Addr)
 			}
 			return adaptertest.SinkFixture{
