@@ -35,7 +35,7 @@ var ways = []stall{
 	{"a pattern that matches nothing", func(p *site, f string) {
 		p.deploy(f)
 		p.put(f + "/in/a.txt")
-	}, `location in has received nothing`, func(p *site, f string) { p.deploy(f, "*.edi", "*.txt") }},
+	}, `it skips 1 item, such as a.txt, because of pattern "*.edi"`, func(p *site, f string) { p.deploy(f, "*.edi", "*.txt") }},
 
 	{"nothing comes", func(p *site, f string) { p.deploy(f, "to: [out]", "to: [out]\n    expect: [{every: 4s}]") },
 		"expected items are overdue", func(p *site, f string) {
