@@ -114,6 +114,9 @@ func (a *application) put(it *item, changes ...func(*item)) {
 		}
 	}
 	it.extraCalls = a.mishap.extraCalls
+	if slices.ContainsFunc(a.ports, isLookup) {
+		it.extraCalls += a.mishap.extraLookups
+	}
 	for _, change := range changes {
 		change(it)
 	}

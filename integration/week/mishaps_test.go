@@ -27,6 +27,8 @@ type mishap struct {
 
 	// extraCalls is how often an HTTP request may be repeated.
 	extraCalls int
+	// extraLookups applies only to lookups, which each new owner asks again.
+	extraLookups int
 	// inDoubt selects the ports that may deliver a duplicate if they report it.
 	inDoubt func(*endpoint) bool
 	// suspends means that the operator must expect suspended messages, and can discard them.
@@ -41,7 +43,7 @@ var mishaps = []mishap{
 	{name: "slow-port", run: slowDownPorts, applies: has(canSlowDown)},
 	{name: "mailbox-reader", run: readWaitingMail, applies: has(func(e *endpoint) bool { return e.readMail != nil })},
 	{name: "password", run: changePasswords, applies: has(func(e *endpoint) bool { return e.changePassword != nil })},
-	{name: "drain", runCluster: drainNodes},
+	{name: "drain", runCluster: drainNodes, extraLookups: nodes},
 	{name: "kill", runCluster: killNodes, extraCalls: nodes, inDoubt: func(e *endpoint) bool { return e.atLeastOnce }},
 	{name: "restore", runCluster: restoreBackup, extraCalls: 1, inDoubt: func(*endpoint) bool { return true }, suspends: true},
 }
@@ -50,6 +52,7 @@ func has(matches func(*endpoint) bool) func(*application) bool {
 	return func(a *application) bool { return slices.ContainsFunc(a.endpoints(), matches) }
 }
 
+func isLookup(e *endpoint) bool    { return e.isPort && e.Properties["method"] == "GET" }
 func canFail(e *endpoint) bool     { return e.isPort && e.setDown != nil }
 func canSlowDown(e *endpoint) bool { return e.isPort && e.proxy != nil }
 
