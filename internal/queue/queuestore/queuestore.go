@@ -1,6 +1,6 @@
 // Package queuestore defines how embedded queues are laid out in JetStream, and what a token may
 // do with them. The node and the queue server share it. Adapters that use the embedded queue
-// server follow the same layout, which docs/reference/queues.md describes.
+// server follow the same layout, which docs/how-to/queues.md describes.
 package queuestore
 
 import (
