@@ -7,6 +7,13 @@
 // The file system must honor fsync. File systems have no lock that all readers and writers
 // respect, so receive locations need a clustered host to ensure that only one node reads a
 // directory.
+//
+// Concurrent sends share their syncs, except for files of 1 MiB or more. A streamed file shares its
+// blocks with the spool if both are on one XFS or Btrfs file system. Elsewhere on ext4 and XFS it is
+// written with O_DIRECT, so its first reader reads from disk.
+//
+// On a share that has neither an exclusive rename nor hard links, a lock file keeps Fairlead's own
+// files from colliding. A lock that a crash leaves behind delays its name for up to five minutes.
 package main
 
 import (

@@ -4,6 +4,10 @@
 // none. The adapter distinguishes permanent from temporary rejections, and every wait for the
 // server has a timeout. The runtime decides when to retry. The adapter does not receive and does
 // no MX lookups: it submits all emails to one relay.
+//
+// A problem with the server or account pauses the port, even if its code is 5xx. So does a refusal to
+// relay, if the recipients are fixed or the port could log in but has no user. A failed lookup (4.3.0)
+// of an address that comes from the message delays only that message.
 package main
 
 import (

@@ -1,7 +1,3 @@
-// Package ledger is the cluster's replicated state: deployments, nodes, ownership and the
-// fates of items. It guarantees that a committed command stays committed and is applied in
-// the same order on every node. [Machine] defines the commands; [Ledger] replicates them
-// with hashicorp/raft. Callers decide who proposes which command, and when.
 package ledger
 
 import (

@@ -99,4 +99,19 @@
 //
 // The argument cannot rule out one late effect: an operation that had already left a process
 // before the process was frozen. See docs/reference/delivery.md for how that case is handled.
+//
+// # Availability
+//
+//   - In every profile, a lease lasts at least five Raft heartbeats.
+//   - Placement considers only nodes that have renewed under the current leader, to skip those that
+//     died with the old one. A takeover cannot wait for renewals, so a new leader also accepts any
+//     node that responds to Raft.
+//   - Every possible owner checks a host's dependencies all the time. Trying each node in turn would
+//     slow takeovers, and a shared server's outage would exhaust the failover limit.
+//   - A warm standby is launched but not configured. That saves the launch time during a takeover,
+//     and without endpoints it cannot act early.
+//   - A node whose processes have waited 15 seconds to start is overloaded. It is quarantined, and
+//     gradually hands the waiting groups to other nodes.
+//   - Quarantine and failover limits never cause an outage. A flapping node still gets groups that no
+//     other node can take, and a host with only one possible owner is retried there with backoff.
 package ownership

@@ -1,24 +1,3 @@
-// Package flatschema converts BizTalk flat-file schemas to a layout and the steps that use it.
-//
-// Save [Conversion.Layout] as [Source.LayoutFile], and add each of [Conversion.Steps] with that
-// file under its files. For a disassembler, the steps are:
-//
-//	# Only with a header or trailer, or if a file can hold several documents.
-//	- step: split
-//	  files: [orders.yaml]
-//	  with: {format: flat, layout: orders.yaml, path: Order, encoding: windows-1252}
-//	- step: convert
-//	  files: [orders.yaml]
-//	  with: {from: flat, to: xml, layout: orders.yaml, encoding: windows-1252}
-//
-// For an assembler:
-//
-//	# With a header or trailer, the layout supplies them.
-//	- step: convert
-//	  files: [orders.yaml]
-//	  with: {from: xml, to: flat, layout: orders.yaml, output_encoding: windows-1252}
-//
-// The layouts for the two directions differ, so give them different file names.
 package flatschema
 
 import (

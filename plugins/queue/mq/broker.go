@@ -1,8 +1,3 @@
-// Package mq implements the protocol-independent part of the queue adapter.
-//
-// The package decides when a message is removed from its queue, how messages are identified, where
-// suspended messages are stored and how they are resumed, and which errors prove that a message has
-// not arrived. A driver implements [Broker] for one protocol.
 package mq
 
 import (

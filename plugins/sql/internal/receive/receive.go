@@ -1,22 +1,3 @@
-// Package receive is the receiving side of the sql adapter. It has three sources, which differ in
-// how they remember that a row was delivered:
-//
-//   - marked runs the after statement;
-//   - cursor saves a position in the ledger;
-//   - procedure commits the transaction that consumed the row.
-//
-// None of them does so before the runtime has taken responsibility for the message. They keep
-// these invariants:
-//
-//   - A message's content, properties and digest come from one read of its row.
-//   - The after statement follows a comparison with the delivered version, and the row cannot change in
-//     between. A difference is delivered or reported, and never destroyed; see checkVersion.
-//   - Once a commit has consumed a row, the same key is a new message. If the confirmation of that
-//     commit is lost and cannot be looked up, an identical row counts as the delivered one, which is reported.
-//   - A cursor passes a row only if the row is settled or listed in the position. A row that appears
-//     within the position's trail is delivered or reported.
-//   - Item keys and the fields of a position keep their released meaning, so that a location can move
-//     between releases during an upgrade.
 package receive
 
 import (
