@@ -6,39 +6,122 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v3"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
-var (
-	hostsKey     = regexp.MustCompile(`(?m)^hosts:`)
-	locationsKey = regexp.MustCompile(`(?m)^receive_locations:`)
-	portsKey     = regexp.MustCompile(`(?m)^send_ports:`)
-	hereDocument = regexp.MustCompile(`(?s)\.yaml <<'END'\n(.*?\n)END\n`)
-)
+var hereDocument = regexp.MustCompile(`(?s)\.yaml <<'END'\n(.*?\n)END\n`)
 
-// deployment returns the block's deployment if it is a complete one, with send ports, and with
-// hosts unless it uses the default one.
-func (b block) deployment() (string, bool) {
-	code := b.code
-	if match := hereDocument.FindStringSubmatch(code); match != nil {
-		code = match[1]
-	} else if b.language != "yaml" {
-		return "", false
+// yaml returns the YAML that a block shows or writes to a file, or "".
+func (b block) yaml() string {
+	if match := hereDocument.FindStringSubmatch(b.code); match != nil {
+		return match[1]
 	}
-	if locationsKey.MatchString(code) && !hostsKey.MatchString(code) && !strings.Contains(code, "host:") && strings.Count(code, "adapter:") > 1 {
-		if !strings.Contains(code, "base_directory:") {
-			code += "base_directory: /srv/example\n" // as fairlead dev would
-		}
-		return code, portsKey.MatchString(code)
+	if b.language == "yaml" {
+		return b.code
 	}
-	return code, hostsKey.MatchString(code) && portsKey.MatchString(code)
+	return ""
 }
 
-// Every complete deployment must validate, and those in the README, the tutorial and the recipes
-// must do so without warnings.
+// An example is a YAML mapping from a page.
+type example map[string]any
+
+func (e example) section(key string) example {
+	section, _ := e[key].(map[string]any)
+	return section
+}
+
+func (e example) endpoints() []example {
+	var all []example
+	for _, key := range []string{"receive_locations", "send_ports"} {
+		for name := range e.section(key) {
+			all = append(all, e.section(key).section(name))
+		}
+	}
+	return all
+}
+
+// isDeployment reports whether the example has endpoints, and shows each of them in full.
+func (e example) isDeployment() bool {
+	abridged := func(endpoint example) bool { return endpoint["adapter"] == nil }
+	return len(e.endpoints()) > 0 && !slices.ContainsFunc(e.endpoints(), abridged)
+}
+
+func (e example) isNodeFile() bool {
+	return e.section("cluster") != nil
+}
+
+// supplyOmitted adds the hosts and send ports that a deployment only names, and reports whether it added any.
+func (e example) supplyOmitted() (added bool) {
+	mayOmit := map[string]bool{
+		"hosts":      e["hosts"] == nil,
+		"send_ports": e["send_ports"] == nil || e["receive_locations"] == nil,
+	}
+	supply := func(key, name string, value example) {
+		if !mayOmit[key] || e.section(key)[name] != nil {
+			return
+		}
+		if e[key] == nil {
+			e[key] = map[string]any{}
+		}
+		e.section(key)[name] = value
+		added = true
+	}
+	senders := e.endpoints()
+	routes, _ := e["routes"].([]any)
+	for _, route := range routes {
+		fields, _ := route.(map[string]any)
+		senders = append(senders, fields)
+	}
+	port := example{"adapter": "discard"}
+	for _, sender := range senders {
+		if host, ok := sender["host"].(string); ok {
+			supply("hosts", host, example{"clustered": true})
+			port["host"] = host
+		}
+		for _, key := range []string{"to", "response_to"} {
+			names, _ := sender[key].([]any)
+			for _, name := range names {
+				supply("send_ports", fmt.Sprint(name), port)
+			}
+		}
+	}
+	return added
+}
+
+// configuration returns the block as a file to validate, or "" if it is neither a deployment nor a
+// node file. Unless it must be complete, a deployment may omit its hosts, and show only its locations or only its ports.
+func (b block) configuration(mustBeComplete bool) (string, error) {
+	code := b.yaml()
+	var document any
+	if err := yaml.Unmarshal([]byte(code), &document); err != nil {
+		return "", err
+	}
+	fields, _ := document.(map[string]any)
+	e := example(fields)
+	if e.isNodeFile() {
+		return code, nil
+	}
+	if !e.isDeployment() {
+		return "", nil
+	}
+	if !mustBeComplete && e.supplyOmitted() {
+		completed, err := yaml.Marshal(e)
+		return string(completed), err
+	}
+	if e["hosts"] == nil && e["base_directory"] == nil {
+		code += "base_directory: /srv/example\n" // as fairlead dev would
+	}
+	return code, nil
+}
+
+// Every YAML block must parse, and every deployment and node file must validate. Those in the README,
+// the tutorial and the recipes must be complete, and cause no warnings.
 func TestExampleDeploymentsValidate(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -49,13 +132,16 @@ func TestExampleDeploymentsValidate(t *testing.T) {
 			strings.HasPrefix(p.path, "docs/recipes/") && p.path != "docs/recipes/README.md"
 		before := len(files)
 		for _, b := range p.blocks {
-			deployment, ok := b.deployment()
-			if !ok {
+			content, err := b.configuration(showcase)
+			if err != nil {
+				t.Errorf("%s:%d: %v", p.path, b.line, err)
+			}
+			if content == "" {
 				continue
 			}
-			// The name and the padding make errors point to the line in the page.
+			// The name and the padding make errors point to the line in the page, unless the example was completed.
 			file := fmt.Sprintf("%s.%d.yaml", strings.ReplaceAll(p.path, "/", "_"), b.line)
-			if err := os.WriteFile(filepath.Join(dir, file), []byte(strings.Repeat("\n", b.line)+deployment), 0o600); err != nil {
+			if err := os.WriteFile(filepath.Join(dir, file), []byte(strings.Repeat("\n", b.line)+content), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			files, strict[file] = append(files, file), showcase
