@@ -1,5 +1,3 @@
-// Package objects implements receive locations and send ports for object storage. An adapter
-// implements [Store] for its service. docs/reference/objects.md has the safety argument.
 package objects
 
 import (

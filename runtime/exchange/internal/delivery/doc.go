@@ -76,6 +76,10 @@
 // own, and a shared marker is no evidence after a restore. The content of a claim check is not
 // staged, because no consumer reads it before its claim arrives.
 //
+// Temporary files can outlive their message if the host moves before a postponed cleanup, or the port's
+// destination changes. An interrupted upload remains if its message is discarded, its port has a rate,
+// or its directory cannot be listed. So does that of a request that is refused after the adapter died.
+//
 // # Crashes at a pushed source
 //
 // An adapter reads a message of up to 64 KiB before it offers it, so no message explains the first
