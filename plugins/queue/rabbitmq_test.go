@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -84,13 +83,24 @@ func (r *rabbit) put(t testing.TB, queue string, m amqp.Publishing) {
 // put10 is like put, but uses AMQP 1.0, whose headers the broker treats differently.
 func (r *rabbit) put10(t testing.TB, queue string, m *amqp10.Message) {
 	t.Helper()
-	err := r.send10(t, queue, m)
-	if e, ok := errors.AsType[*amqp10.Error](err); ok && r.version == 3 && e.Condition == amqp10.ErrCondInternalError {
-		err = r.send10(t, queue, m) // this version's plugin sometimes crashes a new session under load
-	}
-	if err != nil {
+	if r.version == 3 {
+		r.put(t, queue, r.convert10(t, m))
+	} else if err := r.send10(t, queue, m); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// convert10 returns a message as the AMQP 1.0 plugin of version 3 stores it. Under load, the plugin can
+// crash a session before or after it has queued the message. So a repeat must go to a scratch queue.
+func (r *rabbit) convert10(t testing.TB, m *amqp10.Message) amqp.Publishing {
+	t.Helper()
+	scratch := r.queue(t, nil)
+	await.Success(t, queuetest.WaitTimeout, func() error { return r.send10(t, scratch, m) })
+	d := r.messages(t, scratch)[0]
+	if _, err := r.channel(t).QueueDelete(scratch, false, false, false); err != nil {
+		t.Fatal(err)
+	}
+	return amqp.Publishing{MessageId: d.MessageId, Type: d.Type, Priority: d.Priority, Headers: d.Headers, Body: d.Body}
 }
 
 func (r *rabbit) send10(t testing.TB, queue string, m *amqp10.Message) error {
