@@ -47,7 +47,7 @@ type properties struct {
 
 	SOAP        soapVersion `json:"soap,omitempty" jsonschema_description:"SOAP version, 1.1 or 1.2. The message must be a complete envelope. Sets the SOAP headers and recognizes faults."`
 	SOAPAction  string      `json:"soap_action,omitempty" jsonschema:"example=urn:acme:orders/{{custom.operation}}" jsonschema_description:"SOAP action, without quotes. May contain placeholders. Default: the action of the request that the message came from, if any."`
-	RetryFaults bool        `json:"retry_faults,omitempty" jsonschema_description:"Retry a Server or Receiver fault that has a detail, instead of treating it as a refusal. Set it if the service reports temporary errors in this way."`
+	RetryFaults bool        `json:"retry_faults" defaults:"0.6=false" jsonschema:"default=true" jsonschema_description:"With soap: retry a Server or Receiver fault that has a detail, instead of treating it as a refusal. Set it if the service reports temporary errors in this way."`
 
 	Connection
 }
@@ -89,9 +89,6 @@ func (p properties) Validate() error {
 	}
 	if p.SOAP == "" && p.SOAPAction != "" {
 		errs = append(errs, sdk.PropertyErrorf("soap_action", "has no effect without soap; set soap to 1.1 or 1.2"))
-	}
-	if p.SOAP == "" && p.RetryFaults {
-		errs = append(errs, sdk.PropertyErrorf("retry_faults", "has no effect without soap; set soap to 1.1 or 1.2"))
 	}
 	if p.SOAP != "" && p.Method != "POST" {
 		errs = append(errs, sdk.PropertyErrorf("method", "must be POST with soap"))
