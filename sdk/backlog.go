@@ -74,5 +74,8 @@ func (l *pushed) count(ctx context.Context, counter BacklogCounter) (b Backlog, 
 		b, err = counter.Backlog(ctx)
 		return err
 	})
+	if b.OnlyUnfetched { // neither the broker nor the runtime counts what is fetched but not yet offered
+		b.Count += l.awaitingSlot.Load()
+	}
 	return b, err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -46,6 +47,42 @@ func TestBacklogIsReportedWhenItChanges(t *testing.T) {
 		}
 		if want := []int64{0, 7, -1, 3}; !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
+		}
+		r.end()
+	})
+}
+
+// prefetchingSource fetches three messages, and leaves ten at its broker.
+type prefetchingSource struct{}
+
+func (prefetchingSource) Close() error { return nil }
+
+func (prefetchingSource) Run(ctx context.Context, deliver Deliver) error {
+	var deliveries sync.WaitGroup
+	for _, key := range []string{"a", "b", "c"} {
+		deliveries.Go(func() {
+			_, _ = deliver(ctx, Delivery{
+				Item:   Item{Key: key, Size: -1},
+				Open:   func(context.Context) (*Content, error) { return nil, errors.ErrUnsupported },
+				Settle: func(context.Context, Verdict) error { return nil },
+			})
+		})
+	}
+	deliveries.Wait()
+	return ctx.Err()
+}
+
+func (prefetchingSource) Backlog(context.Context) (Backlog, error) {
+	return Backlog{Count: 10, OnlyUnfetched: true}, nil
+}
+
+func TestBacklogIncludesWhatIsFetchedButNotOffered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newSide(t, Adapter{Receive: Pushed(func(context.Context, struct{}, Env) (PushedSource, error) { return prefetchingSource{}, nil })}, 1, "in")
+		r.lease(time.Hour)
+		time.Sleep(idleCountInterval)
+		if got := all(r, (*adapterpb.FromAdapter).GetBacklog); len(got) != 1 || got[0].GetCount() != 12 {
+			t.Errorf("got %v, want a count of 12 beside the one offer", got)
 		}
 		r.end()
 	})

@@ -29,6 +29,8 @@ type pushed struct {
 	recallSlots *semaphore.Weighted
 	// deliveries tracks deliveries across all calls to Run.
 	deliveries sync.WaitGroup
+	// awaitingSlot counts the items that the source has fetched, and the window has no room for.
+	awaitingSlot atomic.Int64
 
 	mu sync.Mutex
 	// held maps keys to the deliveries offered to the runtime.

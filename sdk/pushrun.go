@@ -137,7 +137,9 @@ func (r *pushRun) deliver(ctx context.Context, d Delivery) (Verdict, error) {
 	if err := d.check(); err != nil {
 		return 0, err
 	}
+	r.l.awaitingSlot.Add(1)
 	release, err := r.slot(ctx, d.request)
+	r.l.awaitingSlot.Add(-1)
 	if err != nil {
 		return 0, err
 	}
