@@ -62,7 +62,7 @@ func newCosts(b *testing.B, s *testserver.Server, c *testcluster.Cluster) costs 
 	}
 	syncs := map[string]func() int64{}
 	for role, pids := range found {
-		total, err := countSyncs(b, pids)
+		total, err := countEvents(b, pids, "syscalls/sys_enter_fsync", "syscalls/sys_enter_fdatasync", "syscalls/sys_enter_syncfs")
 		if err != nil {
 			b.Logf("syncs are not counted: %v", err)
 			syncs = nil

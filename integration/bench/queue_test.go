@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -39,7 +40,13 @@ func BenchmarkQueueToQueue(b *testing.B) {
 			b.Run(fmt.Sprintf("nodes-%d/%s", nodes, name), func(b *testing.B) {
 				q := newQueueStreams(b)
 				q.deploy(b, nodes, q.server.Address(0), settings)
-				q.compareAndVerify(b)
+				var others []contender
+				if os.Getenv("FAIRLEAD_BASELINE") != "" {
+					other := newQueueStreams(b)
+					other.deploy(b, nodes, other.server.Address(0), settings, testcluster.Baseline(b))
+					others = append(others, contender{"baseline", func() float64 { return queueRate(b, other.ours(b)) }})
+				}
+				q.compareAndVerify(b, others...)
 
 				// The proxy uses CPU, so round trips are counted in a round that is not timed.
 				q = newQueueStreams(b)
@@ -139,8 +146,7 @@ send_ports:
 }
 
 // compareAndVerify is compare with Bento, if it is configured, followed by a check of the output.
-func (q *queueBench) compareAndVerify(b *testing.B) {
-	var others []contender
+func (q *queueBench) compareAndVerify(b *testing.B, others ...contender) {
 	outputs := []string{"OUT", "PLAINOUT"}
 	if bentoProgram != "" {
 		startBentoRelay(b, q)

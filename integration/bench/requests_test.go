@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -65,12 +66,13 @@ func benchHTTPToQueue(b *testing.B, nodes int, deployment string) {
 	broker, client, requests := testserver.StartBroker(b), testhttp.NewClient(b), scaled(b, httpRequests)
 	// Go's client asks for gzip by default, and Bento would then set up a compressor for each empty response.
 	client.Transport.(*http.Transport).DisableCompression = true
-	start := func(brokerAddress string) (*testcluster.Cluster, string) {
-		c, address := testcluster.Start(b, nodes, testcluster.Adapters(b, "http", "queue")), testhttp.ListenAddress(b)
+	build := testcluster.Adapters(b, "http", "queue")
+	start := func(build testcluster.Option, brokerAddress string) (*testcluster.Cluster, string) {
+		c, address := testcluster.Start(b, nodes, build), testhttp.ListenAddress(b)
 		c.MustDeploy(b, fmt.Sprintf(deployment, "cold", address, strings.Replace(broker.Endpoint("out.x"), broker.Address(0), brokerAddress, 1)), "intake")
 		return c, "http://" + address
 	}
-	c, url := start(broker.Address(0))
+	c, url := start(build, broker.Address(0))
 	plainURL, costs := startPlainHandler(b, broker), newCosts(b, broker.Server, c)
 	var keys atomic.Int64
 	all := []contender{
@@ -81,13 +83,17 @@ func benchHTTPToQueue(b *testing.B, nodes int, deployment string) {
 		bentoURL := startBentoListener(b, broker)
 		all = append(all, contender{"bento", func() float64 { return postRound(b, client, bentoURL, &keys, http.StatusOK) }})
 	}
+	if os.Getenv("FAIRLEAD_BASELINE") != "" {
+		_, otherURL := start(testcluster.Baseline(b), broker.Address(0))
+		all = append(all, contender{"baseline", func() float64 { return postRound(b, client, otherURL, &keys, http.StatusAccepted) }})
+	}
 	sent := requests * compareRates(b, costs, "requests/s", httpRounds, all)
 	verifyStream(b, broker.Stream, len(all)*sent, []byte(httpBody))
 	costs.report(b, sent)
 
 	// The proxy uses CPU, so round trips to the broker are counted in a round that is not timed.
 	proxy := delayproxy.Start(b, delayproxy.Config{Target: broker.Address(0)})
-	_, url = start(proxy.Address)
+	_, url = start(build, proxy.Address)
 	before := proxy.RoundTrips()
 	postRound(b, client, url, &keys, http.StatusAccepted)
 	b.ReportMetric(float64(proxy.RoundTrips()-before)/float64(requests), "round-trips")

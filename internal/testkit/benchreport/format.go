@@ -59,6 +59,13 @@ func latencyCells(r row, m metrics) []string {
 	return append([]string{m.sum("ms", "median-ms"), m.sum("ms", "max-ms")}, costCells(r, m)...)
 }
 
+func floorCells(_ row, m metrics) []string {
+	return []string{
+		m.sum("msgs/s", "msgs/s"), m.sum("µs", "total-µs"),
+		m.sum("", "total-syscalls"), m.sum("", "total-switches"), m.sum("", "total-allocations"),
+	}
+}
+
 func ledgerCells(_ row, m metrics) []string {
 	return []string{m.sum("msgs/s", "msgs/s"), m.sum("µs", "µs/msg")}
 }

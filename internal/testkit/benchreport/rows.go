@@ -35,6 +35,7 @@ func sections(withBento bool) []section {
 	return []section{
 		throughput,
 		{append([]string{"Latency of a lone message", "Median", "Slowest"}, costHeader...), latencyCells, latencyRows},
+		{[]string{"Source and sink that do nothing", "Rate", "CPU", "System calls", "Context switches", "Allocations"}, floorCells, floorRows},
 		{[]string{"Ledger alone", "Limit", "Time per message"}, ledgerCells, ledgerRows},
 		{[]string{"Failover", "Median", "Slowest"}, failoverCells, failoverRows},
 	}
@@ -88,6 +89,12 @@ var latencyRows = []row{
 	{title: "Folder to SFTP, 40 ms away", benchmark: "LoneMessage/sftp-40ms"},
 	{title: "Folder to FTP, 40 ms away", benchmark: "LoneMessage/ftp-40ms"},
 	{title: "JetStream to JetStream", benchmark: "LoneMessage/jetstream"},
+}
+
+var floorRows = []row{
+	{title: "Bare gRPC between three processes", benchmark: "Floor/bare"},
+	{title: "Through a node, at least once", benchmark: "Floor/at-least-once"},
+	{title: "Through a node, exactly once", benchmark: "Floor/exactly-once"},
 }
 
 var ledgerRows = []row{

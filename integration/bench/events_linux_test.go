@@ -12,17 +12,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// countSyncs counts the calls of fsync, fdatasync and syncfs by the processes, and by any that they
-// start, until the benchmark ends. It uses the kernel's tracepoints, so it works for any program.
-func countSyncs(b *testing.B, pids []int) (total func() int64, err error) {
+// countEvents counts how often the processes, and any that they start, pass the kernel's tracepoints
+// until the benchmark ends. It works for any program.
+func countEvents(b *testing.B, pids []int, tracepoints ...string) (total func() int64, err error) {
 	var counters []int
 	b.Cleanup(func() {
 		for _, fd := range counters {
 			unix.Close(fd)
 		}
 	})
-	for _, call := range []string{"fsync", "fdatasync", "syncfs"} {
-		text, err := os.ReadFile("/sys/kernel/tracing/events/syscalls/sys_enter_" + call + "/id")
+	for _, name := range tracepoints {
+		text, err := os.ReadFile("/sys/kernel/tracing/events/" + name + "/id")
 		if err != nil {
 			return nil, fmt.Errorf("%w; run as root, with tracefs mounted", err)
 		}
@@ -47,7 +47,7 @@ func countSyncs(b *testing.B, pids []int) (total func() int64, err error) {
 		var value [8]byte
 		for _, fd := range counters {
 			if _, err := unix.Read(fd, value[:]); err != nil {
-				b.Fatalf("read a sync counter: %v", err)
+				b.Fatalf("read an event counter: %v", err)
 			}
 			sum += int64(binary.NativeEndian.Uint64(value[:]))
 		}
