@@ -20,6 +20,7 @@ func TestBrokersCountIsTheBacklogOnAnyNumberOfNodes(t *testing.T) {
 		}}}
 		starting := Report{Locations: map[string]api.LocationStatus{"in": {State: "stopped", BacklogUnknown: true}}}
 		st, _ := sharedStatus("in", map[string]Report{"a": one, "b": one, "c": one, "d": starting}, ledger.Tally{})
+		countBacklog(&st, ledger.Tally{}, time.Now())
 		markOverdueItems(&st, config.ReceiveLocation{Attention: sdk.Duration(time.Hour)}, true, time.Now())
 		if st.Undelivered != 300 || st.BacklogUnknown || !st.Left[0].Late || st.Left[1].Count != 30 {
 			t.Errorf("%+v: got %d undelivered in %+v", broker, st.Undelivered, st.Left)
@@ -44,5 +45,13 @@ func TestPortCountsTheItemsAtItsSources(t *testing.T) {
 		if got := fmt.Sprint(ports[0].Waiting, ports[1].Waiting); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
+	}
+}
+
+func TestMetricsCountTheBacklogOfAStoppedLocation(t *testing.T) {
+	own := map[string]api.LocationStatus{"in": {State: "stopped", BacklogUnknown: true}}
+	got := locationSamples(own, func(string) ledger.Tally { return ledger.Tally{Intended: 151} }, noon)[0]
+	if got.Undelivered != 151 || !got.BacklogUnknown {
+		t.Errorf("got %d undelivered (unknown: %t), want at least 151", got.Undelivered, got.BacklogUnknown)
 	}
 }

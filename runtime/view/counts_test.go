@@ -22,7 +22,7 @@ func TestMessagesOfAStoppedLocationStillWait(t *testing.T) {
 		intended, want int
 	}{{"stopped", 0, 3}, {"stopped", 50, 50}, {"outside-window", 50, 50}, {"idle", 50, 0}} {
 		st := apitypes.LocationStatus{State: c.state, InFlight: 3}
-		countWhileStopped(&st, ledger.Tally{Intended: c.intended})
+		countBacklog(&st, ledger.Tally{Intended: c.intended}, noon)
 		if st.Undelivered != c.want {
 			t.Errorf("%+v: got %d", c, st.Undelivered)
 		}

@@ -68,8 +68,8 @@ func locationStatuses(state *pb.State, plan *deployed.Version, reports map[strin
 		if w, _, err := l.Schedule.Times(); err == nil {
 			st.Window = windowText(w, now)
 		}
+		countBacklog(&st, u.Of(record), now)
 		markOverdueItems(&st, l, state.GetVersion() < ledger.VersionOfAttention || state.GetRecords()[record].GetTakenMs() != 0, now)
-		countWhileStopped(&st, u.Of(record))
 		clearRecentListing(&st, l, now)
 		if l.Enabled && !st.Stopped {
 			st.Expected = checkExpectations(plan.Expected()[name], state.GetExpecting()[name], now)

@@ -187,13 +187,7 @@ func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 			}
 		}
 	})
-	for _, name := range slices.Sorted(maps.Keys(own.Locations)) {
-		l := own.Locations[name]
-		l.Name = name
-		addBrokerBacklog(&l, now)
-		countUndelivered(&l)
-		snap.Locations = append(snap.Locations, l)
-	}
+	snap.Locations = locationSamples(own.Locations, v.tallyOf, now)
 	for _, name := range slices.Sorted(maps.Keys(own.Ports)) {
 		p := own.Ports[name]
 		p.Name = name
@@ -202,4 +196,20 @@ func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 	if newest := v.cfg.Deployed.Newest(); newest != nil {
 		countWaiting(snap.Ports, snap.Locations, newest.Deployment)
 	}
+}
+
+func locationSamples(own map[string]api.LocationStatus, tallyOf func(location string) ledger.Tally, now time.Time) (samples []api.LocationStatus) {
+	for _, name := range slices.Sorted(maps.Keys(own)) {
+		l := own[name]
+		l.Name = name
+		countBacklog(&l, tallyOf(name), now)
+		samples = append(samples, l)
+	}
+	return samples
+}
+
+func (v *View) tallyOf(location string) ledger.Tally {
+	var record string
+	v.cfg.Ledger.View(func(s *pb.State) { record = ledger.RecordOf(s, location) })
+	return v.cfg.Ledger.Tally(record)
 }

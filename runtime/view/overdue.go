@@ -12,11 +12,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// markOverdueItems counts a location's undelivered items and marks the overdue ones. Items that the
+// markOverdueItems marks a location's overdue items. Items that the
 // location's filters exclude count as overdue only if they are new, or if it has never accepted any item.
 func markOverdueItems(st *api.LocationStatus, l config.ReceiveLocation, taken bool, now time.Time) {
-	addBrokerBacklog(st, now)
-	countUndelivered(st)
 	for i := range st.Left {
 		g := &st.Left[i]
 		after := time.Duration(l.Attention)
@@ -42,9 +40,12 @@ func countUndelivered(st *api.LocationStatus) {
 	}
 }
 
-// countWhileStopped counts the messages that a location picked up before it stopped receiving. Such a
-// location reports no backlog. The ledger knows its parked messages, but may not know those in flight.
-func countWhileStopped(st *api.LocationStatus, tally ledger.Tally) {
+// countBacklog completes a location's backlog, for both the status and the metrics.
+func countBacklog(st *api.LocationStatus, tally ledger.Tally, now time.Time) {
+	addBrokerBacklog(st, now)
+	countUndelivered(st)
+	// A location that is not receiving reports no backlog. The ledger knows its parked messages, but
+	// may not know the ones in flight.
 	if st.State == "stopped" || st.State == "outside-window" {
 		st.Undelivered = max(st.Undelivered, st.InFlight, tally.Intended)
 	}

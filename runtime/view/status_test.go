@@ -41,6 +41,7 @@ func TestUndeliveredItemsBecomeOverdue(t *testing.T) {
 		"never":                              {0, false, ""},
 	} {
 		st := left()
+		countUndelivered(st)
 		markOverdueItems(st, config.ReceiveLocation{Attention: sdk.Duration(c.after)}, c.taken, now)
 		late := ""
 		for _, g := range st.Left {
