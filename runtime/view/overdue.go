@@ -1,6 +1,8 @@
 package view
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
@@ -8,20 +10,59 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/expect"
+	"github.com/fairlead-io/fairlead/runtime/internal/propertyrole"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // markOverdueItems marks a location's overdue items. Items that the
 // location's filters exclude count as overdue only if they are new, or if it has never accepted any item.
-func markOverdueItems(st *api.LocationStatus, l config.ReceiveLocation, taken bool, now time.Time) {
+func markOverdueItems(st *api.LocationStatus, l config.ReceiveLocation, ports map[string]config.SendPort, taken bool, now time.Time) {
 	for i := range st.Left {
 		g := &st.Left[i]
 		after := time.Duration(l.Attention)
-		overdue := g.Late || now.Sub(g.Since) >= after // the owner marks the items that are stuck
+		overdue := g.Late || isOverdue(g, st, l, ports, now) // the owner marks the items that are stuck
 		ignored := g.Unwanted && g.Code != reasons.NewUnmatched && (taken || st.Received > 0)
 		g.Late = after > 0 && overdue && !ignored
 	}
+}
+
+// isOverdue reports whether items have waited for attention_after. Waits that the deployment asks for do
+// not count: min_age, and the time outside a port's window.
+func isOverdue(g *api.Left, st *api.LocationStatus, l config.ReceiveLocation, ports map[string]config.SendPort, now time.Time) bool {
+	after := time.Duration(l.Attention)
+	var awaited []string
+	switch why := reasons.OfWait(g.Code, g.Subject, g.Reason); why.Code {
+	case reasons.TooNew, reasons.Unstable: // an unstable file's time includes its wait for min_age
+		after += propertyrole.MinAge(l.Endpoint)
+	case reasons.Port, reasons.BehindPort:
+		awaited = []string{why.Subject}
+	case reasons.Turn, reasons.AtBroker, reasons.EarlierVersion:
+		awaited = slices.AppendSeq(slices.Clone(l.To), maps.Keys(st.WaitingFor))
+	}
+	if len(awaited) == 0 {
+		return now.Sub(g.Since) >= after
+	}
+	return slices.ContainsFunc(awaited, func(port string) bool { return wasOpenFor(ports[port], after, g.Since, now) })
+}
+
+// wasOpenFor reports whether a port's window was open for a total of d between two times.
+func wasOpenFor(p config.SendPort, d time.Duration, from, until time.Time) bool {
+	w, err := p.Hours()
+	if err != nil || w == nil {
+		return until.Sub(from) >= d
+	}
+	for d > 0 && from.Before(until) {
+		open, change := w.At(from)
+		if change.IsZero() || change.After(until) {
+			change = until
+		}
+		if open {
+			d -= change.Sub(from)
+		}
+		from = change
+	}
+	return d <= 0
 }
 
 // countUndelivered totals a location's undelivered items, except for those that its

@@ -42,7 +42,7 @@ func TestUndeliveredItemsBecomeOverdue(t *testing.T) {
 	} {
 		st := left()
 		countUndelivered(st)
-		markOverdueItems(st, config.ReceiveLocation{Attention: sdk.Duration(c.after)}, c.taken, now)
+		markOverdueItems(st, config.ReceiveLocation{Attention: sdk.Duration(c.after)}, nil, c.taken, now)
 		late := ""
 		for _, g := range st.Left {
 			if g.Late {
@@ -168,7 +168,7 @@ func TestUnreadableItemsAreLateUnlessTheAlertIsDisabled(t *testing.T) {
 	now := time.Now()
 	for after, want := range map[time.Duration]bool{time.Hour: true, 0: false} {
 		st := &api.LocationStatus{Left: []api.Left{{Count: 1, Since: now, Late: true}}}
-		markOverdueItems(st, config.ReceiveLocation{Attention: sdk.Duration(after)}, true, now)
+		markOverdueItems(st, config.ReceiveLocation{Attention: sdk.Duration(after)}, nil, true, now)
 		if got := st.Left[0].Late; got != want {
 			t.Errorf("attention_after %v: late is %t, want %t", after, got, want)
 		}
