@@ -51,6 +51,8 @@ type Config struct {
 	// IgnoresDeliveryID, if not nil, reports whether some node's adapter for a port predates
 	// delivery IDs. Such a port gets the message ID, so that all nodes use the same one.
 	IgnoresDeliveryID func(port string) bool
+	// HasOutageAlert, if not nil, reports whether the ledger has an open alert about a port's outage.
+	HasOutageAlert func(port string) bool
 	// Fenced, if not nil, is called when the exchange has stopped because the ledger rejected a
 	// commit. It must not block.
 	Fenced      func(error)

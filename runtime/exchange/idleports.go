@@ -11,10 +11,18 @@ import (
 func (e *Exchange) checkIdlePorts() {
 	now := time.Now()
 	for name, p := range e.sendPorts.All() {
-		if p.NeedsCheck(now) && !e.hasMessagesFor(name) {
-			e.tasks.Go(func() { p.CheckIdle(e.ctx, e.cfg.BatchCaller, e.cfg.Tenure, name) })
+		if !p.NeedsCheck(now) || e.hasMessagesFor(name) {
+			continue
 		}
+		if !e.hasOutageAlert(name) { // another host may have seen the port work
+			p.Breaker.DropInheritedOutage()
+		}
+		e.tasks.Go(func() { p.CheckIdle(e.ctx, e.cfg.BatchCaller, e.cfg.Tenure, name) })
 	}
+}
+
+func (e *Exchange) hasOutageAlert(port string) bool {
+	return e.cfg.HasOutageAlert != nil && e.cfg.HasOutageAlert(port)
 }
 
 func (e *Exchange) hasMessagesFor(port string) bool {

@@ -43,3 +43,22 @@ func TestWaitTimeSurvivesFailover(t *testing.T) {
 		}
 	})
 }
+
+func TestNewOwnerInheritsAnOutageWhileItsAlertIsOpen(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		resolved := time.Now().Add(90 * time.Second)
+		w.configure = func(cfg *Config) {
+			cfg.HasOutageAlert = func(string) bool { return time.Now().Before(resolved) }
+		}
+		e, _ := w.owner(nil)
+		defer e.Close()
+		e.SetPorts(map[string]PortPolicy{"out": {}})
+		for _, want := range []bool{true, false} {
+			time.Sleep(80 * time.Second)
+			if _, states := e.States(); states[0].Untested != want {
+				t.Errorf("untested is %t, want %t", states[0].Untested, want)
+			}
+		}
+	})
+}

@@ -141,5 +141,6 @@ func (v *View) recordedAlerts() (open []apitypes.Attention) {
 			}
 		}
 	})
+	slices.SortFunc(open, func(a, b apitypes.Attention) int { return cmp.Compare(a.Key, b.Key) })
 	return open
 }

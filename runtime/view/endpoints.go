@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -123,6 +124,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 		for _, node := range slices.Sorted(maps.Keys(reports)) {
 			st = addPort(st, reports[node].Ports[name])
 		}
+		continueOutage(&st, state.GetConcerns()[alerts.PortOutageKey(name)])
 		st.Stopped, st.Rate = planning.EndpointStopped(state, name, false), p.Rate
 		if w, err := p.Hours(); err == nil {
 			st.Window = windowText(w, time.Now())
@@ -148,9 +150,21 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 	return list
 }
 
+// continueOutage combines the nodes' view of a port with the ledger's record of its outage, which
+// outlasts restarts and failovers. The record may be nil.
+func continueOutage(st *api.PortStatus, recorded *pb.Concern) {
+	open := recorded != nil && recorded.GetEndedMs() == 0
+	tried := st.Sent > 0 || st.Down // by any host
+	st.Untested = st.Untested && open && !tried
+	if open && st.DownSince != nil {
+		st.DownSince = earlier(st.DownSince, api.Time(time.UnixMilli(recorded.GetSinceMs())))
+	}
+}
+
 // addPort adds one node's or exchange's port status to a total.
 func addPort(sum, one api.PortStatus) api.PortStatus {
 	sum.Sent += one.Sent
+	sum.Untested = sum.Untested || one.Untested
 	sum.Refused += one.Refused
 	sum.Resent += one.Resent
 	sum.Retrying += one.Retrying

@@ -18,7 +18,7 @@ import (
 
 // StatusWithSymptoms is like Status, but has the alerts as the ledger should record them.
 func (v *View) StatusWithSymptoms(ctx context.Context) (*api.Status, error) {
-	s, err := v.Status(ctx)
+	s, err := v.status(ctx, nil) // ToRecord keeps the original text of an alert that cannot be observed
 	if err != nil {
 		return nil, err
 	}
@@ -28,6 +28,10 @@ func (v *View) StatusWithSymptoms(ctx context.Context) (*api.Status, error) {
 
 // Status implements api.Backend.
 func (v *View) Status(ctx context.Context) (*api.Status, error) {
+	return v.status(ctx, v.recordedAlerts())
+}
+
+func (v *View) status(ctx context.Context, recorded []api.Attention) (*api.Status, error) {
 	reports := v.reportsAndTotals(ctx)
 	s := &api.Status{
 		Cluster:          api.ClusterStatus{Name: v.cfg.Cluster, Leader: v.cfg.Ledger.Leader()},
@@ -60,6 +64,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	s.NotifyFailures = notifyFailures(reports)
 	s.Cluster.Clones = clonesIn(reports)
 	facts := v.alertFacts(ctx, undecided)
+	facts.Recorded = recorded
 	var cluster placement.Cluster
 	v.cfg.Deployed.View(func(state *pb.State) {
 		since, cluster = alertStartTimes(state), v.cfg.Placement(state)
@@ -107,11 +112,11 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	return s, nil
 }
 
-// setStartTimes sets the start time of alerts that have none to the time recorded in the ledger.
+// setStartTimes dates alerts back to the time recorded in the ledger, so that a failover does not reset their age.
 func setStartTimes(lines []api.Attention, since map[string]time.Time) {
 	for i := range lines {
-		if at, known := since[lines[i].Key]; known && lines[i].Since == nil {
-			lines[i].Since = &at
+		if at, known := since[lines[i].Key]; known {
+			lines[i].Since = earlier(lines[i].Since, &at)
 		}
 	}
 }

@@ -174,3 +174,24 @@ func TestUnreadableItemsAreLateUnlessTheAlertIsDisabled(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOutageKeepsItsAgeAfterAFailover(t *testing.T) {
+	failover := noon.Add(time.Hour)
+	port := api.PortStatus{Down: true, DownSince: &failover}
+	continueOutage(&port, &pb.Concern{SinceMs: noon.UnixMilli()})
+	raised := []api.Attention{{Key: "port", Since: &failover}}
+	setStartTimes(raised, map[string]time.Time{"port": noon})
+	if !port.DownSince.Equal(noon) || !raised[0].Since.Equal(noon) {
+		t.Errorf("down since %v with an alert since %v, want both at noon", port.DownSince, raised[0].Since)
+	}
+}
+
+func TestAnyHostCanTestAPort(t *testing.T) {
+	for sent, want := range map[uint64]bool{0: true, 1: false} {
+		port := addPort(api.PortStatus{Sent: sent}, api.PortStatus{Untested: true})
+		continueOutage(&port, &pb.Concern{})
+		if port.Untested != want {
+			t.Errorf("another host has sent %d: untested is %t, want %t", sent, port.Untested, want)
+		}
+	}
+}

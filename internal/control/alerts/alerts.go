@@ -44,6 +44,8 @@ type Facts struct {
 	Overloaded map[string]bool
 	// Stops has the objects that an operator has stopped, drained or cordoned, by kind and name.
 	Stops map[[2]string]Stop
+	// Recorded has the alerts that are open in the ledger.
+	Recorded []api.Attention
 	// FormerFolders has the folder that each former source was read from.
 	FormerFolders map[api.FormerSource]string
 	// QueueUsers returns the applications that use a queue.
@@ -135,6 +137,7 @@ func (l *list) collect() {
 	l.replicas()
 	l.drills()
 	l.addresses()
+	l.unobserved()
 }
 
 // list collects the alerts for one status.

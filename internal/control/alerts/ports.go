@@ -13,6 +13,9 @@ import (
 // portStartGrace is how long a port may take to open after its first message has arrived.
 const portStartGrace = 10 * time.Second
 
+// PortOutageKey returns the key of the alert about a port's outage.
+func PortOutageKey(port string) string { return subject{"port", port}.key(idPortOutage) }
+
 // isStarting reports whether a port is down only because a message reached it before it had opened.
 func isStarting(p *api.PortStatus) bool {
 	recent := p.DownSince != nil && time.Since(*p.DownSince) < portStartGrace
@@ -103,8 +106,7 @@ func (l *list) port(p *api.PortStatus) {
 		action := "retrying automatically"
 		if isDownAndIdle(p) {
 			cause = "no messages are waiting"
-			action = "this alert clears automatically when a connection check or a message succeeds; " +
-				"if you have fixed the destination, run `fairlead port start " + p.Name + "`"
+			action = idlePortAction(p.Name)
 		}
 		if p.Down {
 			cause += downText(p, l.zone)
@@ -114,6 +116,11 @@ func (l *list) port(p *api.PortStatus) {
 			action: action + "; for details", command: "fairlead port show " + p.Name,
 		})
 	}
+}
+
+func idlePortAction(port string) string {
+	return "this alert clears automatically when a connection check or a message succeeds; " +
+		"if you have fixed the destination, run `fairlead port start " + port + "`"
 }
 
 func outageBeforeStop(p *api.PortStatus) string {

@@ -75,9 +75,22 @@ func TestDiscardingResolvesAnAlertDuringAStop(t *testing.T) {
 	}
 }
 
-func TestAClosingWindowResolvesNothing(t *testing.T) {
-	open := recordedAfter(nil, nil, locationIs("backing-off", "refused"))
-	if got := typesOf(recordedAfter(open, nil, locationIs("outside-window", ""))); got != typeLocationFailing {
-		t.Errorf("got %q, want %s", got, typeLocationFailing)
+func TestAnAlertThatCannotBeObservedStaysOpenAndListed(t *testing.T) {
+	for name, c := range map[string]struct{ failure, then fault }{
+		"a location's window": {locationIs("backing-off", "refused"), locationIs("outside-window", "")},
+		"a port's window":     {portRetries, func(s *site) { s.out.State = "outside-window" }},
+		"a restart":           {portDown, func(s *site) { s.out.Untested = true }},
+	} {
+		open := recordedAfter(nil, nil, c.failure)
+		if got := recordedAfter(open, nil, c.then); len(got) != 1 || got[0].Text != open[0].Text {
+			t.Errorf("%s: recorded %+v, want %+v", name, got, open)
+		}
+		recorded := func(s *site) { s.facts.Recorded = open }
+		if got := alertsAfter(recorded, c.then); len(got) != 1 || got[0].Key != open[0].Key {
+			t.Errorf("%s: listed %+v, want %s", name, got, open[0].Key)
+		}
+		if got := alertsAfter(recorded); len(got) > 0 {
+			t.Errorf("%s: listed %+v after the fault has ended", name, got)
+		}
 	}
 }

@@ -157,6 +157,8 @@ type PortStatus struct {
 	// are nil while the destination is up. If nodes disagree, the earliest time is reported.
 	DownSince *time.Time `json:"down_since,omitempty"`
 	RetryAt   *time.Time `json:"retry_at,omitempty"`
+	// Untested is true if the port was failing before a restart or failover, and has not been seen to work since.
+	Untested bool `json:"untested,omitempty"`
 	// Window says when the port's window opens or closes; empty without a window.
 	Window string `json:"window"`
 	// Rate is the deployment's rate limit, such as "50/s"; empty if there is none.

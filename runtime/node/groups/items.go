@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
@@ -28,6 +29,7 @@ func (g *group) newExchange() *exchange.Exchange {
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
 		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version, EarlierSteps: g.earlierSteps,
 		IgnoresDeliveryID: g.ignoresDeliveryID,
+		HasOutageAlert:    g.hasOutageAlert,
 		HideCredentials:   g.cfg.HideCredentials,
 		Deliverer:         g.cfg.Sender, Caller: g.cfg.Caller, //nolint:staticcheck // all are deprecated
 	}
@@ -44,6 +46,14 @@ func (gs *Groups) ignoresDeliveryID(port string) (ignores bool) {
 		}
 	})
 	return ignores
+}
+
+func (gs *Groups) hasOutageAlert(port string) (open bool) {
+	gs.cfg.Ledger.View(func(s *pb.State) {
+		c := s.GetConcerns()[alerts.PortOutageKey(port)]
+		open = c != nil && c.GetEndedMs() == 0 && c.GetType() != alerts.TypeSymptom
+	})
+	return open
 }
 
 // Fate returns an item's fate from the replica, or nil if it has none.

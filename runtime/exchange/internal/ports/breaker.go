@@ -139,6 +139,7 @@ func (b *Breaker) Report(a *Attempts, err error, now time.Time) Decision {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	defer b.endTrialLocked(a)
+	b.outage.inherited = false
 	if err == nil {
 		b.provenAt = max(b.provenAt, a.began)
 		b.refusals = 0
@@ -221,7 +222,7 @@ func (b *Breaker) Postpone(a *Attempts, cause error, now time.Time) {
 
 func (b *Breaker) upLocked() {
 	b.suspects = 0
-	if b.outage.isDown() {
+	if b.outage.mayBeDown() {
 		b.outage = outage{}
 		b.notifyLocked()
 	}
@@ -263,7 +264,7 @@ func (b *Breaker) Outage() (since time.Time, confirmed bool) {
 func (b *Breaker) state(now time.Time) State {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	s := State{Down: b.outage.isDown(), DownSince: b.outage.since, RetryAt: b.outage.retryAt}
+	s := State{Down: b.outage.isDown(), DownSince: b.outage.since, RetryAt: b.outage.retryAt, Untested: b.outage.inherited}
 	if s.Down && b.trial {
 		s.Retrying = 1 // a trial has left its queue, and may hang for as long as the adapter's timeout
 	}

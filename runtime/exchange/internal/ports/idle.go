@@ -16,12 +16,28 @@ const (
 	idleCheckTimeout  = time.Minute
 )
 
-// NeedsCheck reports whether the port is down, and a connection check is due unless messages are waiting.
+// InheritOutage records that the port was failing for an earlier owner.
+func (b *Breaker) InheritOutage() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.clock == 0 && !b.outage.isDown() {
+		b.outage = outage{inherited: true, checkFailed: true}
+	}
+}
+
+// DropInheritedOutage undoes InheritOutage.
+func (b *Breaker) DropInheritedOutage() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.outage.inherited = false
+}
+
+// NeedsCheck reports whether the port may be down, and a connection check is due unless messages are waiting.
 func (p *Port) NeedsCheck(now time.Time) bool {
 	b := p.Breaker
 	b.mu.Lock()
 	busy := b.trial || b.checking
-	due := b.outage.isDown() && !now.Before(b.outage.checkAt)
+	due := b.outage.mayBeDown() && !now.Before(b.outage.checkAt)
 	b.mu.Unlock()
 	return due && !busy && !p.IsPaused(now)
 }
@@ -68,7 +84,7 @@ func (b *Breaker) endCheck(began uint64, err error, now time.Time) (up bool) {
 	defer b.mu.Unlock()
 	b.checking = false
 	o := &b.outage
-	if b.clock != began || !o.isDown() { // a message has tried the port meanwhile
+	if b.clock != began || !o.mayBeDown() { // a message has tried the port meanwhile
 		return false
 	}
 	o.checkAt = now.Add(maxOutageDelay)

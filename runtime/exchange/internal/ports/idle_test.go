@@ -43,3 +43,29 @@ func TestConnectionCheckEndsOnlyAnOutageThatItCanDetect(t *testing.T) {
 		}
 	}
 }
+
+func TestInheritedOutageLastsUntilThePortIsSeenToWork(t *testing.T) {
+	now := time.Now()
+	check := func(b *Breaker, result error) { b.endCheck(b.beginCheck(), result, now) }
+	for name, c := range map[string]struct {
+		event func(*Breaker)
+		ends  bool
+	}{
+		"a failed check": {func(b *Breaker) { check(b, Unreachable("refused")) }, false},
+		"no check":       {func(b *Breaker) { check(b, errors.ErrUnsupported) }, false},
+		"a passed check": {func(b *Breaker) { check(b, nil) }, true},
+		"a message":      {func(b *Breaker) { b.Report(&Attempts{}, nil, now) }, true},
+		"new settings":   {(*Breaker).reset, true},
+		"an operator":    {func(b *Breaker) { b.RetryNow(now); check(b, errors.ErrUnsupported) }, true},
+	} {
+		p := NewSet(map[string]Policy{"out": {}}).Get("out")
+		p.Breaker.InheritOutage()
+		if !p.NeedsCheck(now) || !p.IsOpen(now) {
+			t.Fatal("want a check to be due, and messages not to wait")
+		}
+		c.event(p.Breaker)
+		if ended := !p.State("out").Untested; ended != c.ends {
+			t.Errorf("%s: ended is %t, want %t", name, ended, c.ends)
+		}
+	}
+}

@@ -42,9 +42,14 @@ type outage struct {
 	checkFailed bool
 	// declaredFixed means that an operator has started the port since its last failure.
 	declaredFixed bool
+	// inherited means that the port was failing for an earlier owner, and has not been tried since. It is
+	// checked like a port that is down, but its messages do not wait.
+	inherited bool
 }
 
 func (o *outage) isDown() bool { return o.cause != delivered }
+
+func (o *outage) mayBeDown() bool { return o.isDown() || o.inherited }
 
 // nextTrial returns when a message may try the port.
 func (o *outage) nextTrial(a *Attempts, p *Policy) time.Time {

@@ -23,6 +23,8 @@ type State struct {
 	// message as a trial. RetryAt is zero while logins are paused.
 	Down               bool
 	DownSince, RetryAt time.Time
+	// Untested means that the port was failing for an earlier owner, and has not been seen to work since.
+	Untested bool
 	// Shut is the reason why sending is paused, or "".
 	Shut string
 	// Refused is the number of requests that the destination has refused in a row, or 0 if they are few.

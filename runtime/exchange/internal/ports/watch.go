@@ -56,6 +56,8 @@ func (b *Breaker) RetryNow(now time.Time) {
 	defer b.mu.Unlock()
 	if b.outage.isDown() {
 		b.outage = outage{cause: b.outage.cause, since: b.outage.since, trialAt: b.outage.trialAt, retryAt: now, declaredFixed: true}
+	} else if b.outage.inherited {
+		b.outage = outage{inherited: true, declaredFixed: true}
 	}
 	close(b.retryNow)
 	b.retryNow = make(chan struct{})
