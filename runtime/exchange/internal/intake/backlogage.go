@@ -46,6 +46,8 @@ func newBacklog(waiting []Waiting, now func() time.Time) *backlog {
 			l.unlisted[name] = unlistedEntry{since: w.Since, reportedAt: l.now()}
 		} else if name, ok := strings.CutPrefix(w.Key, unmatchedKey); ok {
 			l.unmatched.arrived[name] = w.Since
+		} else if hashes, ok := strings.CutPrefix(w.Key, baselineKey); ok {
+			l.unmatched.baseline = inheritBaseline(hashes, w.Since)
 		} else if w.Key == atBroker {
 			l.broker.inherited = w.Since
 		} else {
@@ -78,7 +80,7 @@ func (l *backlog) report(groups []*adapterpb.LeftOut_Group) {
 }
 
 // Oldest returns up to maxWaiting entries that have been waiting since before the given time,
-// oldest first.
+// oldest first, followed by the baseline of unmatched entries.
 func (l *backlog) Oldest(before time.Time) (all []Waiting) {
 	add := func(key string, since time.Time) bool {
 		if since.Before(before) {
@@ -106,5 +108,5 @@ func (l *backlog) Oldest(before time.Time) (all []Waiting) {
 		})
 	}
 	slices.SortFunc(all, func(a, b Waiting) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Key, b.Key)) })
-	return all[:min(len(all), maxWaiting)]
+	return append(all[:min(len(all), maxWaiting)], l.unmatched.baseline.waiting()...)
 }

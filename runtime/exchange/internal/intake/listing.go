@@ -98,6 +98,7 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 	}
 	defer s.end()
 	m.Progress.pollCompleted = true
+	m.Backlog.unmatched.baseline.listed(m.cfg.Now())
 	m.Progress.listedAll = !l.GetTruncated() && !l.GetMore() && len(s.unopened) == 0
 	if m.cfg.HoldsClaims {
 		if !l.GetTruncated() {

@@ -23,19 +23,21 @@ type unmatched struct {
 	// arrived holds when each entry appeared, or the zero time for those that need no report.
 	arrived  map[string]time.Time
 	reported bool
+	baseline baseline
 }
 
-// update takes the entries of a report. Those of the first listing are old, unless a previous owner saw
-// them arrive.
+// update takes the entries of a report. The entries of the first listing are old, unless a previous owner
+// saw them arrive or its baseline lacks them.
 func (u *unmatched) update(report *adapterpb.LeftOut, now time.Time) {
-	if report.GetFirst() && !u.reported {
-		now = time.Time{}
-	}
+	first := report.GetFirst() && !u.reported
 	arrived := map[string]time.Time{}
 	for _, g := range report.GetGroups() {
+		if first {
+			u.baseline.add(g)
+		}
 		for _, name := range g.GetAllNames() {
 			at, known := u.arrived[name]
-			if !known {
+			if !known && (!first || u.baseline.isNew(name)) {
 				at = now
 			}
 			arrived[name] = at

@@ -11,6 +11,7 @@ func (m *Machine) connect(from Inherited) {
 	m.Source = &sourceState{stalled: cfg.Now(), lookingSince: from.LookingSince}
 	m.Progress = &status{endpointState: "idle"}
 	m.Backlog = newBacklog(from.Waiting, cfg.Now)
+	m.Backlog.unmatched.baseline.discardBefore(from.LookingSince)
 	m.Backlog.unmatched.belongsElsewhere = cfg.BelongsElsewhere
 	m.schedule = newSchedule(cfg, from.Poll)
 	m.lanes = &lanes{cfg: cfg, byKey: map[string]*lane{}, holding: map[string]*lane{}}
