@@ -71,11 +71,13 @@ func (s *Store) traffic(names Names, location, port, period string) (*api.Traffi
 // TrafficSummary implements api.TrafficReader.
 func (s *Store) TrafficSummary(context.Context) (*api.TrafficSummary, error) {
 	summary := &api.TrafficSummary{Locations: map[string]api.RecentTraffic{}, Ports: map[string]api.RecentTraffic{}, Links: []api.TrafficLink{}}
-	now, pairs := time.Now(), map[[2]string]uint64{}
+	now, pairs := time.Now(), map[[2]string]float64{}
 	s.visit(s.cfg.Names(), func(location, port string, k key, one *series) {
 		switch {
 		case k.isPair():
-			one.each(k, hour, now, func(_ uint64, c *counts) { pairs[[2]string{location, port}] += c.messages })
+			one.each(k, hour, now, func(step uint64, c *counts) {
+				pairs[[2]string{location, port}] += shareOfRate(c.messages, step == 0, now)
+			})
 		case location != "":
 			addRecent(summary.Locations, location, k, one, now)
 		default:
@@ -85,7 +87,7 @@ func (s *Store) TrafficSummary(context.Context) (*api.TrafficSummary, error) {
 	for _, pair := range slices.SortedFunc(maps.Keys(pairs), func(a, b [2]string) int {
 		return cmp.Or(strings.Compare(a[0], b[0]), strings.Compare(a[1], b[1]))
 	}) {
-		summary.Links = append(summary.Links, api.TrafficLink{Location: pair[0], Port: pair[1], PerMinute: perMinute(pairs[pair], now)})
+		summary.Links = append(summary.Links, api.TrafficLink{Location: pair[0], Port: pair[1], PerMinute: pairs[pair]})
 	}
 	return summary, nil
 }
@@ -101,17 +103,21 @@ func addRecent(all map[string]api.RecentTraffic, name string, k key, one *series
 		recent.Hour = make([]uint64, resolutions[hour].steps)
 	}
 	one.each(k, hour, now, func(step uint64, c *counts) { recent.Hour[step] += c.messages })
-	var latest uint64
-	for _, n := range recent.Hour[len(recent.Hour)-rateSteps:] {
-		latest += n
+	recent.PerMinute = 0
+	for i, n := range recent.Hour[len(recent.Hour)-rateSteps:] {
+		recent.PerMinute += shareOfRate(n, i == 0, now)
 	}
-	recent.PerMinute = perMinute(latest, now)
 	all[name] = recent
 }
 
-// perMinute averages the messages of the last rateSteps minutes, of which the last is in progress.
-func perMinute(messages uint64, now time.Time) float64 {
-	return float64(messages) / (rateSteps - 1 + float64(now.Unix()%60)/60)
+// shareOfRate returns how much one minute's messages add to the average rate. The oldest minute fades
+// out as the current one passes, so the rate never rises without a new message.
+func shareOfRate(messages uint64, oldest bool, now time.Time) float64 {
+	share := float64(messages) / (rateSteps - 1)
+	if oldest {
+		share *= 1 - float64(now.Unix()%60)/60
+	}
+	return share
 }
 
 // Totals returns the number of messages of each deployed location and port since counting began.

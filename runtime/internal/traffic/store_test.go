@@ -223,3 +223,24 @@ func TestLastReceived(t *testing.T) {
 		check("after a restart", restarted, received)
 	})
 }
+
+func TestRateNeverRisesWithoutMessages(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		s := newStore(t)
+		s.Sent("in", "out", 1, time.Second)
+		s.flush()
+		last := 0.2
+		for range 40 {
+			time.Sleep(10 * time.Second)
+			summary, _ := s.TrafficSummary(t.Context())
+			rate := summary.Ports["out"].PerMinute
+			if rate > last {
+				t.Fatalf("the rate rose from %v to %v", last, rate)
+			}
+			last = rate
+		}
+		if last != 0 {
+			t.Errorf("the rate ends at %v, want 0", last)
+		}
+	})
+}
