@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -47,7 +47,7 @@ func eventOf(e *pb.Event) api.Event {
 // stopped earlier.
 func hasGap(e *pb.Event) bool {
 	restart := e.GetCause() == "lease" && e.GetFrom() == e.GetTo()
-	blocked := e.GetCause() == "policy" && strings.HasPrefix(e.GetText(), e.GetFrom()+": dependency ")
+	blocked := e.GetCause() == "policy" && eventtext.IsDependencyMove(e.GetFrom(), e.GetText())
 	return e.GetGapMs() > 0 || e.GetGapMs() == 0 && !restart && !blocked
 }
 

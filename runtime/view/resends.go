@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -14,7 +15,7 @@ import (
 )
 
 // CopyPrefix precedes the copy's ID in the steps and the event of a resend, in every version.
-const CopyPrefix = "as message "
+const CopyPrefix = eventtext.CopyPrefix
 
 // Resend is an earlier resend of a message.
 type Resend struct {
@@ -47,9 +48,8 @@ func (v *View) Resends(ctx context.Context, id string) ([]Resend, error) {
 
 // resendEvents returns the ledger's events about resends of a message, as steps.
 func resendEvents(s *pb.State, id string) (steps []tracking.Entry) {
-	subject := "Message " + id
 	for _, e := range s.GetItemEvents() {
-		if e.GetKind() == ledger.NoteResent && strings.HasPrefix(e.GetText(), subject) {
+		if e.GetKind() == ledger.NoteResent && strings.HasPrefix(eventtext.SubjectOf(e.GetKind(), e.GetText()).Message, id) {
 			steps = append(steps, tracking.Entry{At: time.UnixMilli(e.GetAtMs()), Kind: tracking.Resent, Text: e.GetText()})
 		}
 	}
@@ -63,8 +63,7 @@ func resendsIn(steps []tracking.Entry) (all []Resend) {
 		if !isResendStep(step.Kind) {
 			continue
 		}
-		_, rest, _ := strings.Cut(step.Text, CopyPrefix)
-		id, _, _ := strings.Cut(rest, " ")
+		id := eventtext.CopyOf(step.Text)
 		confirmed := step.Kind == tracking.Resent
 		if i := slices.IndexFunc(all, func(r Resend) bool { return r.Copy == id }); i < 0 {
 			all = append(all, Resend{Copy: id, At: step.At, Confirmed: confirmed})

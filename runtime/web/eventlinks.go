@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
 )
 
 // eventRow is an event with links to its object and message.
@@ -22,44 +23,27 @@ type eventRow struct {
 	HasNodeTime bool
 }
 
-// Events have no endpoint or message field, so these patterns extract the names from the event's text.
-var (
-	labeledObject = regexp.MustCompile(`^(?:Message \S+ of )?(location|port|host|node) ([^ ,:]+)`)
-	bareObject    = regexp.MustCompile(`^[^ ,:]+`)
-	eventMessage  = regexp.MustCompile(`^(?:location \S+, message|Message) ([^ ,:]+)`)
-)
-
 var timeOfDay = regexp.MustCompile(` \d\d:\d\d\b`)
 
 // objectOf returns the most specific object that an event names.
 func objectOf(e api.Event) (kind, name string) {
-	topic, _, _ := strings.Cut(e.Kind, "-")
-	// A group event's text describes the cause, so it may name a different object.
-	if found := labeledObject.FindStringSubmatch(e.Text); found != nil && topic != "group" {
-		return found[1], found[2]
-	}
-	switch {
+	switch subject := eventtext.SubjectOf(e.Kind, e.Text); {
+	case subject.Name != "":
+		return subject.Kind, subject.Name
 	case e.Kind == "deployed", e.Application != "":
 		return "application", cmp.Or(e.Application, appname.Default)
 	case e.Host != "":
 		return "host", e.Host
 	case e.Group != "":
 		return "group", e.Group
-	case topic == "location", topic == "position":
-		return "location", bareObject.FindString(e.Text)
-	case topic == "port", topic == "batch":
-		return "port", bareObject.FindString(e.Text)
 	}
 	return "node", e.Node
 }
 
 func (r *request) eventRow(e api.Event) eventRow {
 	kind, name := objectOf(e)
-	row := eventRow{Event: e, Object: name, Page: r.existingPage(kind, name)}
+	row := eventRow{Event: e, Object: name, Page: r.existingPage(kind, name), Message: eventtext.SubjectOf(e.Kind, e.Text).Message}
 	row.HasNodeTime = strings.HasPrefix(e.Kind, "attention-") && timeOfDay.MatchString(e.Text)
-	if found := eventMessage.FindStringSubmatch(e.Text); found != nil {
-		row.Message = found[1]
-	}
 	return row
 }
 

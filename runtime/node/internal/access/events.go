@@ -3,11 +3,11 @@ package access
 import (
 	"cmp"
 	"context"
-	"regexp"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
 )
 
 // Events implements api.Backend.
@@ -34,18 +34,11 @@ func (f *Filter) FollowEvents(ctx context.Context, after uint64, each func(api.E
 	})
 }
 
-// Events have no field for a location or port, but the cluster starts their text with its name.
-var (
-	bareSubject    = regexp.MustCompile(`^([^ ,:]+)`)
-	labeledSubject = regexp.MustCompile(`^(?:Message \S+ of )?(?:location|port|host) ([^ ,:]+)`)
-)
-
 // ownsEvent hides the kinds that it does not know.
 func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
 	if e.Applications != nil {
 		return ownPart(own, e.Applications) != nil
 	}
-	var subject []string
 	switch e.Kind {
 	case "deployed", "grants-changed":
 		return own.Has(cmp.Or(e.Application, appname.Default))
@@ -57,12 +50,12 @@ func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
 	case "secret-set": // an admin's change has no application
 		return e.Application != "" && own.Has(e.Application)
 	case "location-started", "location-stopped", "location-polled", "location-released", "position-set",
-		"port-started", "port-stopped", "port-acknowledged", "batch-closed", "counter-set", "counter-released", "counter-forgotten":
-		subject = bareSubject.FindStringSubmatch(e.Text)
-	case "item-suspended", "items-resumed", "items-discarded", "message-resent", "message-replaced", "content-read", "attention-needed", "attention-over", "adapter-exited",
+		"port-started", "port-stopped", "port-acknowledged", "batch-closed", "counter-set", "counter-released", "counter-forgotten",
+		"item-suspended", "items-resumed", "items-discarded", "message-resent", "message-replaced", "content-read", "attention-needed", "attention-over", "adapter-exited",
 		apitypes.NoticePossibleDuplicate, apitypes.NoticeFileReplaced, apitypes.NoticeDeliveryInferred, apitypes.NoticeResponseLost,
 		apitypes.NoticeCleanupPostponed:
-		subject = labeledSubject.FindStringSubmatch(e.Text)
+		subject := eventtext.SubjectOf(e.Kind, e.Text)
+		return subject.Name != "" && subject.Kind != "node" && own.Owns(subject.Name)
 	}
-	return subject != nil && own.Owns(subject[1])
+	return false
 }

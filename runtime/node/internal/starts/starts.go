@@ -4,8 +4,8 @@ package starts
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -21,8 +21,7 @@ func after(s *pb.State, kind string, index uint64) (names []string) {
 			break
 		}
 		if e.GetKind() == kind {
-			name, _, _ := strings.Cut(e.GetText(), ",")
-			names = append(names, name)
+			names = append(names, eventtext.SubjectOf(kind, e.GetText()).Name)
 		}
 	}
 	return names
