@@ -96,7 +96,8 @@ func (n *Node) openBackend(context.Context) error {
 	})
 	b.View = view.New(view.Config{
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Deployed: n.deployed, History: n.history,
-		Members: n.membership.Members, Quorum: n.cluster.Quorum, Peer: n.peers.Client, Report: n.report, Placement: n.succession.Cluster, Findings: b.Findings,
+		Members: n.membership.Members, Quorum: n.cluster.Quorum, Peer: n.peers.Client, Report: n.report, Placement: n.succession.Cluster,
+		Findings: b.Findings, FindingOwners: b.FindingOwners,
 		Dial: n.connTo, MissingAdapters: n.distributor.Missing,
 		Replaces: func(p config.SendPort) bool { return n.adaptersOf(p.Host).Replaces(p) },
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {

@@ -73,6 +73,9 @@ func (v *View) status(ctx context.Context, recorded []api.Attention) (*api.Statu
 			s.Cluster.Deployment = ds[len(ds)-1].GetVersion()
 			s.Cluster.Findings = v.cfg.Findings(s.Cluster.Deployment)
 		}
+		if v.cfg.FindingOwners != nil {
+			facts.FindingOwners = v.cfg.FindingOwners()
+		}
 		s.Nodes = v.nodeStatuses(state, reports, voters)
 		facts.Stops = stopsOf(state, v.cfg.Deployed.Of(state))
 		facts.Overloaded = overloadedNodes(state, reports, time.Now())

@@ -62,6 +62,8 @@ type Config struct {
 	QueueUsers func() func(queue string) []string
 	// Findings returns the errors that this version's validation finds in a running deployment.
 	Findings func(deployment uint64) []string
+	// FindingOwners, if not nil, returns the application of each finding.
+	FindingOwners func() map[string]string
 	// Lifetime is canceled when the node stops.
 	Lifetime context.Context //nolint:containedctx // the node's lifetime
 	Log      *slog.Logger

@@ -28,7 +28,8 @@ func TestConsoleUsesDeclaredRoutes(t *testing.T) {
 			}
 		}
 	}
-	for command, id := range commandRoutes {
+	for command, remedy := range remedies {
+		id := remedy.route
 		if apiPaths[id] == "" {
 			t.Errorf("the button for %q uses the unknown route %q", command, id)
 		}

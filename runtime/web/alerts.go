@@ -44,10 +44,7 @@ func (r *request) alerts(all []api.Attention) []alert {
 		if a.Muted != nil {
 			out[i].Level = health.Off
 		}
-		post, verb := requestOf(a.Order)
-		if alerts.TypeOf(a.Type).Messages == alerts.WithNotice && a.Severity != alerts.Info {
-			post, verb = apiPath("acknowledgePort", a.Name), api.PortAcknowledge
-		}
+		post, verb := requestOf(a)
 		if post != "" && r.mayResolve(a) {
 			out[i].Actions = []action{{Label: capitalize(verb), Post: post}}
 		}
@@ -72,8 +69,6 @@ func (r *request) mayResolve(a api.Attention) bool {
 }
 
 var (
-	// simpleCommand matches commands whose only argument is a name.
-	simpleCommand = regexp.MustCompile(`^fairlead ([a-z]+) ([a-z]+) ([a-z0-9][a-z0-9.-]*)$`)
 	// readOnlyCommand matches commands whose output the alert's page shows.
 	readOnlyCommand = regexp.MustCompile(`^fairlead (host|node|location|port|message) (show|list|explain)\b`)
 	leadIn          = regexp.MustCompile(`; (for details|to (list|see) [^;]*)$`)
@@ -100,25 +95,25 @@ func pageOf(a api.Attention) string {
 	return ""
 }
 
-// commandRoutes has the route of each command that a single API request can replace.
-var commandRoutes = map[string]string{
-	"host start":     "startHost",
-	"host reset":     "resetHost",
-	"node uncordon":  "resumeNode",
-	"location start": "startLocation",
-	"location poll":  "pollLocation",
-	"port start":     "startPort",
+// remedies has the API request that resolves an alert, by the alert's type.
+var remedies = map[string]struct{ route, verb string }{
+	"host-stopped":       {"startHost", "start"},
+	"host-failed":        {"resetHost", "reset"},
+	"location-stopped":   {"startLocation", "start"},
+	"port-stopped":       {"startPort", "start"},
+	"node-draining":      {"resumeNode", "uncordon"},
+	"node-paused":        {"resumeNode", "uncordon"},
+	"node-quarantined":   {"resumeNode", "uncordon"},
+	"data-dir-copied":    {"resumeNode", "uncordon"},
+	"possible-duplicate": {"acknowledgePort", api.PortAcknowledge},
+	"file-replaced":      {"acknowledgePort", api.PortAcknowledge},
+	"response-lost":      {"acknowledgePort", api.PortAcknowledge},
 }
 
-func requestOf(order string) (path, verb string) {
-	found := simpleCommand.FindStringSubmatch(order)
-	if found == nil {
+func requestOf(a api.Attention) (path, verb string) {
+	remedy, ok := remedies[a.Type]
+	if !ok || a.Order == "" { // without a quorum, an alert has no command
 		return "", ""
 	}
-	kind, verb, name := found[1], found[2], found[3]
-	id, ok := commandRoutes[kind+" "+verb]
-	if !ok {
-		return "", ""
-	}
-	return apiPath(id, name), verb
+	return apiPath(remedy.route, a.Name), remedy.verb
 }

@@ -60,7 +60,7 @@ func (c *cluster) Status(context.Context) (*api.Status, error) {
 		ReceiveLocations: []api.LocationStatus{{Name: "orders", Host: "intake", State: "backing-off", Node: "node-a", Suspended: len(c.messages), LastItem: attack, LastError: attack, NextPoll: &now}},
 		SendPorts:        []api.PortStatus{{Name: "erp", Host: "intake", State: "ready", LastError: attack}, {Name: "archive", Host: "intake", State: "stopped", Stopped: true}},
 		Attention: []api.Attention{
-			{Kind: "port", Name: "archive", Title: "port archive was stopped by an operator", Action: "start it when ready", Order: "fairlead port start archive", Since: &now},
+			{Kind: "port", Name: "archive", Type: "port-stopped", Title: "port archive was stopped by an operator", Action: "start it when ready", Order: "fairlead port start archive", Since: &now},
 			{Kind: "location", Name: "orders", Type: "messages-suspended", Title: attack, Cause: attack, Action: attack, Order: "fairlead message list --state suspended", Since: &now},
 		},
 	}, nil

@@ -53,7 +53,8 @@ func TestPossibleDuplicatesInBrowser(t *testing.T) {
 
 func TestDrainAlertHasUncordonButton(t *testing.T) {
 	raised := alerts.Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Nodes: []api.NodeStatus{{Name: "a", State: "draining"}}})
-	if path, verb := requestOf(raised[0].Order); path != "/v1/nodes/a/resume" || verb != "uncordon" {
+	raised[0].Order = "a reworded command"
+	if path, verb := requestOf(raised[0]); path != "/v1/nodes/a/resume" || verb != "uncordon" {
 		t.Errorf("%q becomes the button %q for %q", raised[0].Order, verb, path)
 	}
 }

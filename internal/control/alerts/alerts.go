@@ -9,7 +9,6 @@ package alerts
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
@@ -44,6 +43,8 @@ type Facts struct {
 	Overloaded map[string]bool
 	// Stops has the objects that an operator has stopped, drained or cordoned, by kind and name.
 	Stops map[[2]string]Stop
+	// FindingOwners has the application of each finding in the status.
+	FindingOwners map[string]string
 	// Recorded has the alerts that are open in the ledger.
 	Recorded []api.Attention
 	// FormerFolders has the folder that each former source was read from.
@@ -230,16 +231,12 @@ func (l *list) cluster() {
 	l.findings()
 }
 
-// findingPrefix starts the findings of every application but the default one.
-var findingPrefix = regexp.MustCompile(`^application ([^ :]+): `)
-
 func (l *list) findings() {
 	count := map[string]int{}
 	for _, finding := range l.s.Cluster.Findings {
-		application := appname.Default
+		application := cmp.Or(l.facts.FindingOwners[finding], appname.Default)
 		command := "fairlead application show"
-		if found := findingPrefix.FindStringSubmatch(finding); found != nil {
-			application = found[1]
+		if application != appname.Default {
 			command += " " + application
 		}
 		l.addNeedingQuorum(l.clusterSubject(), alert{

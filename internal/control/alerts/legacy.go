@@ -19,5 +19,11 @@ func legacyFacts(s *api.Status, zone *time.Location) Facts {
 	for _, n := range s.Nodes {
 		facts.Overloaded[n.Name] = !strings.Contains(n.Reason, nodeCommand)
 	}
+	facts.FindingOwners = map[string]string{}
+	for _, finding := range s.Cluster.Findings {
+		if rest, ok := strings.CutPrefix(finding, "application "); ok {
+			facts.FindingOwners[finding], _, _ = strings.Cut(rest, ": ")
+		}
+	}
 	return facts
 }

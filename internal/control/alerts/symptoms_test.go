@@ -143,7 +143,10 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 		"abandoned batches":        {[]fault{queueUnread, func(s *site) { s.queue.Name = batchstore.StreamOf("tax.out") }}, "batches-abandoned[tax]", ""},
 		"no quorum":                {[]fault{func(s *site) { s.Cluster.Quorum = false }}, "no-quorum[*]", ""},
 		"findings": {
-			[]fault{func(s *site) { s.Cluster.Findings = []string{"application hr: a.yaml: x", "b.yaml: y"} }},
+			[]fault{func(s *site) {
+				s.Cluster.Findings = []string{"a.yaml: x", "application hr: y"}
+				s.facts.FindingOwners = map[string]string{"a.yaml: x": "hr"}
+			}},
 			"deployment-invalid[hr] deployment-invalid[default]", "application show hr",
 		},
 		"two teams' hosts start": {

@@ -34,6 +34,19 @@ func (r *review) of(version uint64) (all []string) {
 // Findings returns the validation errors in a running deployment.
 func (dp *Deployer) Findings(deployment uint64) []string { return dp.review.of(deployment) }
 
+// FindingOwners returns the application of each finding.
+func (dp *Deployer) FindingOwners() map[string]string {
+	dp.review.mu.Lock()
+	defer dp.review.mu.Unlock()
+	owners := map[string]string{}
+	for application, findings := range dp.review.findings {
+		for _, finding := range findings {
+			owners[finding] = application
+		}
+	}
+	return owners
+}
+
 // Review revalidates each running deployment once, until ctx is done.
 func (dp *Deployer) Review(ctx context.Context) {
 	changes, stop := dp.cfg.Ledger.Changes()
