@@ -1285,7 +1285,7 @@ paths:
     post:
       operationId: releaseAsDelivered
       tags: [Locations and ports]
-      summary: Release a held location without sending its unknown items. Those that it would remove are suspended.
+      summary: Release a held location without sending its unknown items. If the location removes items after delivery, they are suspended instead.
       x-required-role: operator
       security:
         - token: [operator]
@@ -4995,7 +4995,7 @@ components:
           description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction. `replaced_by` is returned only for a single message.'
         overtaken:
           type: boolean
-          description: '`overtaken` means that the message is suspended, and a newer version of its record has gone ahead of it. Resuming the message may overwrite that version.'
+          description: '`overtaken` means that the message is suspended, and a newer version of its record or a later batch has gone ahead of it. Resuming it may overwrite newer data. Later batches do not contain an overtaken batch''s messages, so discarding that batch loses them.'
         where:
           type: string
           description: '`where` describes where the content is stored, for display.'
@@ -5025,7 +5025,7 @@ components:
           description: '`filter` selects all matching suspended messages. Its limit is ignored, and it cannot select other states or history. An empty filter selects all suspended messages.'
         port:
           type: string
-          description: '`port` redirects resumed messages: it replaces the ports that have not confirmed them. If it is empty, messages keep their ports, and those that matched no route are routed again. It is not allowed for discard.'
+          description: '`port` redirects resumed messages: it replaces the ports that have not confirmed them. If it is empty, messages keep their ports, and messages that matched no route are routed again. It is not allowed for discard.'
       additionalProperties: false
       type: object
       description: MessageCommand is the body of POST /v1/messages/resume and POST /v1/messages/discard. It selects messages either by ID or by filter.
@@ -5386,10 +5386,10 @@ components:
           description: '`error_code` identifies `last_error`.'
         waiting:
           type: integer
-          description: '`waiting` is the number of undelivered messages for the port, including those that are still at their sources. `backlog_unknown` is true if a source may have more.'
+          description: '`waiting` is the number of undelivered messages for the port, including messages still at their sources. `backlog_unknown` is true if a source may have more.'
         backlog_unknown:
           type: boolean
-          description: '`waiting` is the number of undelivered messages for the port, including those that are still at their sources. `backlog_unknown` is true if a source may have more.'
+          description: '`waiting` is the number of undelivered messages for the port, including messages still at their sources. `backlog_unknown` is true if a source may have more.'
         down:
           type: boolean
           description: '`down` is true if the destination as a whole is unavailable. Sends are paused, and messages do not use up their attempts, until a trial send succeeds.'
@@ -5401,6 +5401,9 @@ components:
           type: string
           format: date-time
           description: '`down_since` is the start of the outage and `retry_at` is the time of the next trial send. Both are absent while the destination is up. If nodes disagree, the earliest time is reported.'
+        untested:
+          type: boolean
+          description: '`untested` is true if the port was failing before a restart or failover, and has not been seen to work since.'
         window:
           type: string
           description: '`window` says when the port''s window opens or closes; empty without a window.'

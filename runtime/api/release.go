@@ -63,7 +63,7 @@ var releaseAsNew = newRoute(routes.Route{
 
 var releaseAsDelivered = newRoute(routes.Route{
 	Pattern: "POST /v1/locations/{name}/release-as-delivered", ID: "releaseAsDelivered", Role: RoleOperator, Access: routes.ByObject,
-	Summary: "Release a held location without sending its unknown items. Those that it would remove are suspended.",
+	Summary: "Release a held location without sending its unknown items. If the location removes items after delivery, they are suspended instead.",
 	Reply:   LocationStatus{},
 }, locationCommand(LocationAsDelivered))
 

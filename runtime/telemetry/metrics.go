@@ -141,12 +141,12 @@ var (
 		"Messages in an embedded queue that at least one reader has not settled. Only the node with the leading queue server exports it.", "queue")
 
 	attention = gauge("attention",
-		"Number of alerts for a cluster, node, host, location or port, including those that fairlead status shows as part of an outage. Counts only unplanned alerts that have lasted at least 30 seconds and are not muted. Every node reports the same value.", "kind", "name")
+		"Number of alerts for a cluster, node, host, location or port, including alerts that fairlead status shows as part of an outage. Counts only unplanned alerts that have lasted at least 30 seconds and are not muted. Every node reports the same value.", "kind", "name")
 
 	portSent = counter("port_sent_total",
 		"Messages that this node sent through the port and that the destination confirmed.", "port")
 	portWaiting = gauge("port_waiting",
-		"Undelivered messages of this node's locations for the port, including those that are still at their sources.", "port")
+		"Undelivered messages of this node's locations for the port, including messages still at their sources.", "port")
 	portRetrying = gauge("port_retrying",
 		"Messages waiting on this node to be retried through the port.", "port")
 	portDown = gauge("port_down",

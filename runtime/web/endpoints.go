@@ -78,7 +78,7 @@ func locationPage(r *request) (string, any, error) {
 		v.ReleaseActions = []action{
 			command("Send them", "releaseAsNew", l.Name).asking("Send all items at the source? Some may already have been delivered."),
 			command("Treat them as delivered", "releaseAsDelivered", l.Name).dangerous().
-				asking("Treat every item now at the source as delivered? They are not sent, and those that the location would remove are suspended."),
+				asking("Treat every item now at the source as delivered? They are not sent. If the location removes items after delivery, they are suspended instead."),
 		}
 	}
 	return l.Name, v, nil

@@ -146,7 +146,7 @@ type PortStatus struct {
 	RetryError string `json:"retry_error,omitempty"`
 	// ErrorCode identifies LastError.
 	ErrorCode string `json:"error_code,omitempty"`
-	// Waiting is the number of undelivered messages for the port, including those that are still at their
+	// Waiting is the number of undelivered messages for the port, including messages still at their
 	// sources. BacklogUnknown is true if a source may have more.
 	Waiting        int  `json:"waiting"`
 	BacklogUnknown bool `json:"backlog_unknown,omitempty"`

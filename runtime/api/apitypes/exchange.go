@@ -94,7 +94,7 @@ type MessageCommand struct {
 	// other states or history. An empty filter selects all suspended messages.
 	Filter *MessageFilter `json:"filter,omitempty"`
 	// Port redirects resumed messages: it replaces the ports that have not confirmed them. If it
-	// is empty, messages keep their ports, and those that matched no route are routed again. It
+	// is empty, messages keep their ports, and messages that matched no route are routed again. It
 	// is not allowed for discard.
 	Port string `json:"port,omitempty"`
 }

@@ -65,8 +65,9 @@ type Message struct {
 	// correction. ReplacedBy is returned only for a single message.
 	Replaces   string `json:"replaces,omitempty"`
 	ReplacedBy string `json:"replaced_by,omitempty"`
-	// Overtaken means that the message is suspended, and a newer version of its record has gone ahead of
-	// it. Resuming the message may overwrite that version.
+	// Overtaken means that the message is suspended, and a newer version of its record or a later batch has
+	// gone ahead of it. Resuming it may overwrite newer data. Later batches do not contain an overtaken
+	// batch's messages, so discarding that batch loses them.
 	Overtaken bool `json:"overtaken,omitempty"`
 	// Where describes where the content is stored, for display.
 	Where string `json:"where,omitempty"`
