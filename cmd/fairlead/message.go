@@ -284,7 +284,7 @@ func renderMessage(p *page, m *api.Message) {
 		if !m.Gone {
 			p.linef(dim, "Retry:    fairlead message resume %s [--to PORT]", m.ID)
 		}
-		if !slices.Contains([]string{reasons.InDoubt, reasons.Edited, reasons.ChainFailed}, m.ReasonCode) {
+		if !slices.Contains([]string{reasons.InDoubt, reasons.Edited, reasons.ChainFailed, reasons.Unreadable}, m.ReasonCode) {
 			p.linef(dim, "Correct:  fairlead message replace %s FILE", m.ID)
 		}
 		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)

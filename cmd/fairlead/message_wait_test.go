@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
@@ -22,6 +23,16 @@ func TestMessageListAndShowExplainWaits(t *testing.T) {
 	for text, want := range map[string]bool{"down. Next attempt at ": true, "Last error: refused": true, "\x1b": false} {
 		if strings.Contains(show.String(), text) != want {
 			t.Errorf("want %q shown: %v, got %q", text, want, show.String())
+		}
+	}
+}
+
+func TestOnlyAReadableMessageIsOfferedForCorrection(t *testing.T) {
+	for code, want := range map[string]bool{reasons.SendFailed: true, reasons.Unreadable: false} {
+		var show page
+		renderMessage(&show, &api.Message{State: api.MessageSuspended, ReasonCode: code})
+		if strings.Contains(show.String(), "message replace") != want {
+			t.Errorf("%s: want the offer to be %t:\n%s", code, want, show.String())
 		}
 	}
 }

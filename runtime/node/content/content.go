@@ -85,13 +85,7 @@ func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content
 	if err != nil {
 		return nil, api.NotFound("message %s: %v", m.ID, err)
 	}
-	why := "no copy was kept; to keep copies, set track: content or keep: suspended on its location"
-	for _, member := range f.cfg.Members() {
-		if member.State != membership.Alive {
-			why = "a copy may be on node " + member.Name + ", which is down; otherwise " + why
-			break
-		}
-	}
+	why := f.explainNoContent(m)
 	undecided := m.State == api.MessageSuspended || m.State == api.MessageInFlight || m.State == api.MessageInDoubt
 	if found == nil && undecided && !m.Former {
 		ask.Source = true
@@ -104,6 +98,32 @@ func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content
 	}
 	found.Name = cmp.Or(found.Name, m.Name, m.Key)
 	return found, nil
+}
+
+// explainNoContent says where to look for content of which no running node has a copy.
+func (f *Finder) explainNoContent(m *api.Message) string {
+	why := "no copy was kept; to keep copies, set track: content or keep: suspended on its location"
+	if down := f.explainDownNodes(); down != "" {
+		why = down + "; otherwise " + why
+	}
+	if m.State == api.MessageSuspended && !m.Gone && m.Where != "" {
+		why = "the original is " + m.Where + "; " + why
+	}
+	return why
+}
+
+// explainDownNodes names the nodes that could not be asked for a copy, or returns "".
+func (f *Finder) explainDownNodes() string {
+	var down []string
+	for _, member := range f.cfg.Members() {
+		if member.State != membership.Alive {
+			down = append(down, member.Name)
+		}
+	}
+	if len(down) == 0 {
+		return ""
+	}
+	return "a copy may be on node " + strings.Join(down, " or ") + ", which is down; try again when that node is up"
 }
 
 // targetOf returns a location with its host and group, which are empty if it is not deployed.

@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -90,6 +91,9 @@ func (f *Finder) CheckReplace(ctx context.Context, id string) (refusal string, _
 	}
 	if f.cfg.Peers.Version() < ledger.VersionOfReplace {
 		return "every node must run version 0.5.0 or later", nil
+	}
+	if m.State == api.MessageSuspended && m.ReasonCode == reasons.Unreadable {
+		return "its location could not read it; fix the cause and resume it, or discard it", nil
 	}
 	reply, err := f.replaceOnOwner(ctx, m, &peerpb.ReplaceRequest{CheckOnly: true}, nil)
 	return reply.GetRefusal(), err
@@ -180,7 +184,9 @@ func (f *Finder) replaceHere(ctx context.Context, r *peerpb.ReplaceRequest, cont
 		Content: content, Part: int(r.GetPart()), By: r.GetBy(), DryRun: r.GetDryRun(), CheckOnly: r.GetCheckOnly(),
 		Archived: func() (*exchange.Message, error) { return readManifest(open) }, Open: open,
 	})
-	switch {
+	switch down := f.explainDownNodes(); {
+	case errors.Is(err, errNoCopy) && down != "":
+		return &peerpb.ReplaceReply{Refusal: down}
 	case errors.Is(err, errNoCopy):
 		return &peerpb.ReplaceReply{Refusal: "no running node has a copy of it; set keep: suspended on location " + r.GetLocation() + ", and resume the message to store one"}
 	case errors.Is(err, exchange.ErrUnconfirmed):
