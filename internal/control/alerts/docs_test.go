@@ -3,6 +3,7 @@ package alerts
 import (
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -12,14 +13,14 @@ func TestEveryAlertTypeIsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	entry := regexp.MustCompile("### `(.+)`" + `\s+\*\*.+\s+- \*\*Severity:\*\* (\w+)\s+- \*\*Check:.+\s+- \*\*Fix:`)
+	entry := regexp.MustCompile("### `(.+)`" + `\s+\*\*(\w+)\.\*\* \w`)
 	documented := map[string]string{}
 	for _, m := range entry.FindAllStringSubmatch(string(data), -1) {
-		documented[m[1]] = m[2]
+		documented[m[1]] = strings.ToLower(m[2])
 	}
 	for name, typ := range types {
 		if documented[name] != typ.Severity {
-			t.Errorf("%s needs an entry for %s with Severity %s, Check and Fix", page, name, typ.Severity)
+			t.Errorf("%s needs an entry for %s with its severity (%s) and meaning", page, name, typ.Severity)
 		}
 		delete(documented, name)
 	}
