@@ -21,6 +21,14 @@ func (e *Exchange) checkIdlePorts() {
 	}
 }
 
+// InheritOutage reports a port as untested if it has an open alert from an earlier owner. Call it at
+// startup for the ports that the locations send to.
+func (e *Exchange) InheritOutage(port string) {
+	if p := e.sendPorts.Get(port); p != nil && e.hasOutageAlert(port) {
+		p.Breaker.InheritOutage()
+	}
+}
+
 func (e *Exchange) hasOutageAlert(port string) bool {
 	return e.cfg.HasOutageAlert != nil && e.cfg.HasOutageAlert(port)
 }

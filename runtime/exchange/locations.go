@@ -91,15 +91,7 @@ func (e *Exchange) Remove(ctx context.Context, locations []string) {
 }
 
 // SetPorts replaces the deployed send ports and their policies.
-func (e *Exchange) SetPorts(policies map[string]PortPolicy) {
-	before := e.sendPorts.All()
-	e.sendPorts.Update(policies)
-	for name, p := range e.sendPorts.All() {
-		if before[name] == nil && e.hasOutageAlert(name) {
-			p.Breaker.InheritOutage()
-		}
-	}
-}
+func (e *Exchange) SetPorts(policies map[string]PortPolicy) { e.sendPorts.Update(policies) }
 
 // RetryPort immediately retries the messages waiting for a port and resets their retry counts.
 // Call it after the port's settings have changed.

@@ -52,9 +52,9 @@ func TestNewOwnerInheritsAnOutageWhileItsAlertIsOpen(t *testing.T) {
 		w.configure = func(cfg *Config) {
 			cfg.HasOutageAlert = func(string) bool { return time.Now().Before(resolved) }
 		}
-		e, _ := w.owner(nil)
+		e, _ := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
-		e.SetPorts(map[string]PortPolicy{"out": {}})
+		e.InheritOutage("out")
 		for _, want := range []bool{true, false} {
 			time.Sleep(80 * time.Second)
 			if _, states := e.States(); states[0].Untested != want {

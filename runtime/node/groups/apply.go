@@ -37,7 +37,9 @@ func (g *group) apply(next *plan) {
 		g.start(next)
 	}
 	for name, fingerprint := range next.PortFingerprints {
-		if !first && fingerprint != g.plan.PortFingerprints[name] {
+		if first {
+			g.exchange.InheritOutage(name)
+		} else if fingerprint != g.plan.PortFingerprints[name] {
 			g.exchange.RetryPort(name)
 		}
 	}
