@@ -120,7 +120,7 @@ send_ports:
 	}
 
 	until(t, "the other node alerts", func() bool {
-		return slices.Equal(alertKeys(t, b, "port/"), []string{"port/erp/possible-duplicate", "port/erp/file-replaced", "port/mail/possible-duplicate", "port/mail/delivery-inferred"})
+		return slices.Equal(alertKeys(t, b, "port/"), []string{"port/erp/file-replaced", "port/erp/possible-duplicate", "port/mail/possible-duplicate", "port/mail/delivery-inferred"})
 	})
 	for _, want := range []string{
 		`fairlead_port_unacknowledged_notices{kind="possible-duplicate",port="erp"} 1`,
