@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -22,13 +23,22 @@ func freshStat(path string) (os.FileInfo, error) { return fresh(path, os.Lstat) 
 // fresh stats a path. Unless the file is on a local disk, it refreshes the attribute cache and
 // stats again.
 func fresh(path string, look func(path string) (os.FileInfo, error)) (os.FileInfo, error) {
-	if info, err := look(path); err == nil && onDisk(info) {
+	info, err := look(path)
+	if err == nil && onDisk(info) {
 		return junctionAsLink(path, info), nil
+	}
+	if errors.Is(err, os.ErrNotExist) && isLocalDirectory(filepath.Dir(path)) {
+		return nil, err
 	}
 	// Refresh the directory first, which revalidates its cached names.
 	refreshAttributes(filepath.Dir(path))
 	refreshAttributes(path)
 	return look(path)
+}
+
+func isLocalDirectory(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && onDisk(info)
 }
 
 // cacheWarning returns a warning if a share caches file sizes for longer than stable_for, or ""

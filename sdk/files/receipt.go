@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -99,11 +100,7 @@ func (s *staged) receipt() string {
 // parseReceipt derives all temporary names from the ID and the attempt, so no receipt can make the
 // port rename or remove a file that is not Fairlead's. Errors are [sdk.Permanent].
 func (k *sink) parseReceipt(receipt string) (*staged, error) {
-	s, sum := &staged{}, ""
-	_, err := fmt.Sscanf(receipt, receiptFormat, &s.id, &s.attempt, &s.state, &s.names, &s.checksum, &sum, &s.Directory, &s.Name, &s.temporary)
-	if err == nil {
-		s.sum, err = hex.DecodeString(sum)
-	}
+	s, err := decodeReceipt(receipt)
 	if err == nil {
 		err = s.validate()
 	}
@@ -116,6 +113,27 @@ func (k *sink) parseReceipt(receipt string) (*staged, error) {
 		s.addFallback(s.id)
 	}
 	return s, nil
+}
+
+// decodeReceipt reads receiptFormat. It runs several times for each file, and fmt.Sscanf is slow.
+func decodeReceipt(receipt string) (s *staged, err error) {
+	words := strings.SplitN(receipt, " ", 5)
+	if len(words) != 5 || words[0] != "v1" || slices.Contains(words, "") {
+		return nil, errors.New("unknown format")
+	}
+	s = &staged{id: words[1], attempt: words[2], state: words[3]}
+	rest := words[4]
+	var sum string
+	for _, field := range []*string{&s.names, &s.checksum, &sum, &s.Directory, &s.Name, &s.temporary} {
+		quoted, err := strconv.QuotedPrefix(rest)
+		if err != nil {
+			return nil, err
+		}
+		*field, _ = strconv.Unquote(quoted) // QuotedPrefix has checked it
+		rest = strings.TrimPrefix(rest[len(quoted):], " ")
+	}
+	s.sum, err = hex.DecodeString(sum)
+	return s, err
 }
 
 func (s *staged) validate() error {

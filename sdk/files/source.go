@@ -239,7 +239,12 @@ func (s *source) versioned(l listed) string {
 }
 
 // path returns the file's current path.
-func (s *source) path(l listed) string { return s.join(s.claims.Now(l.name, l.at, s.versioned(l))) }
+func (s *source) path(l listed) string {
+	if !s.Taking.Claim {
+		return s.join(l.at)
+	}
+	return s.join(s.claims.Now(l.name, l.at, s.versioned(l)))
+}
 
 // List returns the regular files that pass the filter. It skips symbolic links, which can point
 // anywhere; deleting one would also not delete the delivered file.
