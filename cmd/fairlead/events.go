@@ -56,7 +56,7 @@ func newEventsCommand(c *cli) *cobra.Command {
 the length of the interruption), operator commands, deployments, suspended, resumed and discarded
 items, possible duplicates and replaced files.
 
-Every node shows the same events. The cluster keeps the most recent 1,000.`,
+Every node shows the same events. The cluster keeps the latest 1,000 about messages, and 1,000 others.`,
 		Example: "  fairlead events --follow --group edi --since 2h",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

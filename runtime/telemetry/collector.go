@@ -42,7 +42,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		out.add(portSent, float64(p.Sent), p.Name)
 		out.add(portWaiting, float64(p.Waiting), p.Name)
 		out.add(portRetrying, float64(p.Retrying), p.Name)
-		out.flag(portDown, p.Down, p.Name)
+		out.flag(portDown, p.Down || p.Untested, p.Name)
 	}
 	for _, n := range s.Notices {
 		out.add(portDuplicates, float64(n.Resent), n.Port)

@@ -150,7 +150,7 @@ var (
 	portRetrying = gauge("port_retrying",
 		"Messages waiting on this node to be retried through the port.", "port")
 	portDown = gauge("port_down",
-		"1 while this node has paused sending through the port because the destination is unavailable.", "port")
+		"1 while the port's destination is unavailable, or was before a restart and has not been seen to work since.", "port")
 	portDuplicates = counter("port_possible_duplicates_total",
 		"Messages that this node sent although the port may already have had them.", "port")
 	portNotices = gauge("port_unacknowledged_notices",

@@ -42,7 +42,7 @@ func busy() Snapshot {
 			{Host: "intake", Adapter: "redis", Endpoint: "erp", Name: "logins", Counter: true, Value: 3},
 			{Host: "intake", Adapter: "redis", Endpoint: "supplier-orders", Receive: true, Name: "lag_seconds", Value: 1.5},
 		},
-		Ports:   []api.PortStatus{{Name: "erp", Sent: 811, Retrying: 4, Down: true}},
+		Ports:   []api.PortStatus{{Name: "erp", Sent: 811, Retrying: 4, Down: true}, {Name: "wms", Untested: true}},
 		Notices: []NoticeSample{{Port: "erp", Resent: 3, PossibleDuplicates: 2, ReplacedFiles: 1, InferredDeliveries: 4}},
 		Missing: map[string]int{"supplier-orders": 1}, Concerns: []ConcernSample{{"port", "erp", 1}},
 		Muted:         map[string][]string{"node": {"node-c"}, "group": {"edi"}, "location": {"supplier-orders"}, "port": {"bank"}},

@@ -145,6 +145,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 		}
 		v.addRecentNotices(&st, state, p, time.Now())
 		st.State = portState(&st, p, runs, time.Now())
+		noteUntested(&st)
 		list = append(list, st)
 	}
 	return list
@@ -158,6 +159,14 @@ func continueOutage(st *api.PortStatus, recorded *pb.Concern) {
 	st.Untested = st.Untested && open && !tried
 	if open && st.DownSince != nil {
 		st.DownSince = earlier(st.DownSince, api.Time(time.UnixMilli(recorded.GetSinceMs())))
+	}
+}
+
+// noteUntested keeps an idle port with an open outage from looking healthy.
+func noteUntested(st *api.PortStatus) {
+	idle := st.State != "stopped" && st.Retrying == 0
+	if st.Untested && idle && st.LastError == "" {
+		st.LastError = "it was failing before a restart or failover, and has not been seen to work since"
 	}
 }
 

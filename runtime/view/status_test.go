@@ -193,5 +193,8 @@ func TestAnyHostCanTestAPort(t *testing.T) {
 		if port.Untested != want {
 			t.Errorf("another host has sent %d: untested is %t, want %t", sent, port.Untested, want)
 		}
+		if noteUntested(&port); (port.LastError != "") != want {
+			t.Errorf("another host has sent %d: the error is %q", sent, port.LastError)
+		}
 	}
 }

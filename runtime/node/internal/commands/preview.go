@@ -74,7 +74,8 @@ func (rn *Runner) previewHere(ctx context.Context, r *peerpb.PollRequest) (*api.
 	defer cancel()
 	preview, err := rn.cfg.Groups.PlanRelease(ctx, r.GetLocation(), r.GetStoppedMs())
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = errors.New("no listing after " + previewWithin.String() + " (a queue cannot be listed; release it without --as)")
+		err = errors.New("no listing after " + previewWithin.String() + "; check that the source is reachable and its window is open " +
+			"(a queue cannot be listed; release it without --as)")
 	}
 	return preview, err
 }
