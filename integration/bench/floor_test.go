@@ -19,7 +19,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/testhttp"
 )
 
-// floorRig is a source, a process in the middle and a sink; see internal/testkit/floor.
+// floorRig is a source, a process in the middle and a sink; see internal/floor.
 type floorRig struct {
 	source, middle, sink string // HTTP addresses
 	pids                 []int
@@ -29,7 +29,7 @@ type floorRig struct {
 // the sum of three processes.
 func BenchmarkFloor(b *testing.B) {
 	program := filepath.Join(b.TempDir(), "fairlead-adapter-floor")
-	released.Run(b, testcluster.Root(b), "go", "build", "-o", program, "./internal/testkit/floor")
+	released.Run(b, testcluster.Root(b), "go", "build", "-o", program, "./integration/bench/internal/floor")
 	b.Run("bare", func(b *testing.B) { startBareFloor(b, program).measure(b) })
 	for _, delivery := range []string{"at-least-once", "exactly-once"} {
 		b.Run(delivery, func(b *testing.B) { startNodeFloor(b, program, delivery).measure(b) })
