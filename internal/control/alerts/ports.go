@@ -62,6 +62,8 @@ func (l *list) findPortOutages() {
 			l.outages[of] = of.key(blockerOf(p))
 		case p.State == "ready" && p.Retrying > 0 && !isStarting(p):
 			l.outages[subject{kindRetries, p.Name}] = of.key(idPortOutage)
+		case l.hasUnobservedOutage(p):
+			l.outages[of] = of.key(idPortOutage)
 		}
 	}
 }

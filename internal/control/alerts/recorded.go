@@ -103,6 +103,16 @@ func (l *list) unobserved() {
 	}
 }
 
+// hasUnobservedOutage reports whether unobserved lists the outage of a port.
+func (l *list) hasUnobservedOutage(p *api.PortStatus) bool {
+	if !p.Untested || p.State != "ready" && p.State != "outside-window" {
+		return false
+	}
+	return slices.ContainsFunc(l.facts.Recorded, func(a api.Attention) bool {
+		return a.Key == PortOutageKey(p.Name) && a.Type == typePortFailing
+	})
+}
+
 func (l *list) has(key string) bool {
 	return slices.ContainsFunc(l.alerts, func(a api.Attention) bool { return a.Key == key }) ||
 		slices.ContainsFunc(l.symptoms, func(y Symptom) bool { return y.alert.Key == key })

@@ -94,3 +94,18 @@ func TestAnAlertThatCannotBeObservedStaysOpenAndListed(t *testing.T) {
 		}
 	}
 }
+
+func TestOutageKeepsItsSymptomsAfterAFailover(t *testing.T) {
+	waiting := late("waiting for send port hr.out")
+	open := recordedAfter(nil, nil, portDown)
+	recorded := func(s *site) { s.facts.Recorded = open }
+	for _, state := range []string{"ready", "outside-window"} {
+		failover := func(s *site) { s.out.State, s.out.Untested = state, true }
+		if got := typesOf(alertsAfter(recorded, failover, waiting, inDoubtAt("hr.out"))); got != typePortFailing {
+			t.Errorf("%s: listed %q, want only the port's alert", state, got)
+		}
+		if got := typesOf(alertsAfter(failover, waiting)); got != typeItemsUndelivered {
+			t.Errorf("%s: listed %q without the port's alert, want the location's", state, got)
+		}
+	}
+}
