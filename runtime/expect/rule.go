@@ -62,7 +62,7 @@ func (r *Rule) String() string {
 	return fmt.Sprintf("%s (%s)", text, r.zone)
 }
 
-// horizon is how many days to search back for a period. A weekly rule may skip several weeks
+// horizon is how many days to search for a period. A weekly rule may skip several weeks
 // because of holidays.
 const horizon = 60
 
@@ -83,6 +83,19 @@ func (r *Rule) At(t time.Time) (now, before Period) {
 		}
 	}
 	return now, before
+}
+
+// Next returns the first period that starts after t. It is zero if there is none within two months.
+func (r *Rule) Next(t time.Time) Period {
+	year, month, day := t.In(r.zone).Date()
+	for ahead := -1; ahead < horizon; ahead++ {
+		for _, p := range r.periodsOf(year, month, day+ahead) {
+			if p.Start.After(t) {
+				return p
+			}
+		}
+	}
+	return Period{}
 }
 
 // periodsOf returns a day's periods, or nil if nothing is expected on that day.

@@ -128,6 +128,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 		st.Stopped, st.Rate = planning.EndpointStopped(state, name, false), p.Rate
 		if w, err := p.Hours(); err == nil {
 			st.Window = windowText(w, time.Now())
+			st.RetryAt = retryWithin(w, st.RetryAt, time.Now())
 		}
 		runs := false
 		for _, node := range slices.Sorted(maps.Keys(reports)) {
@@ -188,6 +189,21 @@ func addPort(sum, one api.PortStatus) api.PortStatus {
 	}
 	sum.DownSince, sum.RetryAt = earlier(sum.DownSince, one.DownSince), earlier(sum.RetryAt, one.RetryAt)
 	return sum
+}
+
+// retryWithin postpones a retry until the port's window opens. The window and the retry may be nil.
+func retryWithin(w *schedule.Window, retry *time.Time, now time.Time) *time.Time {
+	if w == nil || retry == nil {
+		return retry
+	}
+	earliest := now
+	if retry.After(now) {
+		earliest = *retry
+	}
+	if open, opens := w.At(earliest); !open {
+		return api.Time(opens)
+	}
+	return retry
 }
 
 // windowText describes when a service window next opens or closes. It returns "" for a nil window.

@@ -122,6 +122,11 @@ func checkExpectations(expected []deployed.Expectation, known *pb.Expecting, now
 			if p.Start.Equal(c.Start) {
 				out.Came = c.Items
 			}
+			// The rule is newer than this period, or the items would be missing.
+			if out.Came < out.AtLeast && p.Deadline.Before(now) {
+				out.Came = 0
+				out.Due = api.Time(e.Rule.Next(now).Deadline)
+			}
 		}
 		list = append(list, out)
 	}

@@ -198,3 +198,17 @@ func TestAnyHostCanTestAPort(t *testing.T) {
 		}
 	}
 }
+
+func TestRetryWaitsForTheWindow(t *testing.T) {
+	port := config.SendPort{Window: "08:00-17:00"}
+	window, err := port.Hours()
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := func(hour int) time.Time { return time.Date(2026, 3, 2, hour, 0, 0, 0, time.UTC) }
+	for _, c := range []struct{ now, retry, want int }{{9, 10, 10}, {16, 18, 24 + 8}, {20, 16, 24 + 8}, {7, 9, 9}} {
+		if got := retryWithin(window, api.Time(at(c.retry)), at(c.now)); !got.Equal(at(c.want)) {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
