@@ -117,6 +117,9 @@ func (f *feed) report(ctx context.Context, id string, was progress) {
 		return
 	}
 	p, name := progressOf(m), appname.Local(m.Location)+"/"+cmp.Or(m.Name, m.ID)
+	if p.kind == Retrying && len(m.Attempts) == 1 && len(m.Waits) == 0 {
+		return // the failure may still lead to a suspension
+	}
 	switch f.messages[id] = p; {
 	case p == was || p.kind == "":
 	case p.kind == Delivered:

@@ -10,13 +10,16 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
-func TestMessageInASlowStepIsNotReportedAsDropped(t *testing.T) {
-	latest := make(chan string, 1)
+// printedFor returns the kinds of the lines that the feed prints as a message passes through the states.
+func printedFor(t *testing.T, states ...api.Message) (kinds []string) {
+	t.Helper()
+	latest := make(chan api.Message, 1)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		json.NewEncoder(w).Encode(map[string]any{"state": api.MessageSettled, "history": []map[string]string{{"kind": <-latest}}})
+		json.NewEncoder(w).Encode(<-latest)
 	}))
 	defer server.Close()
 	client, err := api.Dial(server.URL)
@@ -24,14 +27,30 @@ func TestMessageInASlowStepIsNotReportedAsDropped(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	var got []string
-	f := newFeed(client, func(l Line) { got = append(got, l.Kind) })
-	for _, step := range []string{api.StepReceived, api.StepSent} {
-		latest <- step
+	f := newFeed(client, func(l Line) { kinds = append(kinds, l.Kind) })
+	for _, m := range states {
+		latest <- m
 		f.report(t.Context(), "1", f.messages["1"])
 	}
-	if want := []string{Delivered}; !slices.Equal(got, want) {
+	return kinds
+}
+
+func TestMessageInASlowStepIsNotReportedAsDropped(t *testing.T) {
+	received := api.Message{State: api.MessageSettled, History: []api.Step{{Kind: api.StepReceived}}}
+	sent := api.Message{State: api.MessageSettled, History: []api.Step{{Kind: api.StepSent}}}
+	if got, want := printedFor(t, received, sent), []string{Delivered}; !slices.Equal(got, want) {
 		t.Errorf("printed %q, want %q", got, want)
+	}
+}
+
+func TestRefusalIsNotReportedAsARetry(t *testing.T) {
+	failed := api.Message{State: api.MessageInFlight, Pending: []string{"out"}, Attempts: []api.Attempt{{Port: "out"}}}
+	queued := failed
+	queued.Waits = []apitypes.Wait{{Port: "out", Cause: apitypes.WaitRetry}}
+	for want, next := range map[string]api.Message{Retrying: queued, Suspended: {State: api.MessageSuspended}} {
+		if got := printedFor(t, failed, next); !slices.Equal(got, []string{want}) {
+			t.Errorf("printed %q, want only %q", got, want)
+		}
 	}
 }
 
