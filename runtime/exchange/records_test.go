@@ -171,6 +171,19 @@ func TestEveryOverwrittenVersionSurvivesAnOutageAndARestart(t *testing.T) {
 	}
 }
 
+func TestStoredVersionIsTheOnlyCopyOnceItsSourceLacksIt(t *testing.T) {
+	withRecords(t, nil, func(w *recordWorld) {
+		w.setPortsDown(true)
+		for overwritten, key := range []string{"a1", "a2", "a3"} {
+			w.write(key)
+			w.poll(20)
+			if locations, _ := w.e.States(); locations[0].KeptOn["node-a"] != overwritten {
+				t.Errorf("after %s, the only copies are %v, want %d", key, locations[0].KeptOn, overwritten)
+			}
+		}
+	})
+}
+
 func TestVersionOnAFormerOwnerDoesNotOverwriteItsCorrection(t *testing.T) {
 	withRecords(t, nil, func(w *recordWorld) {
 		w.setPortsDown(true)

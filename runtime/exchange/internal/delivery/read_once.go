@@ -84,7 +84,7 @@ func (k *keptCopy) keep(ctx context.Context) error {
 	if k.store.Contents.IsShared(record, k.journal.key()) {
 		return nil
 	}
-	k.journal.log().Info("item is no longer at the source; keeping its content on this node's disk", "node", k.store.Node)
+	k.journal.log().Info("the source may not provide the item again; keeping its content on this node's disk", "node", k.store.Node)
 	if k.fate.current() == nil || k.fate.skipsLedger() {
 		return nil
 	}

@@ -57,6 +57,11 @@ func (c *fateCounts) update(key string, k *knownItem) {
 
 func isOnlyOnNode(f *pb.Fate) bool { return isUndelivered(f) && f.OnlyOn() != "" }
 
+// isStoredOriginal reports whether a node has stored the item's own content, and no response or correction.
+func isStoredOriginal(f *pb.Fate) bool {
+	return f.GetKeptOn() != "" && f.GetResponseOn() == "" && f.GetCorrection() == nil
+}
+
 // keptOnGrace is how long an item may be in flight before the status reports that its only copy
 // is on a node's disk.
 const keptOnGrace = 10 * time.Second

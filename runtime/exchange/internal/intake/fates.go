@@ -44,6 +44,7 @@ type knownItem struct {
 	metadataHash    uint64   // from the fate or the last listing
 	listedMs        int64    // when a listing last had the item while it was suspended
 	listed          bool     // the last complete listing has the item
+	spare           bool     // the last complete listing has the item, although a node has stored its content
 	left            bool     // a complete listing lacked the item after it was delivered
 	discarded       bool     // the fate is discarded, or was before it was settled
 	repeatNoticed   bool     // a repeat has had a notice since the fate's state last changed

@@ -212,6 +212,7 @@ func (m *Machine) noteMissing() {
 		if k.fate.GetState() == pb.Fate_SETTLED {
 			continue
 		}
+		k.spare = isStoredOriginal(k.fate) && m.Listing.has(key)
 		if !m.Listing.has(key) && !m.flights.has(key) {
 			k.listed = false
 			k.left = isDone(k.fate) && !m.Source.olderThanSettings(k.fate)

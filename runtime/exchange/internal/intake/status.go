@@ -112,7 +112,9 @@ func (m *Machine) Status() apitypes.LocationStatus {
 	polls := t.pollStarted || m.cfg.Timetable.Next != nil
 	s.NotPolled = polls && !t.pollCompleted && !m.Source.pushed
 	for key := range m.Fates.counts.kept {
-		s.KeptOn = CountKept(s.KeptOn, m.Fates.Of(key), now)
+		if k := m.Fates.byKey[key]; !k.spare {
+			s.KeptOn = CountKept(s.KeptOn, k.fate, now)
+		}
 	}
 	if !m.Holds.stopped && open {
 		s.Left = m.Backlog.summary()
