@@ -165,7 +165,7 @@ func continueOutage(st *api.PortStatus, recorded *pb.Concern) {
 
 // noteUntested keeps an idle port with an open outage from looking healthy.
 func noteUntested(st *api.PortStatus) {
-	idle := st.State != "stopped" && st.Retrying == 0
+	idle := st.State == "outside-window" || st.State != "stopped" && st.Retrying == 0
 	if st.Untested && idle && st.LastError == "" {
 		st.LastError = "it was failing before a restart or failover, and has not been seen to work since"
 	}

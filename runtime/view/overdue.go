@@ -122,8 +122,8 @@ func checkExpectations(expected []deployed.Expectation, known *pb.Expecting, now
 			if p.Start.Equal(c.Start) {
 				out.Came = c.Items
 			}
-			// The rule is newer than this period, or the items would be missing.
-			if out.Came < out.AtLeast && p.Deadline.Before(now) {
+			// A rule does not apply to the period in which it was deployed.
+			if out.Came < out.AtLeast && p.Start.Before(c.Since) {
 				out.Came = 0
 				out.Due = api.Time(e.Rule.Next(now).Deadline)
 			}

@@ -18,7 +18,7 @@ import (
 
 // StatusWithSymptoms is like Status, but has the alerts as the ledger should record them.
 func (v *View) StatusWithSymptoms(ctx context.Context) (*api.Status, error) {
-	s, err := v.status(ctx, nil) // ToRecord keeps the original text of an alert that cannot be observed
+	s, err := v.status(ctx, true)
 	if err != nil {
 		return nil, err
 	}
@@ -28,10 +28,10 @@ func (v *View) StatusWithSymptoms(ctx context.Context) (*api.Status, error) {
 
 // Status implements api.Backend.
 func (v *View) Status(ctx context.Context) (*api.Status, error) {
-	return v.status(ctx, v.recordedAlerts())
+	return v.status(ctx, false)
 }
 
-func (v *View) status(ctx context.Context, recorded []api.Attention) (*api.Status, error) {
+func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) {
 	reports := v.reportsAndTotals(ctx)
 	s := &api.Status{
 		Cluster:          api.ClusterStatus{Name: v.cfg.Cluster, Leader: v.cfg.Ledger.Leader()},
@@ -64,7 +64,8 @@ func (v *View) status(ctx context.Context, recorded []api.Attention) (*api.Statu
 	s.NotifyFailures = notifyFailures(reports)
 	s.Cluster.Clones = clonesIn(reports)
 	facts := v.alertFacts(ctx, undecided)
-	facts.Recorded = recorded
+	facts.Recorded = v.recordedAlerts()
+	facts.Recording = recording
 	var cluster placement.Cluster
 	v.cfg.Deployed.View(func(state *pb.State) {
 		since, cluster = alertStartTimes(state), v.cfg.Placement(state)

@@ -212,3 +212,10 @@ func TestRetryWaitsForTheWindow(t *testing.T) {
 		}
 	}
 }
+
+func TestUntestedPortHasAnErrorWhileMessagesWaitForItsWindow(t *testing.T) {
+	port := api.PortStatus{State: "outside-window", Untested: true, Retrying: 2}
+	if noteUntested(&port); port.LastError == "" {
+		t.Error("the port has no error")
+	}
+}

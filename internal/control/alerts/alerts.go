@@ -47,6 +47,8 @@ type Facts struct {
 	FindingOwners map[string]string
 	// Recorded has the alerts that are open in the ledger.
 	Recorded []api.Attention
+	// Recording omits the recorded alerts that cannot be observed, because [ToRecord] keeps their original text.
+	Recording bool
 	// FormerFolders has the folder that each former source was read from.
 	FormerFolders map[api.FormerSource]string
 	// QueueUsers returns the applications that use a queue.

@@ -81,6 +81,9 @@ type idleSet struct {
 
 // unobserved adds the recorded alerts of idle endpoints. A stopped object has the stop's alert instead.
 func (l *list) unobserved() {
+	if l.facts.Recording {
+		return
+	}
 	idle := idleSubjects(l.s)
 	for _, was := range l.facts.Recorded {
 		if !TypeOf(was.Type).needsRunning || l.has(was.Key) {
@@ -103,7 +106,7 @@ func (l *list) unobserved() {
 	}
 }
 
-// hasUnobservedOutage reports whether unobserved lists the outage of a port.
+// hasUnobservedOutage reports whether a port's alert stays open because the port has not been tried again.
 func (l *list) hasUnobservedOutage(p *api.PortStatus) bool {
 	if !p.Untested || p.State != "ready" && p.State != "outside-window" {
 		return false

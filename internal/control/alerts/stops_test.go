@@ -23,6 +23,8 @@ func recordedAfter(open []api.Attention, mutes Mutes, faults ...fault) []api.Att
 	for _, f := range faults {
 		f(s)
 	}
+	s.facts.Recorded = open
+	s.facts.Recording = true
 	s.Attention = With(&s.Status, s.facts)
 	mutes.Mark(&s.Status)
 	return ToRecord(&s.Status, open, mutes)
@@ -103,6 +105,9 @@ func TestOutageKeepsItsSymptomsAfterAFailover(t *testing.T) {
 		failover := func(s *site) { s.out.State, s.out.Untested = state, true }
 		if got := typesOf(alertsAfter(recorded, failover, waiting, inDoubtAt("hr.out"))); got != typePortFailing {
 			t.Errorf("%s: listed %q, want only the port's alert", state, got)
+		}
+		if got := typesOf(recordedAfter(open, nil, failover, waiting)); got != typePortFailing {
+			t.Errorf("%s: recorded %q, want only the port's alert", state, got)
 		}
 		if got := typesOf(alertsAfter(failover, waiting)); got != typeItemsUndelivered {
 			t.Errorf("%s: listed %q without the port's alert, want the location's", state, got)
