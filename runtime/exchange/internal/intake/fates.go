@@ -89,6 +89,7 @@ func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool, now time.Time) *kn
 	k.removalDeferred = k.removalDeferred && f.GetState() == pb.Fate_DELIVERED
 	k.verified = k.verified && f.GetState() == pb.Fate_DELIVERED
 	k.left = k.left && f.GetState() == pb.Fate_SETTLED
+	k.spare = k.spare && isStoredOriginal(f)
 	k.metadataHash = cmp.Or(f.GetLikeness(), k.metadataHash)
 	t.indexPartial(key, f)
 	t.counts.update(key, k)
