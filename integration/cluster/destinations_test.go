@@ -199,6 +199,12 @@ func TestLocationIsHeldWhenItemKeysChange(t *testing.T) {
 		_, err := n.SetLocation(ctx, "orders", api.LocationAsDelivered)
 		return err
 	})
+	s.awaitMessages("orders", "suspended", 1)
+	s.await("in", "a") // a release never deletes
+	s.ask(func(ctx context.Context, n *api.Client) error {
+		_, err := n.DiscardMessages(ctx, api.MessageCommand{Filter: &api.MessageFilter{}})
+		return err
+	})
 	s.await("in")
 	s.put("b")
 	s.await("real", "a", "b")

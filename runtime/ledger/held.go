@@ -121,7 +121,7 @@ func HeldText(location string, h *pb.Hold) string {
 	}
 	if h.GetBackupMs() == 0 {
 		return "a deployment changed how its items are identified, so delivered items look new: `fairlead location release " + location +
-			" --as delivered` treats everything at the source as delivered, `--as new` sends it, and a rollback ends the hold"
+			" --as delivered` skips the items at the source, or suspends them if the location removes its items, `--as new` sends them, and a rollback ends the hold"
 	}
 	return "the ledger was restored from the backup of " + at + ", so items at the source may already have been delivered: " +
 		"run `fairlead location release --all --stopped-at TIME` with the time at which the old cluster stopped"
