@@ -19,6 +19,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/distribution"
+	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
 // buildVariable makes the tray and stamps adapters add its value to what they write.
@@ -322,5 +323,20 @@ func TestDeploymentNamesTheBinaryThatAPinSelects(t *testing.T) {
 	reply, err := cluster.Restore(t.Context(), 1, false)
 	if err != nil || !strings.Contains(fmt.Sprint(reply.Warnings), "deployment 1 has no pin") {
 		t.Errorf("a rollback that keeps the binary: got %+v, %v, want a warning", reply, err)
+	}
+}
+
+// The node that deploys waits for this index before it reads which adapters the others have.
+func TestObtainReportsAnIndexThatCoversChangesWithoutAnEvent(t *testing.T) {
+	n := startStores(t, t.TempDir(), true).nodes[0]
+	noEvent := &pb.Command{Kind: &pb.Command_Grant{Grant: &pb.Grant{}}}
+	if err := n.peers.ProposeAndApply(t.Context(), noEvent); err != nil {
+		t.Fatal(err)
+	}
+	var applied uint64
+	n.ledger.View(func(s *pb.State) { applied = s.GetIndex() })
+	reply, err := distribution.Server{Distributor: n.distributor}.Obtain(t.Context(), &peerpb.ObtainAdaptersRequest{})
+	if err != nil || reply.GetIndex() < applied {
+		t.Errorf("got index %d and error %v, want at least %d", reply.GetIndex(), err, applied)
 	}
 }

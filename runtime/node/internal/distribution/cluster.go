@@ -28,6 +28,8 @@ type cluster struct {
 	pushed []*pb.PushedAdapter
 	// event is the index of the latest event.
 	event uint64
+	// applied is the index of the latest command. Loading an installed adapter causes no event.
+	applied uint64
 }
 
 // node has the parts of a session that concern adapters.
@@ -37,6 +39,7 @@ func (d *Distributor) cluster() (c cluster) {
 	d.cfg.Ledger.View(func(s *pb.State) {
 		c.pushed = s.GetPushedAdapters()
 		c.event = ledger.LastEvent(s)
+		c.applied = s.GetIndex()
 		sessions := planning.NewestSessions(s)
 		for _, name := range slices.Sorted(maps.Keys(sessions)) {
 			from := sessions[name] // these fields are replaced, never modified

@@ -59,7 +59,7 @@ func (s Server) Obtain(ctx context.Context, r *peerpb.ObtainAdaptersRequest) (*p
 	if err := s.Distributor.obtainHere(ctx, r); err != nil {
 		return nil, err
 	}
-	return &peerpb.ObtainAdaptersReply{Index: s.Distributor.cluster().event}, nil
+	return &peerpb.ObtainAdaptersReply{Index: s.Distributor.cluster().applied}, nil
 }
 
 func (d *Distributor) client(node string) (peerpb.AdaptersClient, error) {
