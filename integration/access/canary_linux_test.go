@@ -45,8 +45,7 @@ func TestNoPlantedSecretIsEmitted(t *testing.T) {
 	node, ctx := client(t, n), t.Context()
 	check(t, node.SetSecret(ctx, "address", p.secret))
 	check(t, node.SetSecret(ctx, "valid", password))
-	adapters, err := node.Adapters(ctx)
-	check(t, err)
+	adapters := awaitAdapters(t, node)
 	adapters = slices.DeleteFunc(adapters, func(a api.Adapter) bool { return a.Name == "fairlead-batch" }) // its settings allow no references
 	locations, ports := tree{}, tree{}
 	commandLocations, commandPorts := tree{}, tree{}
@@ -82,7 +81,7 @@ func TestNoPlantedSecretIsEmitted(t *testing.T) {
 		"endpoint": tree{"directory": p.dir + "/${secret:path}", "stable_for": "0s"},
 	}
 	ports["archive"] = tree{"host": "main", "adapter": "file", "endpoint": p.base(t, "file", "archive", false)}
-	_, err = node.Deploy(ctx, deployment(t, locations, ports))
+	_, err := node.Deploy(ctx, deployment(t, locations, ports))
 	check(t, err)
 	awaitAllUsed(t, node)
 	all := emitted(t, n, c.CLI(t, n))

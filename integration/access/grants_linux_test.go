@@ -7,9 +7,20 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
+
+// awaitAdapters waits for a new node to load all adapters, which can outlast a request on a busy machine.
+func awaitAdapters(t *testing.T, node *api.Client) (all []api.Adapter) {
+	t.Helper()
+	await.OrRetry(t, testcluster.Timeout, func() (err error) {
+		all, err = node.Adapters(t.Context())
+		return err
+	})
+	return all
+}
 
 // Every real adapter needs a grant for the place that it reads or writes, and the commands in the
 // error are sufficient. Dry runs connect to nothing.
@@ -19,8 +30,7 @@ func TestEveryAdapterNeedsGrants(t *testing.T) {
 	p, node, cli := startPartners(t), client(t, c.Nodes[0]), c.CLI(t, c.Nodes[0])
 	cli.AwaitSuccess("grant", "add", "billing", "secret:valid")
 	check(t, node.SetSecret(t.Context(), "valid", password))
-	adapters, err := node.Adapters(t.Context())
-	check(t, err)
+	adapters := awaitAdapters(t, node)
 	locations, ports := tree{}, tree{"end": tree{"host": "h", "adapter": "discard", "endpoint": tree{}}}
 	var keys []string
 	for _, a := range adapters {
