@@ -34,8 +34,10 @@ func itemKey(m *api.Message) string {
 func addParts(m *api.Message, f *pb.Fate) {
 	m.Pending = f.AwaitedPorts()
 	m.Delivered = append(m.Delivered, servedByChain(f)...)
-	parts := f.GetParts()
-	if m.Reason == "" && parts.GetCount() > 0 {
+	if m.Reason != "" {
+		return
+	}
+	if parts := f.GetParts(); parts.GetCount() > 0 {
 		m.Reason = fmt.Sprintf("%d of %d parts are finished", parts.Finished(), parts.GetCount())
 	}
 }

@@ -126,7 +126,8 @@ func (x *Fate) appendDetails(b []byte) []byte {
 	if packed == nil {
 		return append(b, x.unknownFields...)
 	}
-	_, size := binary.Uvarint(packed)
+	length, size := binary.Uvarint(packed)
+	b = slices.Grow(b, int(min(length, maxUnpacked)))
 	var preset [1 << 10]byte
 	whole, err := unpack(b, x.preset(preset[:0]), packed[size:])
 	if err != nil {
