@@ -39,7 +39,7 @@ send_ports:
     host: intake
     adapter: http
     endpoint: {url: "http://%[4]s/out/?label={{http.query.label}}&correlation_id={{http.query.correlation_id}}", auth: bearer, token: %[2]s}
-  resending: {host: intake, adapter: http, endpoint: {url: "http://%[4]s/out/", auth: bearer, token: %[2]s}}
+  resending: {host: intake, adapter: http, retry: {interval: 1s}, endpoint: {url: "http://%[4]s/out/", auth: bearer, token: %[2]s}}
   suspending: {host: intake, adapter: http, in_doubt: suspend, endpoint: {url: "http://%[4]s/out/", auth: bearer, token: %[2]s}}
 `
 
