@@ -98,6 +98,13 @@ typed node-a 'fairlead application diff hosts.yaml suppliers.yaml --values test.
 typed node-a 'fairlead deploy hosts.yaml suppliers.yaml --values test.yaml --set send_ports.erp.endpoint.address=test.example:21'
 typed node-a 'fairlead application history'
 typed node-a 'fairlead application rollback'
+for host in first second; do
+  on node-a 'cat >billing.yaml' <<<"{application: billing, hosts: {$host: {clustered: true}}}"
+  typed node-a 'fairlead deploy billing.yaml'
+done
+typed node-a 'fairlead application history billing'
+typed node-a 'fairlead application rollback billing'
+typed node-a 'fairlead application remove billing --yes'
 typed node-a 'fairlead validate --live app.yaml'
 
 # monitoring.md, and readiness and drills from maintenance.md
