@@ -213,7 +213,7 @@ func (x *items) message(i ledger.Item) api.Message {
 	}
 	if on := f.GetKeptOn(); on != "" && undecided {
 		m.Gone = false
-		m.Where = "in the data directory of " + on + ", in case it is no longer at its source"
+		m.Where = "in the data directory of " + on + "; this may be the only copy"
 	}
 	if r.former && undecided {
 		m.Former, m.Node, m.Where = true, "", "at "+r.source+", which no deployed location reads: "+i.Key
