@@ -4,7 +4,7 @@
 #   fairlead validate configs/steps.yaml
 #   fairlead test step -f configs/steps.yaml --location partner --secret pgp-key=key.asc batch.xml
 #
-defaults: "0.6"
+defaults: "0.7"
 hosts:
   intake: {clustered: true}
 
