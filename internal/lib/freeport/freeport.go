@@ -82,6 +82,7 @@ func allFree(first, n int) bool {
 	// A process forked meanwhile would keep the ports in use until its exec. On other systems,
 	// package net may take this lock itself.
 	if runtime.GOOS == "linux" {
+		awaitPidfdCheck()
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()
 	}
@@ -98,6 +99,14 @@ func allFree(first, n int) bool {
 		u.Close()
 	}
 	return true
+}
+
+// awaitPidfdCheck makes package os test its support for pidfds now. It does that once, by forking
+// without ForkLock.
+func awaitPidfdCheck() {
+	if self, err := os.FindProcess(os.Getpid()); err == nil {
+		_ = self.Release()
+	}
 }
 
 func address(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

@@ -3,12 +3,32 @@ package freeport
 import (
 	"context"
 	"net"
+	"os"
 	"os/exec"
 	"sync"
 	"testing"
 )
 
-func TestPortIsUsableWhileProcessesStart(t *testing.T) {
+func TestPortIsUsableWhileProcessesStart(t *testing.T) { takeWhileProcessesStart(t, 500) }
+
+// A program starts its first process only once, so each round needs a new program.
+func TestPortIsUsableWhileTheFirstProcessStarts(t *testing.T) {
+	const inChild = "FAIRLEAD_FREEPORT_CHILD"
+	if os.Getenv(inChild) != "" {
+		takeWhileProcessesStart(t, 20)
+		return
+	}
+	t.Setenv(inChild, "1")
+	t.Setenv("GORACE", "atexit_sleep_ms=0")
+	for range 200 {
+		if out, err := exec.CommandContext(t.Context(), os.Args[0], "-test.run", t.Name()).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+}
+
+func takeWhileProcessesStart(t *testing.T, times int) {
+	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	var starting sync.WaitGroup
 	defer starting.Wait()
@@ -20,7 +40,7 @@ func TestPortIsUsableWhileProcessesStart(t *testing.T) {
 			}
 		})
 	}
-	for range 500 {
+	for range times {
 		port, release, err := Take(1)
 		if err != nil {
 			t.Fatal(err)
