@@ -32,7 +32,7 @@ type Response struct {
 	// Only ContentType and Summary may then be set.
 	Lost string
 	// ReadOnly means that the send has changed nothing at the destination. If [Message.IsLookup] is
-	// true, the runtime then repeats the send when necessary, instead of storing the response.
+	// true, the runtime may then repeat the send until some port has the result.
 	ReadOnly bool
 }
 

@@ -113,24 +113,7 @@ func (c *deploymentCheck) responses(port string) {
 		}
 	}
 	c.responseStepRules(port)
-	for _, location := range c.names("receive_locations") {
-		if c.reaches(location, port) && c.keepsResponsesOnOneNode(location) {
-			c.warnf(p, "set settle_after: chain or keep: cluster on that location", "responses to messages from %s are stored on one node only: if it fails, they wait until it owns the location again",
-				c.formatPosition(keyPath{"receive_locations", location}))
-		}
-	}
-}
-
-// keepsResponsesOnOneNode reports whether a location lets go of an item while its response is only on one disk.
-func (c *deploymentCheck) keepsResponsesOnOneNode(location string) bool {
-	if c.text("receive_locations", location, "keep") == KeepCluster {
-		return false
-	}
-	if after := c.text("receive_locations", location, "settle_after"); after != "" {
-		return after == "call"
-	}
-	adapter := c.text("receive_locations", location, "adapter")
-	return !lacksKeyword(c.facts.Adapters[adapter].ReceiveSchema, protocol.ListensKeyword)
+	c.detachedResponses(p, port)
 }
 
 // responseTargets checks one list of ports that get a port's responses.

@@ -25,11 +25,17 @@ func (d *Deployment) firstSharedLocation() string {
 	return ""
 }
 
+// runsOnEveryNode is like [Deployment.IsShared].
+func (c *deploymentCheck) runsOnEveryNode(location string) bool {
+	host := c.text("receive_locations", location, "host")
+	return c.has("hosts", host) && !c.flag("hosts", host, "clustered", false) && !c.isSuspect(keyPath{"hosts", host, "clustered"})
+}
+
 // sharedLocation rejects a location on a host that is not clustered, if it cannot run on several
 // nodes at the same time.
 func (c *deploymentCheck) sharedLocation(name string) {
 	host := c.text("receive_locations", name, "host")
-	if !c.has("hosts", host) || c.flag("hosts", host, "clustered", false) || c.isSuspect(keyPath{"hosts", host, "clustered"}) {
+	if !c.runsOnEveryNode(name) {
 		return
 	}
 	why, alternative := c.exclusiveSource(name)

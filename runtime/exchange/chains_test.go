@@ -32,29 +32,22 @@ func (w *world) lookUp(answer string) {
 	}
 }
 
+// shareResponses adds queue servers, which store only responses.
+func (w *world) shareResponses() ContentStore {
+	servers := newQueueServers(w)
+	change := w.location
+	w.location = func(l *Location) {
+		change(l)
+		l.OpenResponseStore = func() ContentStore { return servers }
+	}
+	return servers
+}
+
 func (w *world) wantLeft(when string, n int) {
 	w.t.Helper()
 	if got := w.left(); got != n {
 		w.t.Errorf("%s: %d items are at the source, want %d (reason: %q)", when, got, n, w.reason("one"))
 	}
-}
-
-func TestALookupWithAnotherAnswerReachesEachPortOnce(t *testing.T) {
-	t.Parallel()
-	atEveryStep(t, func(w *world, cutAt int) bool {
-		w.useChains()
-		w.lookUp("old")
-		ports := portPolicies{"out": w.calling(appending("!"), "next", "copy"), "next": {}, "copy": {}}
-		cut := w.term(cutAt, ports)
-		w.node = "node-b"
-		w.lookUp("new")
-		w.term(0, ports)
-		if next, copies := w.arrivals("next"), w.arrivals("copy"); len(next) != 1 || len(copies) != 1 {
-			w.t.Errorf("got the arrivals %v and %v, want one at each port", next, copies)
-		}
-		w.wantLeft("after the failover", 0)
-		return cut
-	})
 }
 
 func TestAWaitingResultFollowsTheLatestAnswer(t *testing.T) {
@@ -116,7 +109,7 @@ func TestAnotherAnswerNeverShiftsTheParts(t *testing.T) {
 		w.node = "node-b"
 		w.resume("")
 		w.term(0, ports)
-		w.wantSuspended("the lookup now gives different parts")
+		w.wantSuspended("stored only on node node-a")
 
 		w.node = "node-a"
 		w.resume("")
@@ -161,11 +154,7 @@ func TestAResponseUsesTheQueueServersWithoutASetting(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.useChains()
-		servers := newQueueServers(w)
-		w.location = func(l *Location) {
-			l.Ports = []string{"out"}
-			l.OpenResponseStore = func() ContentStore { return servers }
-		}
+		servers := w.shareResponses()
 		out := w.calling(appending("!"), "next")
 		w.term(0, portPolicies{"out": out, "next": stoppedPort})
 		w.node = "node-b"
@@ -203,6 +192,9 @@ func TestAPartlyDeliveredResultKeepsItsLookupFromTheBackup(t *testing.T) {
 		out.Backup = "erp"
 		ports := portPolicies{"out": out, "erp": backup, "next": stoppedPort, "copy": {}}
 		w.term(0, ports)
+		w.node = "node-b"
+		w.term(0, ports)
+		w.resume("out")
 		w.fail = refusingAt("out", "")
 		w.term(0, ports)
 		w.wantSuspended(`send port "out"`)
@@ -231,6 +223,7 @@ func TestPartsOfResultsOfPartsAreNumberedOnce(t *testing.T) {
 		w.items["one"] = "a,b"
 		w.useSteps(func(l *Location) { l.Ports = []string{"out"} }, splitting(","))
 		w.lookUp("x")
+		w.shareResponses()
 		r := recordNumbers(w)
 		ports := portPolicies{"out": w.calling(splitting("&"), "next"), "next": numberedPort}
 		cut := w.term(cutAt, ports)
@@ -303,6 +296,7 @@ func TestARepeatGetsTheOutcomeOfAChainWhoseAnswerIsLost(t *testing.T) {
 			w.useCalls("erp")
 			w.servers = nil
 			w.settleAfter("chain")
+			w.shareResponses()
 			w.lookUp("found")
 			w.fail = refusingAt(refusing, "")
 			ports := portPolicies{"out": w.calling(appending("!"), "erp", "copy"), "erp": {FailedTo: "errors"}, "copy": {}, "errors": {}}

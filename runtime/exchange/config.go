@@ -63,6 +63,9 @@ type Config struct {
 	// such content.
 	Kept, KeptShared ContentStore
 	Node             string
+	// CheckKept, if not nil, returns an error while Kept accepts no content. Calls wait meanwhile, because
+	// Kept gets every response that the queue servers refuse.
+	CheckKept func() error
 	// HideCredentials, if not nil, returns message properties in the form that may be recorded.
 	HideCredentials func(properties map[string]string) map[string]string
 	// NewID returns a new UUIDv7.

@@ -25,6 +25,7 @@ type keptItems struct {
 	hasReplies bool
 	intake     *guardedIntake
 	idle       *idleItems
+	locker     *locker // nil unless the location is shared
 	log        *slog.Logger
 }
 

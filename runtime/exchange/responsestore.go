@@ -65,6 +65,9 @@ func (c *keptItems) checkResponses(ctx context.Context) {
 		unneeded, resumable := c.intake.lock().Store.CheckResponses(item, ids)
 		c.intake.unlock()
 		if resumable != nil {
+			if c.locker != nil { // a resumed item continues on the node that locked it last
+				c.locker.take(ctx, item)
+			}
 			c.idle.resume(ctx, item, resumable, "resumed automatically: node "+c.node+" has the stored response")
 		}
 		if !unneeded {

@@ -63,6 +63,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	}
 	if l.Shared {
 		r.locker = &locker{record: record, incarnation: cfg.Tenure.Incarnation, locks: &e.locks, allFates: cfg.AllFates, intake: in, idle: r.idle}
+		r.kept.locker = r.locker
 		settings.View = r.locker.view
 		fates = nil                // the locker loads this node's fates
 		r.recaller.suspended = nil // the count would include other nodes' items
@@ -101,8 +102,11 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 			Record: l.record(), Epoch: cfg.Tenure.Epoch, Committer: e.committer, Locks: &e.locks, Releasing: new(sync.Map),
 			Replica: cfg.Fate, Version: cfg.LedgerVersion, Table: in, All: cfg.AllFates, Suspended: cfg.Suspended, CheckDraw: cfg.CheckDraw,
 		},
-		Ports:  delivery.Ports{Set: e.sendPorts, Caller: cfg.BatchCaller, Tenure: cfg.Tenure, Leftovers: e.leftovers, IgnoresDeliveryID: cfg.IgnoresDeliveryID},
-		Store:  delivery.Store{Store: kept.store, Node: cfg.Node, Replicated: l.KeepShared, Add: kept.add, Drop: kept.drop, Responses: kept.responses.get},
+		Ports: delivery.Ports{Set: e.sendPorts, Caller: cfg.BatchCaller, Tenure: cfg.Tenure, Leftovers: e.leftovers, IgnoresDeliveryID: cfg.IgnoresDeliveryID},
+		Store: delivery.Store{
+			Store: kept.store, Node: cfg.Node, Replicated: l.KeepShared, Add: kept.add, Drop: kept.drop,
+			Responses: kept.responses.get, CheckRoom: cfg.CheckKept,
+		},
 		Claims: delivery.Claims{Location: l.Claims, Files: func() *sources.ClaimFiles { return others.claimFiles(l.Claims) }},
 		Observers: delivery.Observers{
 			Location: l.Name, Record: l.record(), Quiet: l.Quiet, Log: log, Status: in, Traffic: cfg.Traffic, Tracer: cfg.Tracer,

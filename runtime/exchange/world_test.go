@@ -31,6 +31,8 @@ import (
 // world is an exchange's environment: a ledger (the real state machine), a source, and a
 // destination that records every arrival. It outlives owners and can cut one off at any step.
 type world struct {
+	checkKept func() error
+
 	inspecting bool // the latest read was for an operator
 
 	traffic TrafficRecorder
@@ -183,7 +185,7 @@ func (w *world) start(tenure ownership.Tenure, ports map[string]PortPolicy, edit
 		w.disks[w.node] = w.disk(1 << 20)
 	}
 	cfg := Config{
-		Node: w.node, Kept: w.disks[w.node], Traffic: w.traffic, Tracer: w.tracer,
+		Node: w.node, Kept: w.disks[w.node], CheckKept: w.checkKept, Traffic: w.traffic, Tracer: w.tracer,
 		Tenure:    tenure,
 		Locations: append([]Location{location}, w.more...),
 		Tell: func(h Event) {

@@ -179,6 +179,25 @@ func (s *Store) path(i id) string {
 // Ready always returns "", because the disk accepts content unless it is full.
 func (s *Store) Ready(string) string { return "" }
 
+// CheckRoom returns an error if Put would fail now for the only copy of a small item.
+func (s *Store) CheckRoom() error {
+	if err := s.reserve(inlineMax); err != nil {
+		return err
+	}
+	s.release(inlineMax)
+	s.mu.Lock()
+	used := s.used
+	s.mu.Unlock()
+	if s.disk.Limit(datadir.Transit, used, used+inlineMax) < used+inlineMax {
+		return datadir.NoSpace(inlineMax, s.dir)
+	}
+	trial, err := os.MkdirTemp(s.dir, "*"+tempSuffix) // the disk may be read-only or out of inodes
+	if err != nil {
+		return fmt.Errorf("cannot write to %s: %w", s.dir, errors.Unwrap(err))
+	}
+	return os.Remove(trial)
+}
+
 // IsShared always returns false, because only this node can read the content.
 func (s *Store) IsShared(_, _ string) bool { return false }
 

@@ -161,3 +161,22 @@ func TestInlineContentNeedsOneFile(t *testing.T) {
 		t.Errorf("the item has the files %v: %v", files, err)
 	}
 }
+
+func TestCheckRoom(t *testing.T) {
+	for name, spoil := range map[string]func(*Store){
+		"the store is full": func(s *Store) { put(t, s, "a", inline(strings.Repeat("a", 2*inlineMax))) },
+		"the disk is full": func(s *Store) {
+			s.UseBudget(datadir.NewBudget(s.dir, func(string) (uint64, uint64, bool) { return 0, 1 << 30, true }))
+		},
+		"the directory is gone": func(s *Store) { _ = os.Remove(s.dir) },
+	} {
+		s := open(t, t.TempDir(), 2*inlineMax)
+		if err := s.CheckRoom(); err != nil {
+			t.Fatal(err)
+		}
+		spoil(s)
+		if s.CheckRoom() == nil {
+			t.Errorf("%s, but there is room", name)
+		}
+	}
+}

@@ -144,7 +144,7 @@ const (
 	// An operator has resumed the message: it is sent once, even if the port may have it.
 	Progress_RESUMED Progress_State = 3
 	// Since version 8: the port has the message, and stays pending until its result is delivered.
-	// A lookup has no effect, so it becomes UNSENT instead.
+	// A lookup has no effect, so it is UNSENT instead while no port may have its result.
 	Progress_ANSWERED Progress_State = 4
 )
 

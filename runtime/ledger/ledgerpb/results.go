@@ -1,7 +1,6 @@
 package ledgerpb
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 
@@ -10,7 +9,8 @@ import (
 
 const responseOnNumber = 40
 
-// GetResponseOn returns the node that has the only copy of a response to the message, or "".
+// GetResponseOn returns the node that last had the only copy of a response to the message, or "". It stays
+// set after that response is no longer needed.
 func (x *Fate) GetResponseOn() (node string) {
 	for b := range x.detail(responseOnNumber) {
 		node, _ = protowire.ConsumeString(b)
@@ -19,7 +19,19 @@ func (x *Fate) GetResponseOn() (node string) {
 }
 
 // OnlyOn returns the node without whose disk the item cannot be finished, or "".
-func (x *Fate) OnlyOn() string { return cmp.Or(x.GetKeptOn(), x.GetResponseOn()) }
+func (x *Fate) OnlyOn() string {
+	if x.GetKeptOn() != "" || x.GetResponseOn() == "" {
+		return x.GetKeptOn()
+	}
+	for f := range x.Tree() {
+		for _, r := range f.Results() {
+			if r.KeptOn != "" {
+				return r.KeptOn
+			}
+		}
+	}
+	return ""
+}
 
 // IsUnsent reports whether the ledger rules out that the port has the message, or that any port has
 // its result. x may be nil.

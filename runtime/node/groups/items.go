@@ -28,6 +28,7 @@ func (g *group) newExchange() *exchange.Exchange {
 		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.recordStep, Keep: g.archive, Traffic: g.cfg.Traffic, Tracer: g.cfg.Tracer, Fenced: g.fenced,
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
 		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version, EarlierSteps: g.earlierSteps,
+		CheckKept:         g.cfg.Kept.CheckRoom,
 		IgnoresDeliveryID: g.ignoresDeliveryID,
 		HasOutageAlert:    g.hasOutageAlert,
 		HideCredentials:   g.cfg.HideCredentials,

@@ -119,6 +119,8 @@ type Store struct {
 	Drop func(key string)
 	// Responses returns the store for the responses of calls.
 	Responses func() items.Store
+	// CheckRoom, if not nil, returns an error while a response cannot be stored.
+	CheckRoom func() error
 }
 
 // Claims names the location that holds claim content, if any. Files returns nil unless it runs here.

@@ -44,6 +44,8 @@ type Delivery struct {
 	// The origin sets these. call is nil unless the message takes response steps and routes.
 	skipsSteps bool
 	call       *call
+	// repeated means that the message is a response that replaces an earlier one.
+	repeated bool
 
 	// m is the message. It is set once the content has been read or has started streaming.
 	m      *Message
@@ -58,7 +60,7 @@ func New(cfg *Config, job items.Job, session *sources.Session) *Delivery {
 	h := newHalt()
 	a := &activity{key: job.Key(), scheduler: cfg.Scheduler, halt: h, limited: cfg.Router.HasRoutes() || job.SharesSlots, attempts: job.Attempts}
 	d := newReading(cfg, job, session, h, a)
-	d.sends.detaches = cfg.detachesResponses(job.Candidate)
+	d.sends.settling = cfg.settlingOf(job.Item)
 	return d
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/growing"
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
@@ -27,11 +28,13 @@ type result struct {
 	call     *call
 	response *kept.Copy
 
-	// These are committed with the port's progress.
+	// These are committed with the port's progress. state applies while no port may have the result.
 	state   pb.Progress_State
 	fate    *pb.Fate
 	keptOn  string
 	missing bool
+	// hash identifies the response from which the result is made. It is 0 if unknown.
+	hash uint64
 
 	mayBeStored bool
 	finished    bool   // the port counts as delivered
@@ -44,7 +47,7 @@ func (f *fanOut) newResult(s *portSend, response *kept.Copy) *result {
 	response.Item.Context[itemcontext.ItemID] = f.journal.itemID()
 	return &result{
 		sends: f, send: s, response: response, state: p.GetState(), fate: was.GetFate(), keptOn: was.GetKeptOn(),
-		mayBeStored: s.state == continuingChain,
+		hash: was.GetFate().GetContent(), mayBeStored: s.state == continuingChain,
 	}
 }
 
@@ -120,13 +123,26 @@ func (o *result) draw(ctx context.Context, draws []*pb.Draw) (numbersByMessage, 
 	return drawn, err
 }
 
+// isKept reports whether a later delivery must continue with this very response.
+func (o *result) isKept() bool {
+	return o.state == pb.Progress_ANSWERED || items.IsPartlySent(o.fate)
+}
+
 // commit commits the port's progress.
 func (o *result) commit(ctx context.Context) error {
-	r := &pb.Result{MessageId: o.response.Message, KeptOn: o.keptOn, Missing: o.missing}
-	if o.fate != nil {
-		r.Fate = ledger.Movable(o.fate, false)
+	state := o.state
+	r := &pb.Result{MessageId: o.response.Message, Missing: o.missing}
+	if o.isKept() {
+		state = pb.Progress_ANSWERED
+		r.KeptOn = o.keptOn
 	}
-	change := o.sends.fate.progress(o.send.port, o.state, "")
+	if o.fate != nil {
+		details := o.fate.Details()
+		details.Content = o.hash
+		r.Fate = ledger.Movable(o.fate, false)
+		r.Fate.SetDetails(details)
+	}
+	change := o.sends.fate.progress(o.send.port, state, "")
 	change.GetProgress().Result = r
 	if err := o.sends.fate.commit(ctx, change); err != nil {
 		return fmt.Errorf("record the result of send port %s: %w", o.send.port, err)
@@ -148,8 +164,42 @@ func (o *result) finish(ctx context.Context) error {
 	return err
 }
 
-// store stores the response with all its properties, in place of any earlier one.
-func (o *result) store(ctx context.Context, c kept.Copy) error {
+// keep stores the response that the port has just given, and commits that it has responded.
+func (o *result) keep(ctx context.Context) error {
+	o.hash = items.ContentHash(o.response.Content.GetParts())
+	if !o.send.wasLookup() || items.IsPartlySent(o.fate) {
+		o.state = pb.Progress_ANSWERED
+		if err := o.store(ctx); err != nil {
+			return err
+		}
+		return o.commit(ctx)
+	}
+	// A lookup is committed first, because the next owner takes an uncommitted response for that of a call.
+	o.state = pb.Progress_UNSENT
+	if err := o.commit(ctx); err != nil || o.onlyReplies() {
+		return err
+	}
+	return o.store(ctx)
+}
+
+// onlyReplies reports whether the result goes to the sender of a request, and to no port.
+func (o *result) onlyReplies() bool {
+	hasPorts := len(o.sends.ports.Policy(o.send.port).ResponseTo) > 0 || len(o.fate.GetPending()) > 0
+	return !hasPorts && o.sends.responses.repliesFrom(o.send.port)
+}
+
+// store returns once the response is stored. One that can never fit continues from the spool, and counts
+// as missing if that is interrupted.
+func (o *result) store(ctx context.Context) error {
+	err := o.sends.responses.storeResponse(ctx, *o.response, o.tryStore)
+	if errors.Is(err, kept.ErrTooLarge) {
+		return nil
+	}
+	return err
+}
+
+// tryStore stores the response with all its properties, in place of any earlier one.
+func (o *result) tryStore(ctx context.Context, c kept.Copy) error {
 	store := o.sends.responses.store.Responses()
 	if store.Contents == nil {
 		return errors.New("the location cannot store responses")
@@ -169,24 +219,11 @@ func (o *result) store(ctx context.Context, c kept.Copy) error {
 	if err := store.Contents.Put(ctx, c); err != nil {
 		return err
 	}
-	if o.state == pb.Progress_ANSWERED {
-		o.locate(store)
-	}
+	o.locate(store)
 	if store.IsShared(key) {
 		return nil
 	}
 	return store.Contents.Confirm(store.Record, key) // or the node would report it as an item that the ledger lacks
-}
-
-// storeAnswer stores a lookup's response if it can.
-func (o *result) storeAnswer(ctx context.Context) error {
-	if err := o.commit(ctx); err != nil { // first, or the stored response would pass for that of a call
-		return err
-	}
-	if err := o.store(ctx, *o.response); err != nil {
-		o.journal.log().Warn("cannot store the response; an interrupted delivery repeats the lookup", "error", err)
-	}
-	return nil
 }
 
 // locate notes whether only this node has the stored response.
@@ -205,7 +242,7 @@ func (o *result) load(ctx context.Context, store items.Store) error {
 		if err := o.commit(ctx); err != nil {
 			return err
 		}
-		why := "the queue servers do not provide its response"
+		why := "neither this node nor a queue server provides its response"
 		if o.keptOn != "" {
 			why = "its response was stored only on node " + o.keptOn
 		}
@@ -220,6 +257,11 @@ func (o *result) load(ctx context.Context, store items.Store) error {
 	case content == nil:
 		return o.lost("its response is no longer stored")
 	}
+	hash := items.ContentHash(content.GetParts())
+	if o.hash != 0 && o.hash != hash { // the port has responded again while another node was the owner
+		return o.lost("this node has only an earlier response; move the host to " + cmp.Or(o.keptOn, "another node") + " and resume the message")
+	}
+	o.hash = hash
 	sender := item.Context[senderProperty] // it has this delivery's deadline
 	item.Context = maps.Clone(content.GetContext())
 	item.Context[senderProperty] = sender
@@ -230,10 +272,13 @@ func (o *result) load(ctx context.Context, store items.Store) error {
 func (o *result) lost(why string) error {
 	reason := fmt.Sprintf("send port %q has the message, but %s; if the response is lost, discard the message, or repeat the call with `fairlead message resume %s --to %[1]s`",
 		o.send.port, why, o.sends.journal.itemID())
+	if unconfirmed := o.fate.UnconfirmedPorts(); len(unconfirmed) > 0 {
+		reason += "; check " + strings.Join(unconfirmed, ", ") + " first, where the earlier result may have arrived"
+	}
 	return &suspension{code: reasons.ChainFailed, reason: reason, final: true}
 }
 
-// discard removes the stored response of a finished result. If that fails, the location removes it later.
+// discard removes a stored response that is no longer needed. If that fails, the location removes it later.
 func (o *result) discard(ctx context.Context) {
 	if !o.mayBeStored {
 		return

@@ -27,8 +27,6 @@ type processing struct {
 	runner *stepRunner
 	// ofCall means that the item is a call, so the steps are response steps.
 	ofCall bool
-	// lookup is set if that response is from a lookup, and may differ from an earlier one.
-	lookup *result
 
 	// m is the message to route and send. If the steps have changed it, output describes it and source
 	// is their input.
@@ -57,10 +55,10 @@ func (d *Delivery) process(ctx context.Context) error {
 	if d.call == nil {
 		return d.runSteps(ctx)
 	}
-	if err := d.processCall(ctx, d.call); err != nil || d.steps.lookup == nil {
+	if err := d.processCall(ctx, d.call); err != nil || !d.repeated {
 		return err
 	}
-	return d.useNewAnswer(ctx)
+	return d.rerouteResult(ctx)
 }
 
 func (d *Delivery) runSteps(ctx context.Context) error {
@@ -82,11 +80,11 @@ func (d *Delivery) runSteps(ctx context.Context) error {
 		d.steps.m = d.m
 		if d.steps.ofCall {
 			port := d.m.GetContext()[itemcontext.ResponsePort]
-			resuming := "runs the steps again, but not the call"
-			if d.steps.lookup != nil {
-				resuming = "repeats the lookup"
+			reason := fmt.Sprintf("send port %q: response %v", port, failure)
+			if d.fate.parent == nil { // otherwise endChain says what resuming does
+				reason += "; resuming the message runs the steps again, but not the call"
 			}
-			return d.suspendFor(ctx, because(reasons.ChainFailed, fmt.Sprintf("send port %q: response %v; resuming the message %s", port, failure, resuming)))
+			return d.suspendFor(ctx, because(reasons.ChainFailed, reason))
 		}
 		return d.fail(ctx, failureOf(failure))
 	}
@@ -100,7 +98,7 @@ func (d *Delivery) runSteps(ctx context.Context) error {
 // run replaces the result with that of steps, which may be nil.
 func (p *processing) run(ctx context.Context, m *Message, steps ports.Pipeline, id uint64) error {
 	p.room.Free()
-	*p = processing{cfg: p.cfg, runner: p.runner, ofCall: p.ofCall, lookup: p.lookup, id: id}
+	*p = processing{cfg: p.cfg, runner: p.runner, ofCall: p.ofCall, id: id}
 	options := pipeline.Options{SkipBadParts: p.cfg.SkipBadParts}
 	if p.ofCall {
 		m, options.Request = splitCall(m)
@@ -160,10 +158,6 @@ func (p *processing) runEarlier(ctx context.Context, m *Message, fate *pb.Fate) 
 		if err := p.run(ctx, m, steps, id); err != nil || bytes.Equal(p.digest(), parts.GetDigest()) {
 			return "", err
 		}
-	}
-	if p.lookup != nil {
-		return sent + ", but the lookup now gives different parts, so continuing could lose or duplicate some; " +
-			"move the host back to the node that made the first lookup and resume the message, or discard it and submit the missing parts again", nil
 	}
 	return sent + ", but its steps now produce different parts, so continuing could lose or duplicate some; " +
 		"roll back their plugin if it has changed, or make the steps produce the same parts in every run; then resume the message, or discard it and submit the missing parts again", nil

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/internal/contract/settling"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -77,7 +78,7 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 		cfg: d.cfg, item: &d.journal, halt: d.halt, lane: d.job.Lane, originals: d.job.Originals,
 		log: newPartLog(&d.fate, d.steps.parts, d.steps.id, committed), next: committed.GetNext(),
 		open: openParts(committed), window: partsInFlight{activity: d.activity, finished: make(chan int64, PartWindow)}, ports: d.fate.current().GetPending(),
-		catchingUp: committed.GetCatchingUp() && d.cfg.Router.HasRoutes(), detaches: d.sends.detaches,
+		catchingUp: committed.GetCatchingUp() && d.cfg.Router.HasRoutes(), settling: d.sends.settling,
 	}
 	s.maxInFlight, s.maxFailed = d.partLimits()
 	if len(s.ports) == 0 {
@@ -180,7 +181,7 @@ type partSender struct {
 	ports []string
 	// catchingUp means that each of those ports gets only the parts that are routed there.
 	catchingUp bool
-	detaches   bool
+	settling   settling.Response
 
 	maxInFlight, maxFailed int
 	window                 partsInFlight
@@ -245,7 +246,7 @@ func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *D
 	d := newDelivery(s.cfg, items.Job{Candidate: items.Candidate{Item: item}, Fate: fate, InDoubt: fate != nil, Backlog: !s.cfg.Ordered}, s.halt, s.window.activity)
 	d.journal.descendFrom(s.item, o.Message.GetId())
 	d.journal.partOf = s.item.id
-	d.sends.detaches = s.detaches
+	d.sends.settling = s.settling
 	d.sends.originals = items.OriginalsOfPart(s.originals, index)
 	entry := &partEntry{log: s.log, index: index}
 	d.fate.parent = s.log.item

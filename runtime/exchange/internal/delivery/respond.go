@@ -201,6 +201,17 @@ func (p *responses) recordResponse(port string) {
 	p.journal.addEvent(Event{Kind: "responded", Port: port, Text: "the response is message " + p.responseID(port)})
 }
 
+// checkRoom returns an error if a port's response would have to be stored, and cannot be.
+func (p *responses) checkRoom(port string) error {
+	if p.store.CheckRoom == nil || !p.becomesItem(port) {
+		return nil
+	}
+	if err := p.store.CheckRoom(); err != nil {
+		return fmt.Errorf("not calling, because node %s cannot store the response: %w", p.store.Node, err)
+	}
+	return nil
+}
+
 // tooLargeWait is how long an operator has to make room for a response that is too large to store.
 const tooLargeWait = 15 * time.Minute
 

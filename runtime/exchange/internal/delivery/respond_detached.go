@@ -5,36 +5,37 @@ import (
 	"errors"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/settling"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // A detached response is stored as an item of its own, so that its message can be settled. It then takes the
 // same steps as a result. Nodes before ledger version 8 know only this form, and settle_after: call keeps it.
 
-// detachesResponses reports whether the responses to an item and its parts are detached.
-func (c *Config) detachesResponses(item items.Candidate) bool {
-	if c.SettleAfter != "" {
-		return c.SettleAfter == "call"
-	}
-	// Existing flows may rely on an early answer, or update their own row at the end of the chain.
-	senderWaits := c.ReplyFrom != "" || item.Item.GetRequest() != nil && !c.StoresFirst
-	marksRow := item.Item.GetMutable() && item.Item.GetRecord() == ""
-	return senderWaits || marksRow
+// settlingOf describes the responses to an item and its parts.
+func (c *Config) settlingOf(item *adapterpb.Item) settling.Response {
+	senderWaits := c.ReplyFrom != "" || item.GetRequest() != nil && !c.StoresFirst
+	marksRow := item.GetMutable() && item.GetRecord() == ""
+	return settling.Response{SettleAfter: c.SettleAfter, OnEveryNode: c.Shared, PrefersEarly: senderWaits || marksRow}
 }
 
-// isDetached reports whether the response that a send has just received is detached.
+// detaches reports whether the message's lookups, or its other calls, have detached responses.
+func (f *fanOut) detaches(lookup bool) bool {
+	r := f.settling
+	r.Lookup = lookup
+	return r.IsDetached()
+}
+
+// isDetached reports whether the response that a send has just received is detached. A chain that has
+// begun keeps its form.
 func (f *fanOut) isDetached(s *portSend) bool {
-	switch {
-	case f.fate.store.Version() < ledger.VersionOfResults:
-		return true
-	case f.responses.resultAt(s.port) != nil:
-		return false
-	case f.cfg.Shared && !s.wasLookup(): // any node may continue the item, but only this one would have the response
+	if f.fate.store.Version() < ledger.VersionOfResults {
 		return true
 	}
-	return f.detaches
+	return f.responses.resultAt(s.port) == nil && f.detaches(s.wasLookup())
 }
 
 // detach stores a response as a new item of the location, and queues it.

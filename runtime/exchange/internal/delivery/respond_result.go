@@ -3,12 +3,12 @@ package delivery
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/internal/contract/settling"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -20,8 +20,9 @@ import (
 // counts as delivered, and its fate is inside the port's progress. So the item stays at its source, and
 // keeps its place in order, until its chain ends.
 //
-// A lookup only reads, so a later delivery asks it again. The result keeps its ID and its fate, so no port
-// gets it twice. Any other call is made once, and its response is stored.
+// Every response is stored before its result is sent. A call's port is ANSWERED from then on, and a later
+// delivery continues from the stored response. A lookup only reads, so its port is ANSWERED only while some
+// port has, or may have, the result. Otherwise a later delivery asks again; see respond_reroute.go.
 
 const (
 	// storeWait is how long a new owner waits for the queue servers before a response counts as missing.
@@ -31,14 +32,14 @@ const (
 
 // hasChain reports whether a message for the ports can have a result.
 func (f *fanOut) hasChain(ports []string) bool {
-	return !f.detaches && slices.ContainsFunc(f.ports.Reachable(ports), f.responses.becomesItem)
+	detachesEvenLookups := f.detaches(true)
+	return !detachesEvenLookups && slices.ContainsFunc(f.ports.Reachable(ports), f.responses.becomesItem)
 }
 
-// wasLookup reports whether the send that has just arrived may be repeated. in_doubt: suspend declares that
-// a port's calls have effects, and so does the lack of response steps: a GET may send a text message.
+// wasLookup reports whether the send that has just arrived may be repeated.
 func (s *portSend) wasLookup() bool {
 	policy := s.ports.Policy(s.port)
-	return s.last.Response.GetReadOnly() && policy.ResponseSteps != nil && !policy.SuspendInDoubt
+	return settling.IsLookup(s.last.Response.GetReadOnly(), policy.ResponseSteps != nil, policy.SuspendInDoubt)
 }
 
 // needsResponse reports whether a result with this fate can continue only with its content.
@@ -66,10 +67,12 @@ func (f *fanOut) hasAnswered(ctx context.Context, s *portSend) (bool, error) {
 	if !needsCall(p) {
 		return true, nil
 	}
-	fate := p.GetResult().GetFate()
+	// A restore, or release 0.6.0, can leave a partly sent result at a port that is not ANSWERED.
+	if p.GetState() != pb.Progress_RESUMED && items.IsPartlySent(p.GetResult().GetFate()) {
+		return true, nil
+	}
 	mayBeUncommitted := s.doubt.open && p.GetResult() == nil && f.hasChain([]string{s.port})
-	partsFixed := p.GetState() != pb.Progress_RESUMED && fate.GetParts().IsSplit() && items.IsPartlySent(fate)
-	if !mayBeUncommitted && !partsFixed {
+	if !mayBeUncommitted {
 		return false, nil
 	}
 	store, err := f.awaitStore(ctx, s.port)
@@ -93,27 +96,15 @@ func (f *fanOut) awaitStore(ctx context.Context, port string) (items.Store, erro
 func (f *fanOut) beginChain(ctx context.Context, s *portSend, response *kept.Copy) error {
 	first := f.responses.resultAt(s.port) == nil
 	o := f.newResult(s, response)
-	o.state = pb.Progress_UNSENT
-	if !s.wasLookup() {
-		o.state = pb.Progress_ANSWERED
-		// A response that can never fit continues from the spool. If that is interrupted, it counts as missing.
-		if err := f.responses.storeResponse(ctx, *response, o.store); err != nil && !errors.Is(err, kept.ErrTooLarge) {
-			return err
-		}
-	}
-	if o.state == pb.Progress_ANSWERED || !first { // a first lookup is committed with its result's intent
-		if err := o.commit(ctx); err != nil {
-			return err
-		}
+	if err := o.keep(ctx); err != nil {
+		return err
 	}
 	f.responses.recordResponse(s.port)
 	if first {
 		s.countSent()
 	}
 	d := f.resultDelivery(o)
-	if o.state == pb.Progress_UNSENT {
-		d.steps.lookup = o
-	}
+	d.repeated = !first
 	return f.endChain(ctx, d, o, d.transfer(ctx))
 }
 
@@ -142,8 +133,7 @@ func (f *fanOut) continueChain(ctx context.Context, s *portSend) error {
 	if err != nil {
 		return err
 	}
-	onlyReplies := f.responses.repliesFrom(s.port) && len(f.ports.Policy(s.port).ResponseTo) == 0 && len(o.fate.GetPending()) == 0
-	if onlyReplies && !store.Has(response.Item.GetKey()) { // every port has the message
+	if o.onlyReplies() && !store.Has(response.Item.GetKey()) { // every port has the message
 		if err := f.responses.lost(ctx, s.port, "it was stored only on another node", false); err != nil {
 			return err
 		}
@@ -179,6 +169,8 @@ func (f *fanOut) resultDelivery(o *result) *Delivery {
 	d.journal.descendFrom(f.journal, o.response.Message)
 	d.fate.parent = f.fate
 	d.fate.slot = o
+	d.sends.settling = f.settling
+	d.sends.settling.Later = true
 	d.origin = o
 	o.journal = &d.journal
 	o.call = d.call
@@ -189,24 +181,26 @@ func (f *fanOut) resultDelivery(o *result) *Delivery {
 func (f *fanOut) endChain(ctx context.Context, d *Delivery, o *result, err error) error {
 	d.steps.room.Free()
 	d.responses.free()
-	if o.finished {
+	if o.finished || !o.isKept() {
 		o.discard(ctx)
+	}
+	if o.finished {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.chained = slices.Concat(f.chained, []string{o.send.port}, d.fate.current().GetDelivered(), d.sends.chained)
 		return err
 	}
-	if f.responses.resultAt(o.send.port) == nil && ctx.Err() == nil { // or the lookup would stay in doubt
-		if err := o.commit(ctx); err != nil {
-			return err
-		}
-	}
 	reason := cmp.Or(o.reason, o.fate.GetReason())
 	if reason == "" {
 		return cmp.Or(err, errEnded)
 	}
-	if o.state == pb.Progress_ANSWERED {
-		reason += fmt.Sprintf("; send port %q has the message already, and resubmitting it or resuming it with --to %[1]s repeats that call", o.send.port)
+	switch {
+	case items.HasOpenChain(o.fate): // the reason already says this about a later port
+	case o.isKept():
+		reason += fmt.Sprintf("; send port %q has the message already, so resuming uses its stored response, "+
+			"and resubmitting the message or resuming it with --to %[1]s repeats that call", o.send.port)
+	default:
+		reason += fmt.Sprintf("; resuming the message repeats the lookup at send port %q", o.send.port)
 	}
 	f.journal.addAttempts(d.journal.failedAttempts()...)
 	if d.responses.unavailable.Load() {
@@ -222,45 +216,4 @@ func (f *fanOut) endChain(ctx context.Context, d *Delivery, o *result, err error
 // after a deployment has added or removed a lookup at its start. All sends must have ended.
 func (f *fanOut) isServedByChain(port string) bool {
 	return slices.ContainsFunc(f.chained, func(served string) bool { return served == port || f.ports.ResponsesReach(port, served) })
-}
-
-// useNewAnswer follows the steps of a lookup's result, whose content may differ from that of earlier deliveries.
-func (d *Delivery) useNewAnswer(ctx context.Context) error {
-	if parts := d.steps.parts; parts != nil && parts.count > 0 {
-		// Parts are skipped by position, so the next delivery should have this very answer.
-		if err := d.steps.lookup.storeAnswer(ctx); err != nil {
-			return err
-		}
-	}
-	fate := d.fate.current()
-	if fate == nil || items.IsPartlySent(fate) {
-		return nil
-	}
-	redirected := d.fate.item().current().Details().GetBeforeRedirect() != nil
-	if redirected || len(fate.GetPending()) == 0 {
-		return nil
-	}
-	if d.steps.m != nil {
-		routed, _ := d.choice.portsOf(d.steps.m) // routing reports the error
-		if d.cfg.Ports.standFor(fate.GetPending(), routed, d.journal.to.Location) {
-			return nil
-		}
-	}
-	return d.sends.forgetEarlyIntent(ctx)
-}
-
-// standFor reports whether the pending ports are the routed ones, or have replaced them.
-func (p *Ports) standFor(pending, routed []string, location string) bool {
-	var current []string
-	for _, port := range pending {
-		current = append(current, cmp.Or(p.RenamedTo(nil, location, port), port))
-	}
-	isPending := func(port string) bool { return slices.Contains(current, port) }
-	for _, port := range routed {
-		if !slices.ContainsFunc(p.Reachable([]string{port}), isPending) {
-			return false
-		}
-	}
-	reachable := p.Reachable(routed)
-	return !slices.ContainsFunc(current, func(port string) bool { return !slices.Contains(reachable, port) })
 }

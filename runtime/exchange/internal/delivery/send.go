@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/internal/contract/settling"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -123,8 +124,10 @@ type fanOut struct {
 	source *Message
 	// originals are the fates of the earlier items that the message may repeat; see origin_pushed.go.
 	originals []*pb.Fate
-	// backlog is items.Job.Backlog, and detaches the result of detachesResponses.
-	backlog, detaches bool
+	// backlog is items.Job.Backlog.
+	backlog bool
+	// settling decides which responses are detached.
+	settling settling.Response
 	// first means that no earlier delivery has sent any part of the message.
 	first bool
 	// stayedInOrder means that the message was interrupted in an ordered flow and never left it. Whatever went

@@ -194,6 +194,9 @@ func (s *portSend) takeTurn(ctx context.Context, port *ports.Port) (granted bool
 	if s.attempts.Due().After(time.Now()) {
 		return false, nil
 	}
+	if noRoom := s.responses.checkRoom(s.port); noRoom != nil { // a failover would repeat the call
+		return false, s.postpone(ctx, port, noRoom)
+	}
 	if turn := port.Breaker.Begin(s.attempts, time.Now()); turn.Wait > 0 || turn.Err != nil {
 		if err := s.awaitContent(ctx); err != nil {
 			return false, err
@@ -214,6 +217,16 @@ func (s *portSend) takeTurn(ctx context.Context, port *ports.Port) (granted bool
 	}
 	port.Breaker.Cancel(s.attempts)
 	return false, err
+}
+
+// postpone delays the next attempt for a cause on this node, which costs the message no attempt.
+func (s *portSend) postpone(ctx context.Context, port *ports.Port, cause error) error {
+	if err := s.awaitContent(ctx); err != nil {
+		return err
+	}
+	s.halt.waited.Store(true)
+	port.Breaker.Postpone(s.attempts, cause, time.Now())
+	return s.recordDoubt(ctx)
 }
 
 // isLimited reports whether an attempt counts against the location's share of the port. That of a streamed

@@ -59,6 +59,10 @@ type ItemView struct {
 // lock holder checks a settled item that is listed again.
 func (m *Machine) isWanted(c items.Candidate, v ItemView) bool {
 	if v.Fate != nil && !v.Ours {
+		resumedWithResponse := v.Fate.GetRecall() && v.Fate.GetResponseOn() != ""
+		if resumedWithResponse && !c.IsOffer() { // this node would only suspend it again
+			return false
+		}
 		return items.ActionFor(v.Fate, c.Item.GetKept(), c.IsOffer()) != items.NoAction
 	}
 	return m.NextAction(c, v.Fate) != items.NoAction
