@@ -62,7 +62,7 @@ func (g *callGenerator) chainPorts() {
 	}
 }
 
-// generateLookups has no keep setting. Its cluster has queue servers only if a call follows the lookups.
+// generateLookups has no keep setting. It has one node that restarts, or three with queue servers.
 func generateLookups(seed uint64) scenario {
 	source := []string{"file", "http", "ftp"}[(seed-lookupSeeds)%3]
 	g := &callGenerator{
@@ -70,6 +70,13 @@ func generateLookups(seed uint64) scenario {
 		f:         &flow{adapter: source},
 	}
 	g.s = scenario{Nodes: 3, LowCPU: true}
+	crash := event{Do: "kill", At: mainHost, Failover: true, LosesContent: true}
+	interruption := pick(g.generator, event{Do: "drain", At: mainHost}, crash)
+	if seed%4 == 0 {
+		g.s.Nodes = 1
+		crash = event{Do: "kill", At: mainHost}
+		interruption = crash
+	}
 	lookups := pick(g.generator, 1, 1, 2)
 	for range lookups + pick(g.generator, 0, 0, 1) {
 		g.addPort("http", "lookup")
@@ -79,10 +86,10 @@ func generateLookups(seed uint64) scenario {
 	for _, id := range g.f.ports[:lookups] {
 		p := get[tree](g.d, ports, id)
 		p["endpoint"] = tree{"method": "GET"}
-		p["response_steps"] = []any{tree{"step": "transform", "with": tree{"input": "document", "output": "text", "program": `$request_text | rtrimstr("\n")`}}}
+		p["response_steps"] = []any{stampStep(id)}
 	}
 	last := g.f.ports[len(g.f.ports)-1]
-	g.addPort("http", "out") // it has the result already when the lookup is asked again
+	g.addPort("http", "out") // it has the result while the last port is down
 	first := get[tree](g.d, ports, g.f.ports[0])
 	first["response_to"] = list(append(texts(first, "response_to"), g.f.ports[len(g.f.ports)-1])...)
 
@@ -104,22 +111,27 @@ func generateLookups(seed uint64) scenario {
 	g.emit(put)
 	g.awaitOutcomes()
 	g.emit(event{Do: "down", At: place}, put, event{Do: "settle"})
-	g.emit(pick(g.generator, event{Do: "drain", At: mainHost}, event{Do: "kill", At: mainHost, Failover: true, LosesContent: true}))
+	g.emit(interruption)
 	g.emit(event{Do: "up", At: place})
 	g.awaitOutcomes()
-	g.emit(put, put, event{Do: "kill", At: mainHost, Failover: true, LosesContent: true, After: 1 + g.rng.IntN(12)})
+	crash.After = 1 + g.rng.IntN(12)
+	g.emit(put, put, crash)
 	g.awaitOutcomes()
 	return g.s
 }
 
 func isLookup(port tree) bool { return text(port, "endpoint", "method") == "GET" }
 
-// hasCalls reports whether a port's responses have to be stored.
+// hasCalls reports whether a port with response steps is not a lookup.
 func hasCalls(d tree) bool {
 	return slices.ContainsFunc(keys(get[tree](d, ports)), func(id string) bool {
 		p := get[tree](d, ports, id)
 		return p["response_steps"] != nil && !isLookup(p)
 	})
+}
+
+func hasLookups(d tree) bool {
+	return slices.ContainsFunc(keys(get[tree](d, ports)), func(id string) bool { return isLookup(get[tree](d, ports, id)) })
 }
 
 // chainFrom returns the destinations that a location's input reaches through a port and its responses.

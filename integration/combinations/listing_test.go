@@ -46,7 +46,7 @@ func lineOf(data []byte) []byte {
 	if r := (record{}); bytes.HasPrefix(data, []byte("{")) && json.Unmarshal(data, &r) == nil {
 		return []byte(r.Line)
 	}
-	return withoutHL7(data)
+	return withoutHL7(withoutStamps(data))
 }
 
 // listing is an HTTP API that lists its records in pages, oldest first and with ETags.

@@ -18,6 +18,7 @@ const (
 	reordered   = "reordered"   // at a destination of an ordered location, or among the versions of a record
 	misrouted   = "misrouted"   // an input reached a destination that was never meant to get it
 	corrupted   = "corrupted"   // a consumer received data that matches no input, or has the wrong encoding
+	diverged    = "diverged"    // the copies of an input have different answers of one lookup
 	misnamed    = "misnamed"    // a file arrived under the wrong name
 	overwritten = "overwritten" // a unique name was used for different content
 	stalled     = "stalled"     // an input with a clear path did not arrive in time
@@ -101,6 +102,8 @@ type arrival struct {
 	// line is its position in its message.
 	line int
 	form form
+	// lookups has the answers in its content, by port.
+	lookups map[string]string
 }
 
 // fault is a crash, an outage or a period of rejections.
@@ -291,6 +294,9 @@ func (h *history) judge(final bool) (found []violation) {
 	for _, in := range h.inputs {
 		if final && !in.atSource && !h.delivered(in) {
 			add(lost, "%v has left its source and reached only %v", in, h.placesWith(in))
+		}
+		if v := h.checkLookups(in); v != nil {
+			found = append(found, *v)
 		}
 		if v := h.checkAnswers(in, final); v != nil {
 			found = append(found, *v)

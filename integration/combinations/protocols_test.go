@@ -65,7 +65,7 @@ func serveHTTP(r *bufio.Reader, w io.Writer, store func(string, []byte) int) err
 		return err
 	}
 	if q.Method == http.MethodGet {
-		_, err = fmt.Fprintf(w, "HTTP/1.1 200 OK\r\nContent-Length: 19\r\n\r\n%19d", time.Now().UnixNano())
+		_, err = fmt.Fprintf(w, "HTTP/1.1 200 OK\r\nContent-Length: 21\r\n\r\n\"%019d\"", time.Now().UnixNano())
 		return err
 	}
 	status, body := store(q.Header.Get("Idempotency-Key"), data), strconv.Itoa(numberOf(lineOf(data)))

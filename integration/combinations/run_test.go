@@ -168,7 +168,8 @@ func (r *run) startCluster() error {
 	nodes := max(r.s.Nodes, 1)
 	r.cluster, err = testcluster.Launch(build, r.dir, nodes, r.s.lease, func(cfg *cluster.Config) {
 		// A node that has joined with a token would need a new one after a restore.
-		cfg.Join, cfg.QueueServers = nodes > 1 && !r.s.has("restore"), usesQueueServer(r.s.Deployment)
+		cfg.Join = nodes > 1 && !r.s.has("restore")
+		cfg.QueueServers = usesQueueServer(r.s.Deployment) || nodes > 1 && hasLookups(r.s.Deployment)
 		cfg.Wrap = func(node int, command []string) []string {
 			return append([]string{"env", "FAIRLEAD_NODE__ADAPTER_PUSH=true", nodeIPVariable + "=" + nodeIP(node)}, command...)
 		}

@@ -165,7 +165,7 @@ func (r *run) noteArrivals(place string, messages []taken) {
 			if r.arrivals[place] == nil {
 				r.arrivals[place] = map[int][]arrival{}
 			}
-			r.arrivals[place][number] = append(r.arrivals[place][number], arrival{rank: m.rank, line: i, form: form{m.name, encoding, len(lines)}})
+			r.arrivals[place][number] = append(r.arrivals[place][number], arrival{rank: m.rank, line: i, form: form{m.name, encoding, len(lines)}, lookups: stampsOf(data)})
 		}
 	}
 }
