@@ -92,7 +92,7 @@ var excluded = map[string][]string{
 	},
 	"it adapts to a peer's dialect of HTTP or HL7; the test's peers use the defaults": {
 		`http\.receive\.(methods|idempotency\.header|accepted_status|reply_headers)`,
-		`http\.send\.(headers|idempotency_header|on_status(\..*)?|soap|soap_action|retry_faults)`,
+		`http\.send\.(headers|idempotency_header|on_status(\..*)?|soap|soap_action|retry_faults|relay_pages)`,
 		`mllp\.\w+\.(ack|on_error|on_reject|on_close|application_ack|error_wait)`,
 		`http\.receive\.(challenge|verify_token|token_in|cors|replies|compress_replies|decompress|multipart|idempotency\.field)(\..*)?`,
 		`http\.send\.(body|compress|form|expect|signature|health_path|raw_placeholders)(\..*)?`,

@@ -39,8 +39,11 @@ func hasHTTPCaller(m *sdk.Message) bool { return m.SenderWaits() && m.Context["h
 // relaysPages reports whether an HTML page is for the caller to judge, because neither the port nor
 // the caller has asked for anything else.
 func (s *sink) relaysPages(m *sdk.Message) bool {
+	if !s.props.RelayPages || !hasHTTPCaller(m) {
+		return false
+	}
 	e := s.props.Expect
-	if !hasHTTPCaller(m) || s.props.SOAP != "" || e.ReadsBody() || e.ContentType != "" || len(e.Status) > 0 {
+	if s.props.SOAP != "" || e.ReadsBody() || e.ContentType != "" || len(e.Status) > 0 {
 		return false
 	}
 	accept := strings.ToLower(m.Context[headerPrefix+"accept"])

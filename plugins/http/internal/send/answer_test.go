@@ -12,6 +12,7 @@ import (
 
 func TestWaitingCallerGetsAFinalAnswer(t *testing.T) {
 	const page = "<html><body>Hello</body></html>"
+	noPages := []any{"relay_pages", false}
 	okJSON := []any{"expect", object{"json": object{"ok": true}}}
 	for name, c := range map[string]struct {
 		status               int
@@ -27,6 +28,10 @@ func TestWaitingCallerGetsAFinalAnswer(t *testing.T) {
 		"page for HL7 caller":  {200, page, "", "", nil, inDoubt},
 		"page for SOAP":        {200, page, "POST", "text/html", []any{"soap", "1.1"}, inDoubt},
 		"page for expect":      {200, page, "POST", "text/html", okJSON, inDoubt},
+		"unrelayed for curl":   {200, page, "POST", "*/*", noPages, inDoubt},
+		"unrelayed for HTML":   {200, page, "POST", "text/html", noPages, inDoubt},
+		"expected page":        {200, page, "POST", "*/*", append(noPages, "expect", object{"content_type": "text/html"}), delivered},
+		"no page":              {200, "{}", "POST", "*/*", noPages, delivered},
 		"malformed":            {200, "no", "POST", "", okJSON, inDoubt},
 		"unmet":                {200, "{}", "POST", "", okJSON, inDoubt},
 		"not modified":         {304, "", "GET", "", []any{"method", "GET"}, delivered},
