@@ -45,7 +45,11 @@ const (
 
 // AlwaysKept lists the names and prefixes of the properties that every response gets from its message. A
 // reply must use the caller's SOAP version.
-var AlwaysKept = []string{"custom.", "counter.", "trace.", "soap.version"}
+var AlwaysKept = []string{"custom.", "counter.", "trace.", "soap.version", UndeclaredRepeats}
+
+// UndeclaredRepeats is "true" if convert has read repeated EDI or HL7 elements that its settings do not
+// mention. Later steps then check that a program does not overwrite only the first repetition.
+const UndeclaredRepeats = "edi.undeclared_repeats"
 
 // IsAlwaysKept reports whether AlwaysKept covers a property.
 func IsAlwaysKept(name string) bool {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/steps/commanddir"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/repeats"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -85,7 +86,7 @@ func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	case !exit.Exited():
 		return diagnostics.Explain(fmt.Sprintf("%s was terminated (%v)", s.Run[0], exit))
 	case slices.Contains(s.successCodes(), code):
-		return s.collect(files, diagnostics, out)
+		return s.collect(files, diagnostics, repeats.NewGuard(in), out)
 	case slices.Contains(s.DropCodes, code):
 		out.Drop(diagnostics.Explain(status).Error())
 		return nil
@@ -125,7 +126,7 @@ func (s *step) tooLarge() error {
 }
 
 // collect passes on what a successful program has produced.
-func (s *step) collect(files *scratch, diagnostics *program.Tail, out *sdk.StepOutput) error {
+func (s *step) collect(files *scratch, diagnostics *program.Tail, guard *repeats.Guard, out *sdk.StepOutput) error {
 	r, err := readResult(files.result())
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.Run[0], err)
@@ -134,7 +135,7 @@ func (s *step) collect(files *scratch, diagnostics *program.Tail, out *sdk.StepO
 		out.Set(name, value)
 	}
 	if s.Output == outputParts {
-		return s.collectParts(files.parts(), r, diagnostics, out)
+		return s.collectParts(files.parts(), r, diagnostics, guard, out)
 	}
 	if !isEmptyDir(files.parts()) || len(r.Parts) > 0 {
 		return fmt.Errorf("%s produced parts, which would be lost; set output: parts", s.Run[0])
@@ -145,6 +146,9 @@ func (s *step) collect(files *scratch, diagnostics *program.Tail, out *sdk.StepO
 		return errors.New(s.Run[0] + " set content_type, which needs output: content")
 	case s.Output == outputNone:
 		return nil
+	}
+	if err := guard.CheckFile(files.stdout.Name()); err != nil {
+		return err
 	}
 	n, err := program.CopyFile(out.Replace(r.ContentType), files.stdout.Name())
 	if err == nil && n == 0 && !s.AllowEmpty {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/repeats"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -74,7 +75,7 @@ func (s *step) listParts(dir string) (names []string, err error) {
 	}
 }
 
-func (s *step) collectParts(dir string, r result, diagnostics *program.Tail, out *sdk.StepOutput) error {
+func (s *step) collectParts(dir string, r result, diagnostics *program.Tail, guard *repeats.Guard, out *sdk.StepOutput) error {
 	if info, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
 		return fmt.Errorf("%s removed $FAIRLEAD_PARTS; it must write its parts into that folder", s.Run[0])
 	}
@@ -112,6 +113,9 @@ func (s *step) collectParts(dir string, r result, diagnostics *program.Tail, out
 			return err
 		case n == 0 && !s.AllowEmpty && d.Error == "":
 			return fmt.Errorf("%s wrote the empty part %q; check the program and its input", s.Run[0], name)
+		}
+		if err := guard.CheckFile(path); err != nil {
+			return err
 		}
 		_ = os.Remove(path) // frees the space early
 	}

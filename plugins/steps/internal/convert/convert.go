@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
@@ -27,7 +28,10 @@ import (
 // Step returns the convert step.
 func Step() sdk.StepType {
 	info := sdk.StepInfo{Name: "convert", Summary: "Converts CSV, flat files, X12, EDIFACT and HL7 to and from JSON and XML, and between JSON and XML."}
-	info.Context = []string{messagetypes.SourceEncoding, flatfile.BlanksProperty, segments.CharsetsProperty, segments.CompositesProperty, trailers.Property}
+	info.Context = []string{
+		messagetypes.SourceEncoding, flatfile.BlanksProperty,
+		segments.CharsetsProperty, segments.CompositesProperty, trailers.Property, itemcontext.UndeclaredRepeats,
+	}
 	return sdk.NewStep(info, openStep)
 }
 

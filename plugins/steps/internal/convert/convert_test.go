@@ -252,12 +252,15 @@ func TestMemoryStaysFlat(t *testing.T) {
 	}
 }
 
-func TestEmptyCSVNeedsItsHeader(t *testing.T) {
-	const with = "from: csv, to: json, fields: [{name: price}]"
+func TestEmptyCSVNeedsItsHeaderOnlyWithLaterDefaults(t *testing.T) {
+	const plain = "from: csv, to: json, fields: [{name: price}]"
+	const with = plain + ", keep_edi_encoding: true"
 	for _, c := range []struct {
 		with, input string
 		fails       bool
 	}{
+		{plain, "", false},
+		{plain, "\ufeff\r\n", false},
 		{with, "", true},
 		{with, "\ufeff\r\n", true},
 		{with, "price\n", false},

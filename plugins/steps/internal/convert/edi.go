@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
@@ -107,9 +107,16 @@ func (s settings) readEDI(target io.Writer, in *sdk.StepInput, charset *text.Cha
 	}
 	result.messages = e.Messages
 	result.properties = map[string]string{
-		segments.CharsetsProperty:   s.sourceCharsets(in, charset, e.Charsets),
-		segments.CompositesProperty: e.Composites(),
-		trailers.Property:           cmp.Or(result.policy.First, in.Context[trailers.Property]),
+		segments.CharsetsProperty:     s.sourceCharsets(in, charset, e.Charsets),
+		segments.CompositesProperty:   e.Composites(),
+		trailers.Property:             cmp.Or(result.policy.First, in.Context[trailers.Property]),
+		itemcontext.UndeclaredRepeats: "",
+	}
+	if in.Request() != nil { // a later step can still pass on the request's repetitions
+		delete(result.properties, itemcontext.UndeclaredRepeats)
+	}
+	if e.HasOtherRepeats && s.OtherRepeats == "" {
+		result.properties[itemcontext.UndeclaredRepeats] = "true"
 	}
 	return result, output.Close()
 }
@@ -158,17 +165,6 @@ func (s settings) writeEDI(target io.Writer, in *sdk.StepInput, charset *text.Ch
 	if err != nil {
 		return ediResult{}, err
 	}
-	mayUseHeader := !s.KeepEDIEncoding && options.Charset == nil && in.Context[segments.CharsetsProperty] != ""
-	if mayUseHeader {
-		if _, err := s.writeSegments(io.Discard, in, charset, options); err != nil { // the text may not fit the set that was read
-			options.Properties = maps.Clone(in.Context)
-			delete(options.Properties, segments.CharsetsProperty)
-		}
-	}
-	return s.writeSegments(target, in, charset, options)
-}
-
-func (s settings) writeSegments(target io.Writer, in *sdk.StepInput, charset *text.Charset, options segments.Options) (ediResult, error) {
 	w := segments.NewWriter(target, s.standard(), options)
 	from := w.FromJSON
 	if s.From == "xml" {
@@ -183,6 +179,7 @@ func (s settings) writeSegments(target io.Writer, in *sdk.StepInput, charset *te
 func (s settings) segmentOptions(in *sdk.StepInput) (o segments.Options, err error) {
 	id, _ := uuid.Parse(in.ID) // a UUIDv7 with the time of receipt, so a retry writes the same bytes
 	o.Properties = in.Context
+	o.KeepCharset = s.KeepEDIEncoding
 	o.Order = s.SegmentOrder
 	o.Now = time.Unix(id.Time().UnixTime()).UTC()
 	for level, name := range s.standard().ControlNames() {

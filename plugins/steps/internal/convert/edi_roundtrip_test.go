@@ -27,7 +27,7 @@ func newEDICodec(t testing.TB, standard, via, shape string) ediCodec {
 	return ediCodec{
 		properties: map[string]string{},
 		from:       decodeSettings(t, fmt.Sprintf(`from: %s, to: %s, types: {"*": components}%s`, standard, via, shape)),
-		to:         decodeSettings(t, fmt.Sprintf("from: %s, to: %s", via, standard)),
+		to:         decodeSettings(t, fmt.Sprintf("from: %s, to: %s, keep_edi_encoding: true", via, standard)),
 	}
 }
 

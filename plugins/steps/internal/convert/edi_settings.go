@@ -20,7 +20,7 @@ type EDISettings struct {
 	ControlNumbers map[string]string `json:"control_numbers,omitempty" jsonschema_description:"To X12, EDIFACT or HL7: the properties that hold control numbers, by element, such as ISA13, GS06, UNB5 or MSH_10. They replace the message's own."`
 
 	AcceptWrongTrailers bool `json:"accept_wrong_trailers,omitempty" jsonschema_description:"From X12, EDIFACT or HL7: accept wrong counts and control numbers in trailers, with a warning. A missing trailer still fails."`
-	KeepEDIEncoding     bool `json:"keep_edi_encoding,omitempty" defaults:"0.6=true" jsonschema_description:"From X12, EDIFACT or HL7: a later step writes the character set that was read even if it is EBCDIC or UTF-16, or the header declares another. To these formats: text that does not fit that set fails, instead of changing the set."`
+	KeepEDIEncoding     bool `json:"keep_edi_encoding,omitempty" defaults:"0.6=true" jsonschema_description:"Write X12, EDIFACT or HL7 in the character set that was read, instead of the declared one or UTF-8. Text that does not fit fails. Set it on the step that reads. From CSV: a file without its header fails, unless on_empty is set."`
 }
 
 var standards = map[string]*segments.Standard{"x12": edi.X12Standard, "edifact": edi.EDIFACTStandard, "hl7": hl7file.Standard}

@@ -43,10 +43,10 @@ func encodedIn(t *testing.T, name, content string) string {
 	return b.String()
 }
 
-func TestEDIIsWrittenAsReadWithoutSettings(t *testing.T) {
+func TestEDIIsWrittenAsRead(t *testing.T) {
 	for _, s := range ediSamples {
 		for _, via := range []string{"json", "xml"} {
-			read := mustConvert(t, "from: "+s.standard+", to: "+via, ediInput(s.content))
+			read := mustConvert(t, "from: "+s.standard+", to: "+via+", keep_edi_encoding: true", ediInput(s.content))
 			if got := mustConvert(t, "from: "+via+", to: "+s.standard, inputFrom(read)); string(got.Content) != s.content {
 				t.Errorf("through %s: got %q, want %q", read.Content, got.Content, s.content)
 			}
@@ -65,14 +65,20 @@ func TestWritingEDIBack(t *testing.T) {
 		edits           []string
 		want            string // part of the output or error
 	}{
-		"added text":            {fromHL7, toHL7, latin1HL7, []string{"LAB", "Köln"}, "|K\xf6ln|"},
+		"undeclared":            {fromHL7, toHL7, latin1HL7, nil, "Müller"},
+		"undeclared X12":        {fromX12, toX12, x12Of("N1*M\xfcller~"), nil, "Müller"},
+		"encoding, not kept":    {fromHL7 + ", encoding: cp1252", toHL7, msh + "\rNTE|\x80", nil, "NTE|€"},
+		"beyond UNOA":           {fromEDIFACT, toEDIFACT, edifactOf("UNOA:3", "NAD+\xdc"), nil, "NAD+\xdc"},
+		"unknown declaration":   {fromHL7, toHL7, msh + "||||||ISO IR6\r", nil, "ISO IR6\r"},
+		"8-bit separator":       {fromX12, toX12, edited(claim, "~", "\x85"), nil, "11:B\x85"},
+		"added text":            {fromHL7, toHL7 + keep, latin1HL7, []string{"LAB", "Köln"}, "|K\xf6ln|"},
 		"missing character":     {fromHL7, toHL7 + keep, latin1HL7, []string{"LAB", "Ł"}, "ISO-8859-1 lacks"},
 		"missing, not kept":     {fromHL7, toHL7, latin1HL7, []string{"LAB", "Ł"}, "|Ł|"},
 		"mixed, not kept":       {fromHL7, toHL7, latin1HL7 + msh + "\rPID|é", nil, "Müller"},
 		"new declaration":       {fromHL7, toHL7, latin1HL7, []string{`"2.5"`, `"2.5","MSH_18":"UTF-8"`}, "Müller"},
 		"output_encoding":       {fromHL7, toHL7 + ", output_encoding: utf-8", latin1HL7, nil, "Müller"},
-		"encoding":              {fromHL7 + ", encoding: cp1252", toHL7, msh + "\rNTE|\x80", nil, "NTE|\x80"},
-		"hexadecimal escape":    {fromHL7, toHL7, msh + "\rPID|M\\XFC\\ller", nil, "M\xfcller"},
+		"encoding":              {fromHL7 + ", encoding: cp1252" + keep, toHL7, msh + "\rNTE|\x80", nil, "NTE|\x80"},
+		"hexadecimal escape":    {fromHL7 + keep, toHL7, msh + "\rPID|M\\XFC\\ller", nil, "M\xfcller"},
 		"mixed character sets":  {fromHL7, toHL7 + keep, latin1HL7 + msh + "\rPID|é", nil, "ISO-8859-1 and UTF-8"},
 		"mislabeled":            {fromEDIFACT, toEDIFACT, mislabeled, nil, "FTX+\xe9"},
 		"mislabeled and kept":   {fromEDIFACT + keep, toEDIFACT, mislabeled, nil, mislabeled},
@@ -117,7 +123,7 @@ func TestEDIAfterACharsetStepIsWrittenAsDeclared(t *testing.T) {
 }
 
 func TestACharsetStepAfterEDIMayExpectUTF8(t *testing.T) {
-	written := mustConvert(t, toHL7, inputFrom(mustConvert(t, fromHL7, ediInput(latin1HL7))))
+	written := mustConvert(t, toHL7+", keep_edi_encoding: true", inputFrom(mustConvert(t, fromHL7, ediInput(latin1HL7))))
 	step, err := steptest.Open(t, charset.Step(), steptest.Config{With: parseWith(t, "from: utf-8, to: latin1")})
 	if err != nil {
 		t.Fatal(err)

@@ -23,7 +23,7 @@ type settings struct {
 	OtherFields      string  `json:"other_fields,omitempty" jsonschema:"enum=keep,enum=drop,enum=fail" jsonschema_description:"What happens to input fields that are not listed in fields. Default: keep, or fail if the output is fixed or has no header."`
 	DecimalSeparator string  `json:"decimal_separator" jsonschema:"enum=point,enum=comma,default=point" jsonschema_description:"Decimal separator of numbers in CSV and fixed-width files."`
 
-	OnEmpty        string   `json:"on_empty,omitempty" jsonschema:"enum=fail,enum=drop,enum=keep" jsonschema_description:"Whether a table without records fails, is dropped, or is converted. Default: fail for X12, EDIFACT, HL7 and CSV input without fields or with a missing header, otherwise keep."`
+	OnEmpty        string   `json:"on_empty,omitempty" jsonschema:"enum=fail,enum=drop,enum=keep" jsonschema_description:"Whether a table without records fails, is dropped, or is converted. Default: fail for X12, EDIFACT, HL7 and CSV input without fields, otherwise keep. With defaults 0.6 or later, CSV input that lacks its header fails too."`
 	IgnoreElements []string `json:"ignore_elements,omitempty" jsonschema_description:"For XML input with record: elements that are not records, such as Header. Any other element beside the records then fails the message. By default, only one that may be a missed record does. For JSON input: the same, for keys outside path."`
 
 	csvfile.Settings
@@ -53,7 +53,7 @@ type settings struct {
 	DocumentSettings
 	EDISettings
 
-	OutputEncoding string `json:"output_encoding,omitempty" jsonschema_description:"Character set of any output but JSON. Default: UTF-8. For X12, EDIFACT and HL7, the one that was read or that the header declares."`
+	OutputEncoding string `json:"output_encoding,omitempty" jsonschema_description:"Character set of any output but JSON. Default: UTF-8. For X12, EDIFACT and HL7, the one that the header declares, or with keep_edi_encoding the one that was read."`
 	BOM            bool   `json:"bom,omitempty" jsonschema_description:"Start the output with a byte order mark, which Excel needs to recognize UTF-8."`
 	LineEndings    string `json:"line_endings" jsonschema:"enum=lf,enum=crlf,default=lf" jsonschema_description:"Line endings of the output."`
 	KeepName       bool   `json:"keep_name,omitempty" jsonschema_description:"Keep the file name, instead of giving it the extension of the output's format."`

@@ -18,6 +18,9 @@ import (
 // value, so a program that changes that value gets the character set that it declares.
 const CharsetsProperty = "edi.source_encoding"
 
+// keepKey in CharsetsProperty means that the reading step has keep_edi_encoding.
+const keepKey = "keep"
+
 // maxDeclarations limits the size of CharsetsProperty.
 const maxDeclarations = 8
 
@@ -46,10 +49,13 @@ func (d Declaration) IsUnknown() bool { return d.Value != "" && d.Charset == nil
 func (d Declaration) exceedsASCII() bool { return d.Charset != nil && d.Charset != ascii }
 
 // outputCharset returns the character set for writing, and whether it is from CharsetsProperty.
-func (d Declaration) outputCharset(property string) (_ *text.Charset, asRead bool, _ error) {
+// Unless either step keeps the character set, a message that declares none is always UTF-8.
+func (d Declaration) outputCharset(property string, keep bool) (_ *text.Charset, asRead bool, _ error) {
 	sources, _ := url.ParseQuery(property) // a malformed entry does not apply
+	keep = keep || sources.Has(keepKey)
 	switch names := sources[d.key()]; {
-	case len(names) > 1:
+	case d.Value == "" && !keep:
+	case len(names) > 1 && keep:
 		return nil, false, fmt.Errorf("the input mixed the character sets %s; add a split step before it is read, or set output_encoding", strings.Join(names, " and "))
 	case len(names) == 1:
 		charset, err := text.Lookup(names[0])
@@ -107,6 +113,9 @@ func (c Charsets) Property(given *text.Charset, keepAll bool) string {
 		case d.IsUnknown():
 			sources.Set(d.key(), ascii.Name())
 		}
+	}
+	if keepAll && len(sources) > 0 {
+		sources.Set(keepKey, "true")
 	}
 	return sources.Encode()
 }

@@ -70,6 +70,7 @@ func (e *Encoder) element(name string, raw []byte, x *Syntax, isArray bool) erro
 	if err := e.values(name, repetitions[0], x); err != nil {
 		return err
 	}
+	e.HasOtherRepeats = true
 	return e.array(name+moreSuffix, name, repetitions[1:], x)
 }
 

@@ -37,6 +37,8 @@ type Encoder struct {
 	Messages int64
 	// Charsets is filled by the parser.
 	Charsets Charsets
+	// HasOtherRepeats means that an element has repeated although it is not listed in Shape.Arrays.
+	HasOtherRepeats bool
 
 	standard   *Standard
 	shape      Shape

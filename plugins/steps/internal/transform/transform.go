@@ -17,6 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/repeats"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -51,17 +52,19 @@ func (s *step) Process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	}
 	// Memory comes first, so that a message that waits for it keeps no worker from small messages.
 	return memory.Hold(ctx, estimate, func() error {
-		return s.slots.Do(ctx, errOverloaded, func() error { return s.process(ctx, in, out) })
+		return s.slots.Do(ctx, errOverloaded, func() error {
+			return repeats.NewGuard(in).CheckStream(func(guard io.Writer) error { return s.process(ctx, in, out, guard) })
+		})
 	})
 }
 
-func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
+func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput, guard io.Writer) error {
 	j := job{Filename: in.Name, Context: in.Context, Size: in.Content.Size(), Encoding: formats.Encoding(in, s.Encoding), Input: cmp.Or(s.Input, detectInput(in))}
 	j.Output = cmp.Or(s.Output, j.Input)
 	if err := s.addRequest(&j, in); err != nil {
 		return err
 	}
-	w := &output{out: out, layout: layouts[j.Output], limit: s.MaxOutput}
+	w := &output{out: out, guard: guard, layout: layouts[j.Output], limit: s.MaxOutput}
 	counts, err := s.workers.run(ctx, j, in.Content, w)
 	if errors.Is(err, errCrashed) { // for example, killed by an operator
 		w.repeated = w.size
@@ -104,6 +107,7 @@ type output struct {
 	layout
 	out         *sdk.StepOutput
 	content     io.Writer
+	guard       io.Writer // gets a copy of the content
 	size, limit int64
 	// repeated is the number of bytes to discard because a crashed run has already written them.
 	// Every run gives the same output.
@@ -116,7 +120,7 @@ func (o *output) Write(b []byte) (int, error) {
 		return 0, fmt.Errorf("the output exceeds the limit of %d bytes; check the program, or raise max_output", o.limit)
 	}
 	if o.content == nil {
-		o.content = o.out.Replace(o.contentType)
+		o.content = io.MultiWriter(o.out.Replace(o.contentType), o.guard)
 	}
 	n, err := o.content.Write(b[skip:])
 	return int(skip) + n, err

@@ -15,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/repeats"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -98,13 +99,13 @@ func (s *xsltStep) Process(ctx context.Context, in *sdk.StepInput, out *sdk.Step
 	}
 	return s.slots.Do(ctx, errOverloaded, func() error {
 		return s.withInput(ctx, in, out, func(m *message) error {
-			return retryCrash(func() error { return s.transform(ctx, m, out) })
+			return retryCrash(func() error { return s.transform(ctx, m, repeats.NewGuard(in), out) })
 		})
 	})
 }
 
 // transform spools the result, because a run that crashes may already have written a part of it.
-func (s *xsltStep) transform(ctx context.Context, m *message, out *sdk.StepOutput) error {
+func (s *xsltStep) transform(ctx context.Context, m *message, guard *repeats.Guard, out *sdk.StepOutput) error {
 	result, err := tempFile(out)
 	if err != nil {
 		return err
@@ -121,6 +122,9 @@ func (s *xsltStep) transform(ctx context.Context, m *message, out *sdk.StepOutpu
 		return fmt.Errorf(`%s produced XML without an element; check that it has a template for the root element %s in namespace %q, or set method="text" on xsl:output`, s.Stylesheet, m.root.Local, m.root.Space)
 	}
 	if err := s.checkMatched(m); err != nil {
+		return err
+	}
+	if err := guard.CheckFile(result.Name()); err != nil {
 		return err
 	}
 	_, err = program.CopyFile(out.Replace(s.contentType), result.Name())
