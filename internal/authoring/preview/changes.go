@@ -1,7 +1,10 @@
 package preview
 
 import (
+	"encoding/json"
 	"fmt"
+	"maps"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,18 +23,36 @@ import (
 type selector struct {
 	// In is the release that made the change.
 	In Release
+	// From is the first release that had the old behavior, unless all earlier releases had it.
+	From Release
 	// Location, Port and Step name adapters or steps. "any" stands for all.
 	Location, Port, Step []string
 	// With requires one of these settings, and Without requires that none of them is set.
 	With, Without []string
+	// Where requires that each setting starts with one of its texts.
+	Where map[string][]string
 	// Containing requires a text in the value of a setting. Commas separate alternatives.
 	Containing string
+	// Beside requires that the application also has one of these steps.
+	Beside []string
+	// Or selects further endpoints.
+	Or []selector
+}
+
+// appliesTo reports whether the change can affect an application that is upgraded from a release.
+func (s selector) appliesTo(parts []part, from Release) bool {
+	if !from.Before(s.In) || from.Before(s.From) {
+		return false
+	}
+	return len(s.Beside) == 0 || slices.ContainsFunc(parts, selector{Step: s.Beside}.selects)
 }
 
 func (s selector) selects(p part) bool {
 	names := map[string][]string{location: s.Location, port: s.Port, step: s.Step}[p.kind]
-	isSet := func(key string) bool { return p.settings[key] != nil || p.keys[key] != nil }
+	isSet := func(key string) bool { return p.value(key) != nil }
 	switch {
+	case slices.ContainsFunc(s.Or, func(other selector) bool { return other.selects(p) }):
+		return true
 	case !slices.Contains(names, p.name) && !slices.Contains(names, "any"):
 		return false
 	case len(s.With) > 0 && !slices.ContainsFunc(s.With, isSet):
@@ -39,8 +60,32 @@ func (s selector) selects(p part) bool {
 	case slices.ContainsFunc(s.Without, isSet):
 		return false
 	}
+	for key, starts := range s.Where {
+		if !p.mayStartWith(key, starts) {
+			return false
+		}
+	}
 	settings := fmt.Sprint(p.settings)
 	return slices.ContainsFunc(strings.Split(s.Containing, ","), func(text string) bool { return strings.Contains(settings, text) })
+}
+
+// value returns a setting, or nil if it is absent or turned off.
+func (p part) value(key string) any {
+	value := p.settings[key]
+	if value == nil {
+		value = p.keys[key]
+	}
+	if value == false {
+		return nil
+	}
+	return value
+}
+
+// mayStartWith is also true for a reference, such as a secret, whose value only the nodes know.
+func (p part) mayStartWith(key string, starts []string) bool {
+	value, _ := p.value(key).(string)
+	hasPrefix := func(start string) bool { return strings.HasPrefix(value, start) }
+	return hasPrefix("${") || slices.ContainsFunc(starts, hasPrefix)
 }
 
 // Change is a row of the manual, together with the endpoints that it can affect.
@@ -57,10 +102,16 @@ func Changes(page string, d *config.Deployment, from Release) (all []Change, err
 		return nil, err
 	}
 	parts := partsOf(d, nil)
+	if err := removeDefaults(parts); err != nil {
+		return nil, err
+	}
 	for _, r := range rows {
+		if !r.appliesTo(parts, from) {
+			continue
+		}
 		var endpoints []string
 		for _, p := range parts {
-			if from.Before(r.In) && r.selects(p) {
+			if r.selects(p) {
 				endpoints = append(endpoints, p.endpoint)
 			}
 		}
@@ -69,6 +120,33 @@ func Changes(page string, d *config.Deployment, from Release) (all []Change, err
 		}
 	}
 	return all, nil
+}
+
+// removeDefaults removes the keys that have their default value, because parsing fills those in.
+func removeDefaults(parts []part) error {
+	data, err := config.DeploymentSchema()
+	if err != nil {
+		return err
+	}
+	type entry struct {
+		Properties map[string]struct{ Default any }
+	}
+	var schema struct {
+		Properties struct {
+			Locations struct{ AdditionalProperties entry } `json:"receive_locations"`
+			Ports     struct{ AdditionalProperties entry } `json:"send_ports"`
+		}
+	}
+	if err := json.Unmarshal(data, &schema); err != nil {
+		return fmt.Errorf("read the deployment schema: %w", err)
+	}
+	entries := map[string]entry{location: schema.Properties.Locations.AdditionalProperties, port: schema.Properties.Ports.AdditionalProperties}
+	for _, p := range parts {
+		maps.DeleteFunc(p.keys, func(key string, value any) bool {
+			return reflect.DeepEqual(value, entries[p.kind].Properties[key].Default)
+		})
+	}
+	return nil
 }
 
 type row struct {
