@@ -24,7 +24,7 @@ func newUpgradeFinishCommand(c *cli) *cobra.Command {
 previous release back on any node. Afterward, the cluster rejects it.
 
 An upgrade also finishes when a deployment needs the new version, or one week after the last node
-was upgraded.`,
+was upgraded. An upgrade from 0.6.0 keeps the ledger's version, so it has nothing to finish.`,
 		Example: "  fairlead upgrade finish",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -120,6 +120,9 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 		return nil, err
 	}
 	dp.prepareUnpinned(ctx, d)
+	if err := dp.checkDefaultsSupport(d); err != nil {
+		return nil, err
+	}
 	ch := &change{request: r, origin: from, written: d, qualified: d.Qualified()}
 	if err := dp.cfg.CheckQueues(d); err != nil {
 		return nil, err

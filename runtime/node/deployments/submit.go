@@ -102,6 +102,7 @@ func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deploym
 		reply.Removals = removals(before.Deployment, ch.qualified)
 		reply.Warnings = append(reply.Warnings, changedDefaults(dp.cfg.Adapters, before.Deployment, ch.qualified)...)
 		reply.Warnings = append(reply.Warnings, widenedLocations(before.Deployment, ch.qualified)...)
+		reply.Warnings = append(reply.Warnings, downgradeWarnings(before.Deployment, ch.qualified)...)
 	}
 	c := ch.command(reply.Version)
 	warnings, err := dp.addDestinations(ctx, c, ch.qualified)
