@@ -64,11 +64,15 @@ func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	if err := s.addRequest(&j, in); err != nil {
 		return err
 	}
+	content, err := contentFor(&j, in)
+	if err != nil {
+		return err
+	}
 	w := &output{out: out, guard: guard, layout: layouts[j.Output], limit: s.MaxOutput}
-	counts, err := s.workers.run(ctx, j, in.Content, w)
+	counts, err := s.workers.run(ctx, j, content, w)
 	if errors.Is(err, errCrashed) { // for example, killed by an operator
 		w.repeated = w.size
-		counts, err = s.workers.run(ctx, j, in.Content, w)
+		counts, err = s.workers.run(ctx, j, content, w)
 	}
 	if err != nil {
 		return err
