@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
@@ -75,7 +76,7 @@ func (c *cli) readSecret(args []string) (string, error) {
 		in = strings.NewReader(string(typed))
 	}
 	data, err := io.ReadAll(io.LimitReader(in, secrets.MaxValue+2))
-	value := strings.TrimSuffix(strings.TrimSuffix(string(data), "\n"), "\r")
+	value := credential.TrimNewline(string(data)) // nodes before 0.7.0 reject trim_newline
 	switch {
 	case err != nil:
 		return "", fmt.Errorf("read the value: %w", err)

@@ -272,6 +272,13 @@ func storesPasswordsAsSecrets(u user, n *node) {
 	if after := n.Run("secret", "list", "-o", "json"); after != before {
 		u.t.Errorf("the secrets changed from %s to %s", before, after)
 	}
+
+	// Enter after a reference is not part of the password.
+	u.click("partner")
+	u.Await(idle + ` && document.querySelector("[name=password]") !== null`)
+	u.fill("[name=password]", fmt.Sprintln(u.Run(`document.querySelector("[name=password]").value`)))
+	u.click("Save to draft")
+	u.sees("No changes")
 }
 
 func showsEveryKindOfProperty(u user, n *node) {

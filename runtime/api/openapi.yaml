@@ -6079,6 +6079,9 @@ components:
         value:
           type: string
           description: '`value` must not be empty, and is limited to 64 KiB.'
+        trim_newline:
+          type: boolean
+          description: '`trim_newline` removes one trailing newline, as the command line does. By default, the value is stored unchanged.'
       additionalProperties: false
       type: object
       required: [value]

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
@@ -40,6 +41,9 @@ var setSecret = newRoute(routes.Route{
 	Body:    SecretValue{},
 }, change(withBody(maxSecretBody, func(r *http.Request, store SecretStore, v SecretValue) (any, error) {
 	name := r.PathValue("name")
+	if v.TrimNewline {
+		v.Value = credential.TrimNewline(v.Value)
+	}
 	switch {
 	case !secrets.ValidName(name):
 		return nil, BadRequest("invalid secret name %q; %s", name, secrets.NameRemedy)

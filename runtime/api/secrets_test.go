@@ -78,3 +78,21 @@ func TestSecretStoreIsOptional(t *testing.T) {
 		t.Errorf("got %d, want 404", resp.status)
 	}
 }
+
+func TestSecretIsTrimmedOnlyOnRequest(t *testing.T) {
+	k := &secretBackend{fakeBackend: sample(), values: map[string]string{}}
+	_, socket := serveOn(t, k, Options{})
+	c, ctx := dial(t, socket), within(t)
+	for value, trimmed := range map[string]string{"a \n": "a ", "a\r\n": "a", "a\nb\n\n": "a\nb\n", "a\r\nb": "a\r\nb"} {
+		if err := c.SetSecret(ctx, "exact", value); err != nil || k.values["exact"] != value {
+			t.Errorf("%q was stored as %q (%v)", value, k.values["exact"], err)
+		}
+		err := c.change(ctx, setSecret.path("typed"), SecretValue{Value: value, TrimNewline: true}, &struct{}{})
+		if err != nil || k.values["typed"] != trimmed {
+			t.Errorf("%q was trimmed to %q (%v), want %q", value, k.values["typed"], err, trimmed)
+		}
+	}
+	if c.change(ctx, setSecret.path("typed"), SecretValue{Value: "\n", TrimNewline: true}, &struct{}{}) == nil {
+		t.Error("a lone newline was accepted")
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
@@ -160,7 +161,7 @@ func (o Resolver) expand(ctx context.Context, text string, trim bool) (string, e
 			return "", err
 		}
 		if trim && (r.kind == "file" || r.kind == "command") {
-			value = strings.TrimSuffix(strings.TrimSuffix(value, "\n"), "\r")
+			value = credential.TrimNewline(value)
 		}
 		if value == "" {
 			return "", fmt.Errorf("${%s:%s} is empty on this node", r.kind, r.argument)

@@ -19,4 +19,6 @@ type Secret struct {
 type SecretValue struct {
 	// Value must not be empty, and is limited to 64 KiB.
 	Value string `json:"value" jsonschema:"required"`
+	// TrimNewline removes one trailing newline, as the command line does. By default, the value is stored unchanged.
+	TrimNewline bool `json:"trim_newline,omitempty"`
 }

@@ -106,7 +106,7 @@ export async function rebase() {
 export async function storeSecret(label, value) {
   const suffix = crypto.getRandomValues(new Uint32Array(1))[0].toString(36);
   const name = `${label.replace(/[^\w.-]/g, "-").slice(0, 90)}.${suffix}`;
-  await call(apiPath("setSecret", name), { value }).catch((failure) => {
+  await call(apiPath("setSecret", name), { value, trim_newline: true }).catch((failure) => {
     if (failure.problem?.status !== 403) throw failure;
     throw new Error(`Only an admin can store a secret. Ask an admin to create it and grant it to ${application}, then enter \${secret:NAME} instead of the value.`);
   });

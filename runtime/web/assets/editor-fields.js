@@ -140,6 +140,7 @@ function secretField(schema, value, options) {
     ...labeled(input, help, options, hidden && element("label", { class: "check" }, remove, "Remove the value from the file")),
     read: () => input.value || (hidden && !remove.checked ? value : undefined),
     async storeSecret(store) {
+      if (input.value.match(reference)?.[0] === input.value.trim()) input.value = input.value.trim(); // a newline would be appended to the secret
       if (input.value === "" || reference.test(input.value)) return;
       input.value = await store(options.name, input.value);
       conceal();
