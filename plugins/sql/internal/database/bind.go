@@ -73,6 +73,9 @@ func (s *Statement) Bind(value func(name string) (Value, error)) (query string, 
 	afterNumber := false
 	for i, name := range s.Names {
 		v, err := value(name)
+		if err == nil {
+			v, err = s.fit(i, v)
+		}
 		number := v.Kind == Integer || v.Kind == Decimal
 		switch b.args[i] = v.Arg(s.driver); {
 		case err != nil, !number:
@@ -103,7 +106,8 @@ func (b *binding) number(i int, v Value) error {
 	use := b.placeholders[i].usage
 	_, asText := b.args[i].(string)
 	switch {
-	case !asText && use == matched && b.isTextColumn(b.placeholders[i].column):
+	case !asText && use == matched && b.driver == MySQL && b.target(i).mayBeText():
+		// As a number, 42 would match '42a'. Other columns need it: text matches nothing in a BIT index.
 		b.args[i] = v.Text
 	case !asText && use == matched && b.driver == SQLServer:
 		b.args[i] = mssql.VarChar(v.Text)

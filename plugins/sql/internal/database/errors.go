@@ -57,6 +57,9 @@ func (db *DB) Classify(err error) Class {
 	if errors.Is(err, errPoolBusy) {
 		return Locked
 	}
+	if errors.Is(err, ErrAltered) {
+		return Rejected
+	}
 	if class, ok := dialects[db.Connection.Driver].classify(err); ok {
 		return class
 	}

@@ -27,8 +27,7 @@ type placeholder struct {
 	usage      usage
 	// pairedBy is the operator between this parameter and the next, if those are its only operands.
 	pairedBy string
-	// column is what a matched parameter is compared with, in upper case.
-	column string
+	site
 }
 
 func wordSet(words string) map[string]bool {
@@ -115,7 +114,7 @@ func (o outline) at(i int) string {
 func (o outline) placeholders() (all []placeholder) {
 	for i, l := range o.lexemes {
 		if l.text == ":?" {
-			all = append(all, placeholder{l.start, l.end, o.usage(i, i), o.pairedBy(i), o.matchedColumn(i)})
+			all = append(all, placeholder{l.start, l.end, o.usage(i, i), o.pairedBy(i), o.site(i)})
 		}
 	}
 	return all

@@ -32,8 +32,8 @@ type Statement struct {
 
 	driver       Driver
 	placeholders []placeholder
-	// textColumns is set by [DB.FindTextKeys].
-	textColumns *atomic.Pointer[map[string]bool]
+	// described is set by [DB.Describe].
+	described *atomic.Pointer[description]
 }
 
 // syntax describes the lexical rules that decide where a parameter can occur.
@@ -54,7 +54,7 @@ func Parse(d Driver, text string) (*Statement, error) {
 	if len(text) > maxStatement {
 		return nil, fmt.Errorf("is longer than %d KiB; move it into a view or procedure", maxStatement>>10)
 	}
-	syn, s := dialects[d].syntax, &Statement{driver: d, textColumns: new(atomic.Pointer[map[string]bool])}
+	syn, s := dialects[d].syntax, &Statement{driver: d, described: new(atomic.Pointer[description])}
 	var out strings.Builder
 	var sqlEnd, sourceEnd, wordsEnd int
 	for i := 0; i < len(text); {

@@ -70,17 +70,23 @@ func (s *sink) checkServer(ctx context.Context) (*serverLimits, error) {
 			return nil, err
 		}
 	}
+	if _, err := s.db.Describe(ctx, s.plan.statement, s.warn); err != nil {
+		return nil, err
+	}
 	limits := &serverLimits{}
 	switch s.db.Connection.Driver {
 	case database.MySQL:
-		if err := s.db.FindTextKeys(ctx, s.plan.statement); err != nil {
-			return nil, fmt.Errorf("look up the column types: %w", err)
-		}
 		return limits, s.db.QueryRowContext(ctx, "SELECT @@max_allowed_packet").Scan(&limits.packet)
 	case database.Postgres:
 		return limits, s.checkBinaryParameters(ctx)
 	}
 	return limits, nil
+}
+
+// typesChanged reports whether a column or procedure was altered since the port looked up its types.
+func (s *sink) typesChanged(ctx context.Context) bool {
+	changed, err := s.db.Describe(ctx, s.plan.statement, s.warn)
+	return err == nil && changed
 }
 
 // checkBinaryParameters rejects text for a bytea parameter, because PostgreSQL would interpret

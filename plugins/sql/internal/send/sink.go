@@ -23,6 +23,7 @@ type sink struct {
 	db     *database.DB
 	plan   *plan
 	format database.Format
+	warn   func(code, text string)
 	// ids is nil with id_table: none.
 	ids *idTable
 	// port is the port's name. allNames adds its former names, sorted to avoid deadlocks.
@@ -46,7 +47,7 @@ func open(ctx context.Context, p Properties, env sdk.Env) (sdk.Sink, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &sink{plan: plan, format: p.Format, port: env.Endpoint}
+	s := &sink{plan: plan, format: p.Format, port: env.Endpoint, warn: env.WarnAbout}
 	s.allNames = slices.Compact(slices.Sorted(slices.Values(append([]string{env.Endpoint}, env.FormerNames...))))
 	s.callsProcedure = p.Driver == database.SQLServer || p.Driver == database.MySQL && plan.statement.Words[0] == "CALL"
 	if s.db, err = database.Open(ctx, p.Connection, max(env.MaxInFlight, 1)); err != nil {
@@ -85,6 +86,9 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 	if err != nil {
 		if doubt := s.partlyWritten(ctx, m, ports, err); doubt != nil {
 			return doubt
+		}
+		if errors.Is(err, database.ErrAltered) && s.typesChanged(ctx) {
+			return s.Send(ctx, m)
 		}
 		if s.dependsOnValues(ctx, err) {
 			err = contentError{fmt.Errorf("write the message in %s: %w", s.db.Connection.Target(), err)}
@@ -195,24 +199,32 @@ func (s *sink) execute(ctx context.Context, tx *sql.Tx, m *sdk.Message, limits *
 		if err := limits.check(args); err != nil {
 			return err
 		}
-		switch {
-		case s.plan.needsRows && m.WantsResponse():
-			return results.add(s.changeRows(ctx, tx, query, args))
-		case s.plan.needsRows:
-			_, err := s.changeRows(ctx, tx, query, args)
+		if err := s.runRow(ctx, tx, m, query, args, &results); err != nil {
 			return err
-		case m.IsLookup() && !s.plan.allowsNoRows:
-			return results.add(s.lookUp(ctx, tx, query, args))
-		case m.WantsResponse():
-			return results.add(s.db.Read(ctx, tx, query, args, maxResultBytes))
 		}
-		_, err := tx.ExecContext(ctx, query, args...)
-		return err
+		return s.db.CheckWarnings(ctx, tx, s.plan.statement, args)
 	})
 	if err != nil || !m.WantsResponse() {
 		return record{outcome: outcomeDone}, err
 	}
 	return results.encode(s.format)
+}
+
+// runRow runs the statement once, and adds its result to results if the message needs a response.
+func (s *sink) runRow(ctx context.Context, tx *sql.Tx, m *sdk.Message, query string, args []any, results *resultSets) error {
+	switch {
+	case s.plan.needsRows && m.WantsResponse():
+		return results.add(s.changeRows(ctx, tx, query, args))
+	case s.plan.needsRows:
+		_, err := s.changeRows(ctx, tx, query, args)
+		return err
+	case m.IsLookup() && !s.plan.allowsNoRows:
+		return results.add(s.lookUp(ctx, tx, query, args))
+	case m.WantsResponse():
+		return results.add(s.db.Read(ctx, tx, query, args, maxResultBytes))
+	}
+	_, err := tx.ExecContext(ctx, query, args...)
+	return err
 }
 
 // repeat answers a send of a message that the ID table already has.

@@ -16,6 +16,8 @@ import (
 func scriptedPeer(t *testing.T, answer ...tds.Token) *tds.Server {
 	return tds.Start(t, func(r tds.Request) []tds.Token {
 		switch text := fmt.Sprint(r); {
+		case strings.Contains(r.SQL, "sp_describe") && strings.Contains(text, "EXEC @"):
+			return nil // the analysis does not run the procedure
 		case strings.Contains(text, "pay"):
 			return answer
 		case strings.Contains(text, "sys.indexes"):

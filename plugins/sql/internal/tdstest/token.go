@@ -50,11 +50,22 @@ func Error(number int32, message string) Token {
 
 // Rows is a result set with one nvarchar column.
 func Rows(column string, values ...string) Token {
-	name := utf16.Encode([]rune(column))
-	t := pack(tokenColumns, uint16(1), uint32(0), uint16(0), byte(typeNVarChar), uint16(8000), [collationSize]byte{}, byte(len(name)), name)
-	for _, value := range values {
-		text := utf16.Encode([]rune(value))
-		t = append(t, pack(tokenRow, uint16(2*len(text)), text)...)
+	return Table([]string{column}, slices.Collect(slices.Chunk(values, 1))...)
+}
+
+// Table is a result set with nvarchar columns.
+func Table(columns []string, rows ...[]string) Token {
+	t := pack(tokenColumns, uint16(len(columns)))
+	for _, column := range columns {
+		name := utf16.Encode([]rune(column))
+		t = append(t, pack(uint32(0), uint16(0), byte(typeNVarChar), uint16(8000), [collationSize]byte{}, byte(len(name)), name)...)
+	}
+	for _, row := range rows {
+		t = append(t, tokenRow)
+		for _, value := range row {
+			text := utf16.Encode([]rune(value))
+			t = append(t, pack(uint16(2*len(text)), text)...)
+		}
 	}
 	return t
 }

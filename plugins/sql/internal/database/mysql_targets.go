@@ -1,0 +1,115 @@
+package database
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// mySQLTargets finds the targets in the catalog, because the driver does not describe parameters.
+func (db *DB) mySQLTargets(ctx context.Context, s *Statement) ([]target, error) {
+	isCall := len(s.Words) > 0 && s.Words[0] == "CALL"
+	query := "SELECT column_name, data_type FROM information_schema.columns WHERE table_schema IN (DATABASE()%s) AND table_name IN (''%[1]s)"
+	if isCall {
+		query = "SELECT ordinal_position, data_type FROM information_schema.parameters WHERE routine_type = 'PROCEDURE' AND specific_schema IN (DATABASE()%s) AND specific_name IN (''%[1]s)"
+	}
+	names := s.identifiers() // any of them may be a schema, table or procedure
+	sets, err := db.Read(ctx, db, fmt.Sprintf(query, strings.Repeat(", ?", len(names))), slices.Concat(names, names), 16<<20)
+	if err != nil {
+		return nil, err
+	}
+	byName := map[string]target{}
+	for _, row := range sets[0].Rows {
+		name, t := strings.ToUpper(row[0].Text), target{typeName: row[1].Text}
+		if other, repeated := byName[name]; repeated {
+			t = commonTarget(t, other)
+		}
+		byName[name] = t
+	}
+	targets := make([]target, len(s.placeholders))
+	for i, p := range s.placeholders {
+		name := p.operand
+		if isCall {
+			name = strconv.Itoa(p.argument)
+		}
+		targets[i] = byName[name]
+	}
+	return targets, nil
+}
+
+func (s *Statement) identifiers() (names []any) {
+	seen := map[string]bool{}
+	for _, l := range newOutline(MySQL, s.SQL).lexemes {
+		if name := strings.Trim(s.SQL[l.start:l.end], "`\""); isName(l.text) && !seen[name] {
+			names, seen[name] = append(names, name), true
+		}
+	}
+	return names
+}
+
+// textOrNumber is the type of a name that belongs to a text column and to a numeric one.
+const textOrNumber = "text or number"
+
+// commonTarget returns a target whose checks are valid for two columns of the same name.
+func commonTarget(a, b target) target {
+	switch {
+	case a == b, a.isText() && b.isText():
+		return a
+	case a.isNumber() && b.isNumber():
+		return target{typeName: "decimal"}
+	case (a.mayBeText() || a.isNumber()) && (b.mayBeText() || b.isNumber()):
+		return target{typeName: textOrNumber}
+	}
+	return target{}
+}
+
+func (t target) mayBeText() bool { return t.isText() || t.typeName == textOrNumber }
+
+var (
+	mySQLTimeTypes = wordSet("datetime timestamp")
+	// mySQLTime matches a time without words such as PM, which MySQL ignores without a warning.
+	mySQLTime = regexp.MustCompile(`^[\dT[:punct:]\s]*(Z|UTC|GMT)?\s*$`)
+)
+
+// fitMySQL handles the conversions that neither strict mode nor [DB.CheckWarnings] reveals.
+func (s *Statement) fitMySQL(i int, v Value) (Value, error) {
+	t, use := s.target(i), s.placeholders[i].usage
+	switch {
+	case use == stored && integerTypes[t.typeName] && hasFraction(v.Text):
+		return v, fmt.Errorf("%w by rounding it to an integer; correct the message, or use ROUND in the statement", ErrAltered)
+	case v.Kind == Text && mySQLTimeTypes[t.typeName] && !mySQLTime.MatchString(v.Text):
+		return v, fmt.Errorf("%w, which is not a time such as 2026-01-31 21:30:00; correct the message, or use STR_TO_DATE in the statement", ErrAltered)
+	case v.Kind == Bool && t.mayBeText(): // as the number 0, false would match nearly any text
+		return Value{Text, map[string]string{"false": "0", "true": "1"}[v.Text]}, nil
+	case v.Kind == Text && t.isNumber() && s.hasTextAlternative(i):
+		if _, isNumber := parseDecimal(strings.TrimSpace(v.Text)); !isNumber {
+			return Value{}, nil // NULL matches no number
+		}
+	}
+	return v, nil
+}
+
+// hasFraction ignores the error of floating-point arithmetic, in which 19.99 * 100 is not 1999.
+func hasFraction(text string) bool {
+	f, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	return err == nil && math.Abs(f-math.Round(f)) > max(1e-9, math.Abs(f)*1e-15)
+}
+
+// hasTextAlternative reports whether the value may match a text column instead, as in
+// id = :key OR code = :key.
+func (s *Statement) hasTextAlternative(i int) bool {
+	if p := s.placeholders[i]; p.usage != matched || p.operator != "=" || !slices.Contains(s.Words, "OR") {
+		return false
+	}
+	for j, p := range s.placeholders {
+		comparesText := p.pattern || p.usage == matched && s.target(j).isText()
+		if comparesText && s.Names[j] == s.Names[i] {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,93 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// ErrAltered is wrapped by the error for a value that the server would silently convert or truncate.
+var ErrAltered = errors.New("the server would alter the value")
+
+// target is the column, variable or procedure parameter that a value is assigned to or compared with.
+type target struct {
+	// typeName is in lower case and has no length. It is empty if the type is unknown.
+	typeName string
+	// limit is the length at which the server silently truncates the value, or 0.
+	limit int
+	// dayFirst means that the type is unknown, and the login reads 2026-03-01 as January 3.
+	dayFirst bool
+}
+
+var (
+	textTypes     = wordSet("char nchar varchar nvarchar varbinary tinytext text mediumtext longtext")
+	integerTypes  = wordSet("tinyint smallint mediumint int bigint")
+	fractionTypes = wordSet("decimal numeric float double real money smallmoney")
+)
+
+func (t target) isText() bool   { return textTypes[t.typeName] }
+func (t target) isNumber() bool { return integerTypes[t.typeName] || fractionTypes[t.typeName] }
+
+// description holds the target of each placeholder.
+type description struct {
+	targets []target
+	warn    func(code, text string)
+}
+
+// Describe asks the server for the types that a statement's parameters are converted to, so that
+// [Statement.Bind] can check their values. It reports whether the types have changed. warn gets the
+// alerts about values that cannot be checked. PostgreSQL and SQLite need no such checks.
+func (db *DB) Describe(ctx context.Context, s *Statement, warn func(code, text string)) (changed bool, err error) {
+	if len(s.Names) == 0 {
+		return false, nil
+	}
+	ctx, cancel := db.Bound(ctx)
+	defer cancel()
+	var targets []target
+	switch s.driver {
+	case MySQL:
+		targets, err = db.mySQLTargets(ctx, s)
+	case SQLServer:
+		targets, err = db.sqlServerTargets(ctx, s, warn)
+	default:
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("look up the parameters' types: %w", err)
+	}
+	old := s.described.Swap(&description{targets, warn})
+	return old == nil || !slices.Equal(old.targets, targets), nil
+}
+
+func (s *Statement) target(i int) target {
+	if d := s.described.Load(); d != nil {
+		return d.targets[i]
+	}
+	return target{}
+}
+
+// fit returns the value to bind to placeholder i, or an error if the server would alter it.
+func (s *Statement) fit(i int, v Value) (Value, error) {
+	switch {
+	case v.Kind == Null, s.testsFor(i, v.Text):
+		return v, nil
+	case s.driver == MySQL:
+		return s.fitMySQL(i, v)
+	case s.driver == SQLServer:
+		return s.fitSQLServer(i, v)
+	}
+	return v, nil
+}
+
+// testsFor reports whether the statement handles this value itself, as in :id = 'all' OR id = :id.
+func (s *Statement) testsFor(i int, text string) bool {
+	for j := range s.placeholders {
+		operand := s.placeholders[j].operand
+		if strings.HasPrefix(operand, "'") && s.Names[j] == s.Names[i] && strings.EqualFold(strings.Trim(operand, "'"), text) {
+			return true
+		}
+	}
+	return false
+}
