@@ -96,7 +96,7 @@ func TestAKilledWorkerNeitherLosesNorRepeatsRecords(t *testing.T) {
 				return content.ReadAt(b, offset)
 			}), 0, content.Size())
 		}
-		return inner.process(ctx, in, out)
+		return inner.process(ctx, in, out, io.Discard)
 	}
 	s, err := steptest.Open(t, sdk.NewStep(Step().Info(), func(context.Context, struct{}, sdk.StepEnv) (sdk.Step, error) {
 		return sdk.StepFunc(killing), nil
