@@ -43,13 +43,24 @@ func combine(t *testing.T, runs []*run) api.DeployRequest {
 	return api.DeployRequest{Name: "cases.yaml", Source: format(t, all), Files: files.OrNil()}
 }
 
+// asApplication returns the deployment of a run that cannot be combined with others.
+func (r *run) asApplication(t *testing.T) api.DeployRequest {
+	t.Helper()
+	files := api.StepFiles{}
+	for _, step := range steps(r.deployment) {
+		for _, name := range list(step, "files") {
+			files[name.(string)] = []byte(r.ConfigFiles[name.(string)])
+		}
+	}
+	return api.DeployRequest{Source: format(t, r.deployment), Files: files.OrNil()}
+}
+
 // shareHosts names each host after its settings.
 func shareHosts(t *testing.T, d object) {
 	t.Helper()
 	hosts := object{}
 	for _, e := range endpoints(d) {
 		if settings := child(d, "hosts", text(e, "host")); settings != nil {
-			delete(settings, "preferred_owners") // there is only one node
 			name := fmt.Sprintf("host-%08x", crc32.ChecksumIEEE([]byte(format(t, settings))))
 			hosts[name] = settings
 			e["host"] = name

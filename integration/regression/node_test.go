@@ -131,7 +131,7 @@ func (n *node) deploy(t *testing.T) {
 	var combined []*run
 	for _, r := range n.runs {
 		if r.isApplication() {
-			r.refusal = strings.Join(n.submit(t, api.DeployRequest{Source: format(t, r.deployment)}), "\n")
+			r.refusal = strings.Join(n.submit(t, r.asApplication(t)), "\n")
 		} else {
 			combined = append(combined, r)
 		}

@@ -52,6 +52,9 @@ func (r *run) prepare(t *testing.T) {
 	if r.isApplication() {
 		r.deployment["application"] = r.id
 	}
+	for name := range child(r.deployment, "hosts") {
+		delete(child(r.deployment, "hosts", name), "preferred_owners") // there is only one node
+	}
 	given := 0
 	for _, section := range []string{"receive_locations", "send_ports"} {
 		for _, name := range slices.Sorted(maps.Keys(child(r.deployment, section))) {

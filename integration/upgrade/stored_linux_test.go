@@ -33,6 +33,7 @@ var storedChecks = []struct {
 	{released.Third, storedNode.wantPartsAndCursor},
 	{released.Fourth, storedNode.wantBatchAndLimitedToken},
 	{released.Fifth, storedNode.wantResponseAndCounter},
+	{released.Sixth, storedNode.wantCallNotRepeated},
 	{released.First, storedNode.wantKeptFilesNotSentAgain},
 	{released.Second, storedNode.wantBackupRestored},
 }
@@ -292,6 +293,15 @@ func (n storedNode) wantResponseAndCounter(t *testing.T) {
 	if got := n.read(t, "edi-out", "002.json"); got != second {
 		t.Errorf("the counter's next number went to %q, want %q", got, second)
 	}
+}
+
+// wantCallNotRepeated relies on the call's statement, which would return another ID.
+func (n storedNode) wantCallNotRepeated(t *testing.T) {
+	first, second := `{"order":1,"booked":[{"id":4}]}`+"\n", `{"order":2,"booked":[{"id":5}]}`+"\n"
+	n.wantContents(t, "calls-out", first)
+	n.AwaitSuccess("port", "start", "calls.confirm")
+	n.wantContents(t, "calls-out", first, second)
+	await.Until(t, "the order leaves its source", func() bool { return !slices.Contains(files(t, n.path("calls-in")), "2.json") })
 }
 
 func (n storedNode) wantBackupRestored(t *testing.T) {

@@ -3,11 +3,15 @@ package upgrade
 import (
 	"context"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/released"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -19,7 +23,7 @@ func (f *fleet) awaitUnfinishedUpgrade(t *testing.T) {
 }
 
 func TestUpgradeCanBeUndoneUntilADeploymentNeedsIt(t *testing.T) {
-	eachRelease(t, since(released.Fourth), []string{"file"}, func(t *testing.T, before, now testcluster.Build) {
+	eachRelease(t, only(released.Fourth, released.Fifth), []string{"file"}, func(t *testing.T, before, now testcluster.Build) {
 		in, out, kept, copies := t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()
 		app := application(in, out, kept, copies, "")
 		const line = `defaults: "0.6"`
@@ -67,6 +71,65 @@ func TestUpgradeCanBeUndoneUntilADeploymentNeedsIt(t *testing.T) {
 		}
 		arrived(t, out, orders.finish(t))
 		verify(t, copies, known)
+	})
+}
+
+// Release 0.6.0 has the current ledger version, so it can always return, but it lacks the defaults of 0.7.
+func TestUpgradeWithoutANewLedgerVersion(t *testing.T) {
+	eachRelease(t, only(released.Sixth), []string{"file", "http"}, func(t *testing.T, before, now testcluster.Build) {
+		in, out := t.TempDir(), t.TempDir()
+		service := httptest.NewServer(http.NotFoundHandler())
+		defer service.Close()
+		app := application(in, out, t.TempDir(), t.TempDir(), "") +
+			fmt.Sprintf("  erp: {host: edi, adapter: http, endpoint: {url: %q}}\n", service.URL)
+		older, newer := `defaults: "0.6"`+app, `defaults: "0.7"`+app
+		f := startFleet(t, 3, before)
+		a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
+		wantRefusal := func(reason string) {
+			t.Helper()
+			await.Success(t, testcluster.Timeout, func() error {
+				_, err := deploy(t, a, newer)
+				if err == nil {
+					t.Fatalf("the deployment was accepted, although %s", reason)
+				}
+				if isConflict(err, reason) {
+					return nil
+				}
+				return err
+			})
+		}
+		must(t, f.Deploy(t.Context(), "app.yaml", older))
+		orders := startStream(t, in, out)
+
+		f.replace(t, a, now)
+		f.replace(t, b, now)
+		f.deliverThrough(t, a.Name, out)
+		if r, err := deploy(t, a, older); err != nil || r.Changed {
+			t.Errorf("the same file: got %+v, %v, want no change", r, err)
+		}
+		wantRefusal("node " + c.Name + " runs 0.6.0")
+		f.Stop(t, c)
+		wantRefusal("node " + c.Name + " runs 0.6.0")
+		f.replace(t, c, withAdapters(now, before))
+		wantRefusal("adapter http on " + c.Name + " is 0.6.0")
+
+		f.replace(t, c, now)
+		f.deliverThrough(t, c.Name, out)
+		f.CLI(t, a).AwaitOutput("No upgrade is pending", "upgrade", "finish")
+		if r, err := deploy(t, a, newer); err != nil || !strings.Contains(fmt.Sprint(r.Warnings), "roll this deployment back") {
+			t.Fatalf("after the upgrade: got %+v, %v, want a warning about going back", r, err)
+		}
+
+		// An operator who goes back regardless gets an alert, and can still roll back.
+		for _, n := range f.Nodes {
+			f.replace(t, n, before)
+		}
+		hasAlert := func(s *api.Status) bool { return strings.Contains(fmt.Sprint(s.Attention), "relay_pages") }
+		f.AwaitStatus(t, "an alert that names the new setting", hasAlert)
+		f.CLI(t, a).AwaitSuccess("application", "rollback", "default", "--yes")
+		f.AwaitStatus(t, "the end of the alert", func(s *api.Status) bool { return !hasAlert(s) })
+		f.deliverThrough(t, a.Name, out)
+		arrived(t, out, orders.finish(t))
 	})
 }
 
@@ -125,7 +188,7 @@ receive_locations:
 		must(t, f.Deploy(t.Context(), "app.yaml", app+"    track: none\n"))
 		f.Restart(t, node)
 		wantHeader("after an edit and a restart", original)
-		must(t, f.Deploy(t.Context(), "app.yaml", `defaults: "0.6"`+app))
+		must(t, f.Deploy(t.Context(), "app.yaml", defaults.Line+app))
 		wantHeader("with the latest defaults", "total,id")
 		cli.Run("application", "rollback", "default", "--yes")
 		wantHeader("after a rollback", original)

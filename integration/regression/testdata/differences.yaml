@@ -291,3 +291,48 @@
   neighbor: recipe-uploads-to-folder
   diff: |
     + srv/edi/in/acme-{id}: "sku,price\nA,3\n"
+
+- case: csv-empty-file
+  releases: [0.6.0]
+  corrects: An empty file was suspended, although the flow had not asked for the defaults of 0.6.
+  neighbor: csv-empty-file-defaults
+  diff: |
+    - in/empty.csv: untouched
+    - location in: 1 suspended
+    + out/empty.json: "[]\n"
+
+- case: hl7-undeclared-charset
+  releases: [0.6.0]
+  corrects: One feed had two character sets, and its messages declared neither.
+  neighbor: hl7-undeclared-charset-defaults
+  diff: |
+    - out/fits.hl7: "MSH|^~\\&|A|B|C|Ulm|20260301||ADT^A08|1|P|2.5\rPID|J\xf6rg\r"
+    + out/fits.hl7: "MSH|^~\\&|A|B|C|Ulm|20260301||ADT^A08|1|P|2.5\rPID|Jörg\r"
+
+- case: hl7-overwritten-repeat
+  releases: [0.5.0]
+  corrects: A valid message was suspended for a repeated field that the flow does not touch.
+  neighbor: out/single.hl7
+  diff: |
+    - in/other-field.hl7: untouched
+    - location in: 2 suspended
+    + location in: 1 suspended
+    + out/other-field.hl7: "MSH|^~\\&|A|B|C|D|20260301||ADT^A08|1|P|2.5\rPID|1~2|X\r"
+
+- case: hl7-overwritten-repeat
+  releases: [0.6.0]
+  corrects: The second repetition of a hidden field was delivered.
+  neighbor: out/other-field.hl7
+  diff: |
+    - out/repeated.hl7: "MSH|^~\\&|A|B|C|D|20260301||ADT^A08|1|P|2.5\rPID|1|X~b\r"
+    + in/repeated.hl7: untouched
+    + location in: 1 suspended
+
+- case: hl7-overwritten-repeat-defaults
+  releases: [0.6.0]
+  corrects: The second repetition of a hidden field was delivered.
+  neighbor: out/other-field.hl7
+  diff: |
+    - out/repeated.hl7: "MSH|^~\\&|A|B|C|D|20260301||ADT^A08|1|P|2.5\rPID|1|X~b\r"
+    + in/repeated.hl7: untouched
+    + location in: 1 suspended

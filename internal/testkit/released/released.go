@@ -48,7 +48,9 @@ var (
 
 	Fifth = Release{Version: "0.5.0", Commit: "3b7c4c7", adapters: Fourth.adapters}
 
-	All = []Release{First, Second, Third, Fourth, Fifth}
+	Sixth = Release{Version: "0.6.0", Commit: "3d17c8a4", adapters: Fourth.adapters}
+
+	All = []Release{First, Second, Third, Fourth, Fifth, Sixth}
 )
 
 // Latest returns the most recent release.

@@ -12,6 +12,12 @@ cases:
     arrived: 1
     lines: |
       out/orders.json: "[\n{"id":"17","qty":"2","note":""},\n{"id":"18","qty":"1","note":"rush"}\n]\n"
+  csv-empty-file:
+    case: 48d3f7e45d
+    arrived: 2
+    lines: |
+      out/empty.json: "[]\n"
+      out/orders.json: "[\n{"id":"17"}\n]\n"
   csv-encoding:
     case: 5b6f6e02ad
     arrived: 2
@@ -245,6 +251,20 @@ cases:
       out/a.edi: "a\r\nb\n"
       out/b-{suffix}.edi: "new"
       out/b.edi: untouched
+  hl7-overwritten-repeat:
+    case: e1d605a2f4
+    arrived: 1
+    lines: |
+      in/other-field.hl7: untouched
+      in/repeated.hl7: untouched
+      location in: 2 suspended
+      out/single.hl7: "MSH|^~\\&|A|B|C|D|20260301||ADT^A08|1|P|2.5\rPID|1|X\r"
+  hl7-undeclared-charset:
+    case: 24eac2fbf8
+    arrived: 2
+    lines: |
+      out/exceeds.hl7: "MSH|^~\\&|A|B|C|Plzeň|20260301||ADT^A08|2|P|2.5\rPID|Jörg\r"
+      out/fits.hl7: "MSH|^~\\&|A|B|C|Ulm|20260301||ADT^A08|1|P|2.5\rPID|Jörg\r"
   http-answer-in-html:
     case: 5fb0522662
     arrived: 1
