@@ -26,7 +26,7 @@
 // Check in the diff of testdata/recorded that the releases deliver what you meant to test. Then run
 // the case on main:
 //
-//	go test ./integration/regression -run MainDelivers -cases NAME -patience 10s
+//	go test ./integration/regression -run MainDelivers -cases NAME
 //
 // Something must arrive on each release. To test a bad file, add a good one too.
 //

@@ -13,6 +13,11 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
+// useEmbeddedQueue gives the run a queue of its own on the node.
+func useEmbeddedQueue(_ *testing.T, r *run, e endpoint) {
+	e.properties["queue"] = text(e.properties, "queue") + "-" + r.id
+}
+
 func useNATS(t *testing.T, r *run, e endpoint) {
 	t.Helper()
 	if r.broker == nil {
@@ -32,6 +37,8 @@ func useNATS(t *testing.T, r *run, e endpoint) {
 		r.probes = append(r.probes, func(o *outcome) error { return readStream(t, r, name, o) })
 		return
 	}
+	name += "-" + r.id // validation would take two releases' streams of one name for the same source
+	e.properties["stream"] = name
 	// A work queue keeps exactly the messages that are not acknowledged.
 	stream, err := r.broker.CreateStream(t.Context(), jetstream.StreamConfig{Name: name, Retention: jetstream.WorkQueuePolicy})
 	must(t, err)

@@ -55,7 +55,7 @@ func standInFor(settings object) (standIn, error) {
 	connect := map[string]standIn{
 		"file": useFolder, "ftp": useFTP, "sftp": useSFTP, "pop3": usePOP3, "imap": useIMAP,
 		"http": useService, "http-poll": useService, "http listener": useCaller,
-		"sql sqlite": useSQLite, "queue nats": useNATS, "queue embedded": func(*testing.T, *run, endpoint) {},
+		"sql sqlite": useSQLite, "queue nats": useNATS, "queue embedded": useEmbeddedQueue,
 	}[kind]
 	if connect == nil {
 		return nil, fmt.Errorf("there is no stand-in for %s", kind)
