@@ -168,13 +168,12 @@ func stored(store raft.StableStore, key []byte) (string, error) {
 	return string(v), nil
 }
 
-// ErrClusterReplaced means that this disk's cluster was abandoned and recovered from another
-// disk. Entries that exist only on this disk are lost. The node can join the recovered cluster
-// after its ledger directory has been moved aside.
-var ErrClusterReplaced = errors.New("this node's cluster was replaced by `fairlead cluster recover` on another node")
+// ErrClusterReplaced means that GiveUp has marked this disk as replaced.
+var ErrClusterReplaced = errors.New("this node's ledger was marked as replaced when the node met a restored or recovered copy of its cluster")
 
 func clusterReplacedError(id, successor string) error {
-	return fmt.Errorf("%w (new cluster %s; this disk belongs to %s): to join the new cluster, stop this node, run `mv raft raft.lost` in its data directory, and start it again", ErrClusterReplaced, successor, id)
+	return fmt.Errorf("%w (the copy is %s; this disk belongs to %s). If the copy was a test or a mistake, stop it, and continue from this ledger with `fairlead cluster recover`. "+
+		"Only if the copy is now in production, join it: stop this node, run `mv raft raft.lost` in its data directory, and start it again", ErrClusterReplaced, successor, id)
 }
 
 // successorID returns a new ID for a recovered cluster.
@@ -209,18 +208,24 @@ func WasRecovered(cluster string) bool {
 	return generation > 0
 }
 
-// Succeeds reports whether cluster was recovered from other, directly or indirectly. If so,
-// other must shut down.
-func Succeeds(cluster, other string) bool {
-	base, generation := lineage(cluster)
-	former, before := lineage(other)
-	sameOrigin := base != "" && base == former
-	return sameOrigin && generation > before
+// SameOrigin reports whether two clusters descend from the same one, through any number of recoveries
+// and restores.
+func SameOrigin(cluster, other string) bool {
+	base, _ := lineage(cluster)
+	otherBase, _ := lineage(other)
+	return base != "" && base == otherBase
 }
 
-// GiveUp records that successor has replaced this node's cluster, so that this disk is never
-// opened again. It returns the ErrClusterReplaced with which the node should exit, or nil if
-// successor does not succeed this cluster.
+// Succeeds reports whether cluster was recovered or restored from other, directly or indirectly.
+func Succeeds(cluster, other string) bool {
+	_, generation := lineage(cluster)
+	_, before := lineage(other)
+	return SameOrigin(cluster, other) && generation > before
+}
+
+// GiveUp records that successor has replaced this node's cluster, so that only Recover can use
+// this disk again. It returns ErrClusterReplaced, or nil if successor does not succeed this cluster.
+// Nodes up to 0.6.0 called it whenever they met a successor.
 func (l *Ledger) GiveUp(successor string) error {
 	mine := l.ClusterID()
 	if !Succeeds(successor, mine) {

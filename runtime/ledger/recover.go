@@ -150,8 +150,7 @@ func (d *offline) replay() (*Machine, error) {
 // Recover turns a stopped node into a new cluster that contains all entries on its disk. Use it
 // when a majority of the voters is permanently lost, and call Inspect first. Entries that only
 // the other nodes had committed are lost. The new cluster's ID succeeds the old one: if a disk
-// of the old cluster reappears, it is rejected, and its node exits when it learns the new ID
-// (see GiveUp).
+// of the old cluster reappears, it is rejected.
 //
 // As after any leader change, the new leader waits for earlier leases to expire.
 func Recover(node, dataDir, address string) (r OfflineState, err error) {
@@ -178,6 +177,9 @@ func RecoverWithQueues(node, dataDir, address string, queues *pb.QueueImport) (r
 	}
 	if err := d.store.Set(clusterKey, []byte(f.cluster)); err != nil {
 		return r, fmt.Errorf("recover: store the new cluster ID: %w", err)
+	}
+	if err := d.store.Set(successorKey, []byte{}); err != nil {
+		return r, fmt.Errorf("recover: clear the successor cluster's ID: %w", err)
 	}
 	r.ClusterID = f.cluster
 	return r, nil

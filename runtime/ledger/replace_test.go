@@ -275,7 +275,7 @@ func TestAbandonedClusterCannotOverwriteRecovered(t *testing.T) {
 	})
 }
 
-func TestReplacedClusterDiskCannotBeReopened(t *testing.T) {
+func TestReplacedClusterDiskOpensOnlyAfterRecovery(t *testing.T) {
 	t.Parallel()
 	c := &cluster{t: t, addrs: map[string]string{}, nodes: map[string]*node{}, disks: true, voters: quick}
 	n := c.start("a", t.TempDir())
@@ -299,6 +299,10 @@ func TestReplacedClusterDiskCannotBeReopened(t *testing.T) {
 	if l, err := Open(cfg); !errors.Is(err, ErrClusterReplaced) {
 		t.Errorf("opened again: %v, %v", l, err)
 	}
+	if _, err := Recover("a", n.dir, "127.0.0.1:1"); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(t, "the recovered node to lead", c.start("a", n.dir).Leading)
 }
 
 // during calls check repeatedly for the given duration, to detect something that must not happen.

@@ -201,7 +201,7 @@ func (r *reviewer) reportForeignNodes(peers []Peer) {
 			continue
 		}
 		r.logged[key] = p.ClusterID
-		r.log.Error("not adding a node that belongs to another cluster with the same name: change cluster.name in one of the clusters, or reset that node's ledger (run `mv raft raft.lost` in its data directory) so that it joins this cluster",
+		r.log.Error("not adding a node that belongs to another cluster with the same name: compare `fairlead status` on both nodes, then stop the cluster that is not in use or change its cluster.name",
 			"node", p.Node, "its_cluster", p.ClusterID, "this_cluster", s.cluster)
 	}
 }

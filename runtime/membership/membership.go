@@ -103,6 +103,7 @@ func Start(cfg Config) (*Membership, error) {
 	m.keyring = c.Keyring
 	m.tasks.Go(m.rejoin)
 	m.tasks.Go(m.probeClones)
+	m.tasks.Go(m.probeForeign)
 	return m, nil
 }
 
@@ -148,17 +149,20 @@ func (m *Membership) Address() string {
 // Members returns all nodes that this one has seen, including itself, sorted by name. Nodes that
 // died or left are kept for a day.
 func (m *Membership) Members() []Member {
-	list := m.table.all()
+	// A node accepts members of any cluster until it has joined one.
+	list := slices.DeleteFunc(m.table.all(), m.currentMeta().isForeign)
 	slices.SortFunc(list, func(a, b Member) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }
 
 // Member returns the named node.
-func (m *Membership) Member(name string) (Member, bool) { return m.table.get(name) }
-
-// OtherClusters returns the IDs of the clusters with the same name and key whose nodes were
-// rejected.
-func (m *Membership) OtherClusters() []string { return slices.Compact(m.table.clusters()) }
+func (m *Membership) Member(name string) (Member, bool) {
+	member, known := m.table.get(name)
+	if m.currentMeta().isForeign(member) {
+		return Member{}, false
+	}
+	return member, known
+}
 
 // Changes returns a channel that is signaled when members or their metadata change, or when a
 // node from another cluster is rejected. Signals may be coalesced. Call stop to unsubscribe.
@@ -281,12 +285,13 @@ func (d *delegate) NotifyAlive(n *memberlist.Node) error {
 	if err != nil {
 		return nil // a later version may have another format
 	}
-	mine := d.m.currentMeta().ClusterID
-	if mine == "" || meta.ClusterID == "" || meta.ClusterID == mine {
+	mine := d.m.currentMeta()
+	other := Member{Name: n.Name, Address: gossipAddress(n), State: Alive, Meta: meta}
+	if !mine.isForeign(other) {
 		return nil
 	}
-	d.m.table.foreign(n.Name, gossipAddress(n), meta.ClusterID, mine)
-	return fmt.Errorf("it belongs to cluster %s, but this node belongs to %s", meta.ClusterID, mine)
+	d.m.table.addForeign(other, mine.ClusterID)
+	return fmt.Errorf("it belongs to cluster %s, but this node belongs to %s", meta.ClusterID, mine.ClusterID)
 }
 
 func gossipAddress(n *memberlist.Node) string {

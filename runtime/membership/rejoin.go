@@ -32,6 +32,12 @@ func (m *Membership) SetDiscovered(addresses []string) {
 	m.discovered = slices.Clone(addresses)
 }
 
+// Contact exchanges member lists once with the node at a gossip address.
+func (m *Membership) Contact(address string) error {
+	_, err := m.join([]string{address})
+	return err
+}
+
 func (m *Membership) seeds() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()

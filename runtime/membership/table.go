@@ -2,7 +2,6 @@ package membership
 
 import (
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -35,9 +34,6 @@ type Member struct {
 // forgetAfter is how long nodes are kept after they have died or left.
 const forgetAfter = 24 * time.Hour
 
-// maxForeign is the maximum number of tracked nodes from other clusters.
-const maxForeign = 1000
-
 // table holds the nodes that this one has seen. memberlist updates it while holding its own
 // lock, so the table's methods never call memberlist.
 type table struct {
@@ -50,12 +46,12 @@ type table struct {
 	subs    map[chan struct{}]bool
 	// returned holds the addresses of the dead nodes that are alive again.
 	returned []string
-	// foreignNodes maps the already logged nodes of other clusters to their cluster IDs.
-	foreignNodes map[string]string
+	// foreignNodes holds the rejected nodes of other clusters, by gossip address.
+	foreignNodes map[string]foreignNode
 }
 
 func newTable(log *slog.Logger, now func() time.Time) *table {
-	return &table{log: log, now: now, members: map[string]Member{}, subs: map[chan struct{}]bool{}, foreignNodes: map[string]string{}}
+	return &table{log: log, now: now, members: map[string]Member{}, subs: map[chan struct{}]bool{}, foreignNodes: map[string]foreignNode{}}
 }
 
 // update stores a node's new state. decodeErr is set if the node's metadata could not be decoded.
@@ -78,6 +74,9 @@ func (t *table) update(m Member, decodeErr error) {
 		t.returned = append(t.returned, m.Address)
 	}
 	t.members[m.Name] = m
+	if m.State == Alive { // its ledger was reset
+		delete(t.foreignNodes, m.Address)
+	}
 	t.signalLocked()
 }
 
@@ -95,31 +94,6 @@ func (t *table) conflict(name, one, other string) {
 		t.log.Error("two nodes have the same name: give each a unique node.name; if the node only changed its address, it will be accepted once the old address is marked dead",
 			"node", name, "one", one, "other", other)
 	}
-}
-
-// foreign logs a node of another cluster once.
-func (t *table) foreign(name, address, its, mine string) {
-	t.mu.Lock()
-	logged := t.foreignNodes[name] == its
-	if len(t.foreignNodes) >= maxForeign {
-		clear(t.foreignNodes)
-	}
-	t.foreignNodes[name] = its
-	if !logged {
-		t.signalLocked()
-	}
-	t.mu.Unlock()
-	if !logged {
-		t.log.Error("rejecting a node that belongs to another cluster with the same name: change cluster.name in one of the clusters, or reset that node's ledger (run `mv raft raft.lost` in its data directory) so that it joins this cluster",
-			"node", name, "address", address, "its_cluster", its, "this_cluster", mine)
-	}
-}
-
-// clusters returns the IDs of the clusters of rejected nodes.
-func (t *table) clusters() []string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return slices.Sorted(maps.Values(t.foreignNodes))
 }
 
 func (t *table) signalLocked() {

@@ -40,6 +40,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/internal/alertlog"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/dependencies"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/distribution"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/duplicates"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
 	"github.com/fairlead-io/fairlead/runtime/node/queues"
@@ -108,6 +109,7 @@ type Node struct {
 	ledger      *ledger.Ledger
 	membership  *membership.Membership
 	cluster     *cluster.Cluster
+	duplicates  *duplicates.Finder
 	peers       *peers.Peers
 	settings    *settings.Settings
 	vault       *vault.Vault
@@ -229,7 +231,7 @@ func (n *Node) onStop(f func(context.Context) error) { n.closers = append(n.clos
 // tasks to hand over its groups.
 func (n *Node) run() {
 	for _, task := range []func(context.Context){
-		n.coordinator.Run, n.cluster.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept, n.replicateHistory,
+		n.coordinator.Run, n.cluster.Run, n.duplicates.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept, n.replicateHistory,
 		n.addresses.Run, n.traffic.Run, n.arrivals.Run, n.alertLog.Run, n.backend.View.Follow, n.backend.Runner.RunDrills,
 		n.storeName, n.distributor.Run, n.serveEnrollments, n.watchAddress, n.oncePrepared(n.backend.Deployer.Review), n.oncePrepared(n.loadDeployedAdapters),
 	} {

@@ -32,6 +32,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/groups"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/addresses"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/dependencies"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/duplicates"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/sealed"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
@@ -180,6 +181,7 @@ func (n *Node) openMembership(context.Context) error {
 		return err
 	}
 	n.onStop(n.membership.Stop)
+	n.duplicates = &duplicates.Finder{Ledger: n.ledger, Membership: n.membership, Founders: f.Cluster.Founders, Ask: n.askReport, Log: n.log}
 	n.cluster = cluster.New(cluster.Config{
 		Node: n.name, Ledger: n.ledger, Membership: n.membership, Transport: n.transport, Founders: founders,
 		Incarnation: func() string { return n.leaseHolder.Incarnation() },
@@ -189,7 +191,7 @@ func (n *Node) openMembership(context.Context) error {
 			default:
 			}
 		},
-		Peers: n.cfg.Peers, Seeds: f.Cluster.Founders, GossipAddress: n.askGossipAddress, GiveUp: n.fail, Lifetime: n.ctx, Log: n.log,
+		Peers: n.cfg.Peers, Seeds: f.Cluster.Founders, GossipAddress: n.askGossipAddress, Lifetime: n.ctx, Log: n.log,
 	})
 	return nil
 }

@@ -60,17 +60,21 @@ func (s *peerServer) Status(context.Context, *peerpb.StatusRequest) (*peerpb.Sta
 
 // askGossipAddress returns the gossip address from the status of the node at a cluster address.
 func (n *Node) askGossipAddress(ctx context.Context, clusterAddress string) (string, error) {
+	report, err := n.askReport(ctx, clusterAddress)
+	return report.GossipAddress, err
+}
+
+func (n *Node) askReport(ctx context.Context, clusterAddress string) (report view.Report, err error) {
 	conn, err := n.transport.Conn(clusterAddress)
 	if err != nil {
-		return "", err
+		return report, err
 	}
 	reply, err := peerpb.NewPeerClient(conn).Status(ctx, &peerpb.StatusRequest{})
 	if err != nil {
-		return "", err
+		return report, err
 	}
-	var report view.Report
 	err = json.Unmarshal(reply.GetJson(), &report)
-	return report.GossipAddress, err
+	return report, err
 }
 
 // Poll implements peerpb.PeerServer.

@@ -23,6 +23,8 @@ func (n *Node) report() view.Report {
 	s.NotifyFailures = n.alertLog.ApplicationFailures()
 	s.MailsApplications = n.alertLog.MailsApplications()
 	s.GossipAddress = n.membership.Address()
+	s.ClusterID = n.ledger.ClusterID()
+	s.Duplicates = n.duplicates.Running()
 	for _, c := range n.membership.Clones() {
 		s.Clones = append(s.Clones, api.Clone(c))
 	}

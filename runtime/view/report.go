@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -62,6 +63,10 @@ type Report struct {
 	Obstacles []readiness.Obstacle `json:",omitempty"`
 	// GossipAddress lets a node that knows only the cluster address contact this one in gossip.
 	GossipAddress string `json:",omitempty"`
+	// ClusterID is empty for a node that has not joined a cluster, or runs 0.6.0 or earlier.
+	ClusterID string `json:",omitempty"`
+	// Duplicates are the running nodes of other clusters with the same origin.
+	Duplicates []alerts.DuplicateNode `json:",omitempty"`
 	// Clones are the duplicate node names that the node has seen.
 	Clones []api.Clone `json:",omitempty"`
 	// DeployFileError is the reason why the node's deploy file was not applied.

@@ -66,6 +66,9 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 	facts := v.alertFacts(ctx, undecided)
 	facts.Recorded = v.recordedAlerts()
 	facts.Recording = recording
+	for _, report := range reports {
+		facts.Duplicates = append(facts.Duplicates, report.Duplicates...)
+	}
 	var cluster placement.Cluster
 	v.cfg.Deployed.View(func(state *pb.State) {
 		since, cluster = alertStartTimes(state), v.cfg.Placement(state)

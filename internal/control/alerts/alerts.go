@@ -37,6 +37,8 @@ type Facts struct {
 	Zone *time.Location
 	// Suspended has up to MaxFailures messages by location, the newest first.
 	Suspended map[string][]Failure
+	// Duplicates may list a node more than once.
+	Duplicates []DuplicateNode
 	// Removed is the set of nodes that an operator has removed.
 	Removed map[string]bool
 	// Overloaded is the set of nodes that are quarantined only because of their load.
@@ -110,6 +112,7 @@ func (l *list) collect() {
 	if s.Cluster.Refused {
 		return // this node knows nothing about the others
 	}
+	l.duplicateClusters()
 	l.clones()
 	l.expiringCA()
 	for i := range s.Nodes {

@@ -55,6 +55,7 @@ const (
 var (
 	// Messages are not flowing, a node is down, or data is lost.
 	typeCertificateRejected = define("certificate-rejected", Critical, Type{})
+	typeClusterDuplicated   = define("cluster-duplicated", Critical, Type{})
 	typeNoQuorum            = define("no-quorum", Critical, Type{})
 	typeNodeCloned          = define("node-cloned", Critical, Type{Label: "cloned"})
 	typeDiskUnwritable      = define("disk-unwritable", Critical, Type{})

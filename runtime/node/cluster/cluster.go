@@ -40,7 +40,9 @@ type Config struct {
 	Seeds []string
 	// GossipAddress, if not nil, asks the node at a cluster address for its gossip address.
 	GossipAddress func(ctx context.Context, clusterAddress string) (string, error)
-	// GiveUp stops the node because its cluster was abandoned and recovered elsewhere.
+	// GiveUp is never called.
+	//
+	// Deprecated: A node reports a copy of its cluster and keeps running.
 	GiveUp func(error)
 	// Lifetime is canceled when the node stops.
 	Lifetime context.Context //nolint:containedctx // the node's own
@@ -65,7 +67,6 @@ func (c *Cluster) Run(ctx context.Context) {
 	tasks.Go(func() { c.bootstrap(ctx) })
 	tasks.Go(func() { c.discover(ctx) })
 	tasks.Go(func() { c.followLeader(ctx) })
-	tasks.Go(func() { c.followSuccessor(ctx) })
 	tasks.Wait()
 }
 
@@ -182,26 +183,6 @@ func (c *Cluster) addresses() []string {
 		}
 	}
 	return addresses
-}
-
-// followSuccessor stops the node if its cluster was abandoned and recovered from another node's
-// disk. Two clusters with the same origin must not poll the same sources.
-func (c *Cluster) followSuccessor(ctx context.Context) {
-	changes, stop := c.cfg.Membership.Changes()
-	defer stop()
-	for {
-		for _, cluster := range c.cfg.Membership.OtherClusters() {
-			if err := c.cfg.Ledger.GiveUp(cluster); err != nil {
-				c.cfg.GiveUp(err)
-				return
-			}
-		}
-		select {
-		case <-changes:
-		case <-ctx.Done():
-			return
-		}
-	}
 }
 
 // Alive reports whether a node is alive according to gossip.

@@ -148,7 +148,7 @@ func (c *acceptedConn) refusalReason() string {
 	case c.caller.to != string(c.cfg.Self):
 		return "the requests are addressed to a different disk ID: this node's disk was replaced, it has another node's previous address, or two nodes have the same name"
 	case bothKnown && c.caller.cluster != mine:
-		return "it belongs to another cluster with the same name (" + c.caller.cluster + "; this cluster is " + mine + "): change cluster.name in one of the clusters, or reset that node's ledger (run `mv raft raft.lost` in its data directory) so that it joins this cluster"
+		return "it belongs to another cluster with the same name (" + c.caller.cluster + "; this cluster is " + mine + "): compare `fairlead status` on both nodes, then stop the cluster that is not in use or change its cluster.name"
 	}
 	return ""
 }
