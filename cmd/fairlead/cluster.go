@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,13 +18,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
-const (
-	// lockTimeout is the timeout for locking the data directory of a node that should already
-	// be stopped.
-	lockTimeout = 3 * time.Second
-	// voterProbeTimeout is the timeout for checking whether another voter is reachable.
-	voterProbeTimeout = 3 * time.Second
-)
+// lockTimeout is the timeout for locking the data directory of a node that should already be stopped.
+const lockTimeout = 3 * time.Second
 
 func newClusterCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{Use: "cluster", Short: "Create, join, configure and recover a cluster", Example: "  fairlead cluster init edi"}
@@ -120,7 +113,8 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm, queueMode 
 	}
 	queues := recoveryPlan(cfg.Node.Name, found, queueMode, remains)
 	if confirm != "" {
-		if err := checkVotersUnreachable(ctx, remains.Others(cfg.Node.Name)); err != nil {
+		const remedy = "start this node and the other remaining nodes instead of recovering; if they cannot form a quorum, stop them first"
+		if err := checkVotersUnreachable(ctx, remains.Others(cfg.Node.Name), remedy); err != nil {
 			return err
 		}
 		if remains, err = ledger.RecoverWithQueues(cfg.Node.Name, cfg.Node.DataDir, cfg.Listen.Cluster, queues.record); err != nil {
@@ -142,32 +136,6 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm, queueMode 
 		}
 	}
 	return c.print(r, func(p *page) { r.table(p, cfg.Cluster.Name) })
-}
-
-// checkVotersUnreachable returns an error if another voter is reachable. An accepted TCP connection
-// is enough: a node that is frozen or rejects our certificate is not lost.
-func checkVotersUnreachable(ctx context.Context, others []ledger.Server) error {
-	ctx, cancel := context.WithTimeout(ctx, voterProbeTimeout)
-	defer cancel()
-	answers := make([]error, len(others))
-	var asked sync.WaitGroup
-	for i, s := range others {
-		if !s.Voter {
-			continue
-		}
-		asked.Go(func() {
-			conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", s.Address)
-			if err == nil {
-				conn.Close()
-				answers[i] = fmt.Errorf("voter %s is reachable at %s: start this node and the other remaining nodes instead of recovering; if they cannot form a quorum, stop that voter first", s.Node, s.Address)
-			}
-		})
-	}
-	asked.Wait()
-	if ctx.Err() != nil && errors.Is(context.Cause(ctx), context.Canceled) {
-		return ctx.Err() // interrupted before the voters could answer
-	}
-	return errors.Join(answers...)
 }
 
 func (r recovery) table(p *page, name string) {

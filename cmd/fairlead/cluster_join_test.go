@@ -28,6 +28,7 @@ type machine struct {
 	t    *testing.T
 	dir  string
 	port int
+	stop func() // set by start
 }
 
 func newMachine(t *testing.T) *machine {
@@ -78,6 +79,7 @@ func (m *machine) start() (stop func()) {
 			m.t.Logf("stop: %v", err)
 		}
 	}
+	m.stop = stop
 	m.t.Cleanup(stop)
 	return stop
 }

@@ -197,7 +197,7 @@ var flagCases = []flagCase{
 	}},
 	{command: "node pprof", args: "cpu out.pprof", effects: map[string]string{"--seconds=7": "seconds=7", "--adapter=ftp": "adapter=ftp", "--host=edi": "host=edi"}},
 	{command: "backup", args: "out.age", effects: map[string]string{"--passphrase-file=passphrase": flagPassphrase}},
-	{command: "restore", args: "${BACKUP} --host=127.0.0.1", setup: withBackup, effects: effects(placeEffects, map[string]string{"--passphrase-file=node.log": "!exit 0", "--revoke-token=token1": "token1", "--verify-only": "can be restored"})},
+	{command: "restore", args: "${BACKUP} --host=127.0.0.1", setup: withBackup, effects: effects(placeEffects, map[string]string{"--passphrase-file=node.log": "!exit 0", "--revoke-token=token1": "token1", "--verify-only": "can be restored", "--rehearsal": "This is a rehearsal"})},
 	{command: "secret export", args: "out.age", effects: map[string]string{"--passphrase-file=passphrase": flagPassphrase}},
 	{command: "secret import", args: "${FILE}", setup: withSecretExport, effects: map[string]string{
 		"--replace": "POST /v1/secrets/bank", "--passphrase-file=node.log": "!GET /v1/secrets",
@@ -283,6 +283,7 @@ func withBackup(t *testing.T) map[string]string {
 		if r := m.run("backup", backup, "--passphrase-file", passphrase); r.code != exitOK {
 			t.Fatal(r.err)
 		}
+		m.stop() // restore refuses while the original runs
 		writeEncrypted(t, backup, must2(secrets.OpenFile(flagPassphrase, read(t, backup))))
 		return effects(withPort(t), map[string]string{"BACKUP": backup, "PASSPHRASE": flagPassphrase})
 	})

@@ -18,6 +18,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/keptdump"
 	"github.com/fairlead-io/fairlead/internal/control/nodename"
+	"github.com/fairlead-io/fairlead/internal/control/rehearsal"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
@@ -33,7 +34,7 @@ import (
 func newRestoreCommand(c *cli) *cobra.Command {
 	var phrase passphraseFlag
 	var revoke []string
-	var verifyOnly bool
+	var verifyOnly, rehearse bool
 	p := newNodeSetup()
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
@@ -45,6 +46,9 @@ node and let the other nodes join with empty data directories.
 
 Embedded queues and batches are restored too, unless the data directory still has its own. Messages
 that were on any node's disk are restored to this node.
+
+The command refuses to run while a voter of the original cluster is reachable. To test a backup, use
+--rehearsal: the restored node then joins no other node, sends no notifications and starts no endpoints.
 
 With --verify-only, the command only reads the file. It exits with status 3 if the backup is incomplete.
 
@@ -79,7 +83,7 @@ A backup has no record of later deliveries, so every location is held until you 
 				return c.verifyBackup(args[0], b)
 			}
 			c.startProgress(cmd.Context(), progressLabel(cmd), file.progress.text)
-			done, err := restore(cmd.Context(), p, b, revoke)
+			done, err := restore(cmd.Context(), p, b, revoke, rehearse)
 			if err != nil {
 				return err
 			}
@@ -89,6 +93,7 @@ A backup has no record of later deliveries, so every location is held until you 
 	p.flags(cmd)
 	phrase.add(cmd)
 	cmd.Flags().BoolVar(&verifyOnly, "verify-only", false, "check the backup and list its contents, without a cluster and without changing anything")
+	cmd.Flags().BoolVar(&rehearse, "rehearsal", false, "restore an isolated copy for inspection, which is safe while the original cluster runs")
 	cmd.Flags().StringSliceVar(&revoke, "revoke-token", nil, "tokens to leave out, such as those revoked since the backup")
 	return cmd
 }
@@ -224,7 +229,8 @@ type restored struct {
 	// Queues has the embedded queues and stores that come back.
 	Queues []string `json:"queues,omitempty"`
 	// StoredMessages counts the messages from the nodes' disks, which are now all on this node.
-	StoredMessages int `json:"stored_messages,omitempty"`
+	StoredMessages int  `json:"stored_messages,omitempty"`
+	Rehearsal      bool `json:"rehearsal,omitempty"`
 }
 
 func (r *restored) table(p *page) {
@@ -246,12 +252,17 @@ func (r *restored) table(p *page) {
 		p.linef(warn, "These tokens work even if they were revoked after the backup. Revoke them again with `fairlead token revoke NAME`.")
 	}
 	p.WriteByte('\n')
+	if r.Rehearsal {
+		p.linef(plain, "This is a rehearsal: the node joins no other node, sends no notifications and starts no endpoints.")
+		p.linef(plain, "Start it and inspect it. When you are done, stop it and delete its data directory and node file.")
+		return
+	}
 	p.linef(plain, "Stop the other nodes and empty their data directories. Then start this node and the others, and repeat the deployments made after the backup.")
 	p.linef(plain, "Locations are held until you run `fairlead location release --all --stopped-at TIME` with the time at which the old cluster stopped.")
 }
 
 // restore writes the backup to the node's empty disk.
-func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*restored, error) {
+func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string, rehearse bool) (*restored, error) {
 	for _, name := range revoke {
 		if b.state.GetTokens()[name] == nil {
 			return nil, &usageError{fmt.Errorf("the backup has no token %q; its tokens are: %s", name, strings.Join(slices.Sorted(maps.Keys(b.state.GetTokens())), ", "))}
@@ -266,6 +277,14 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*res
 		return nil, err
 	}
 	defer lock.Close()
+	if rehearse {
+		err = target.checkNoQueues()
+	} else {
+		err = target.checkOriginalStopped(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
 	cfg, err := target.prepare()
 	if err != nil {
 		return nil, err
@@ -273,7 +292,7 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*res
 	values := b.settingsFor(cfg)
 	r := ledger.Restored{
 		Node: cfg.Node.Name, DataDir: cfg.Node.DataDir, Address: cfg.Listen.Cluster, Snapshot: b.GetSnapshot(), At: time.UnixMilli(b.GetAtMs()),
-		Settings: values, RevokedTokens: revoke, HasContent: b.content.Has,
+		Settings: values, RevokedTokens: revoke, HasContent: b.content.Has, NewOrigin: rehearse,
 	}
 	if b.GetKey() != "" {
 		if r.Shares, err = sharedWith(cfg, b.GetKey()); err != nil {
@@ -282,6 +301,10 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*res
 	}
 	var queues queuePlan
 	r.PrepareQueues = func() (_ *pb.QueueImport, err error) {
+		// The mark precedes the ledger, so that an interrupted rehearsal cannot start as a real cluster.
+		if err := rehearsal.Mark(cfg.Node.DataDir, rehearse); err != nil {
+			return nil, err
+		}
 		if queues, err = b.restoreQueues(ctx, cfg); err != nil {
 			return nil, err
 		}
@@ -304,7 +327,10 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*res
 		Node: cfg.Node.Name, Config: p.file, At: r.At.UTC(), Deployment: remains.Deployment, Cluster: remains.ClusterID,
 		TLS: cfg.TLS.Enabled(), HTTPAccess: "open", Settings: api.List(slices.Sorted(maps.Keys(values))),
 		Tokens: b.validTokens(revoke, time.Now()), Notes: slices.Concat(target.notes, b.GetWarnings(), queues.notes), Queues: queues.queues,
-		StoredMessages: len(b.content),
+		StoredMessages: len(b.content), Rehearsal: rehearse,
+	}
+	if rehearse { // it needs no second node
+		done.Notes = slices.DeleteFunc(done.Notes, func(note string) bool { return note == importNote })
 	}
 	if cfg.RequiresAuthentication() || values.Overrides(config.KeyHTTPAccess) {
 		done.HTTPAccess = config.HTTPToken

@@ -2,16 +2,21 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
 // restoreTarget is the node that a backup is restored to.
@@ -77,6 +82,32 @@ func isDefaultNodeFile(file *config.Node) bool {
 	minimal.Cluster.Standalone, minimal.Secrets.ConfineCommands = file.Cluster.Standalone, file.Secrets.ConfineCommands
 	minimal.Listen.HTTPTLS = file.Listen.HTTPTLS
 	return reflect.DeepEqual(minimal, file)
+}
+
+// checkOriginalStopped returns an error while the backup's cluster responds.
+func (t *restoreTarget) checkOriginalStopped(ctx context.Context) error {
+	var voters []ledger.Server
+	recorded := t.backup.GetVoters()
+	for _, node := range slices.Sorted(maps.Keys(recorded)) {
+		voters = append(voters, ledger.Server{Node: node, Address: recorded[node], Voter: true})
+	}
+	if len(voters) == 0 && t.keep { // backups of 0.6.0 and earlier have no addresses
+		for _, address := range slices.Concat(t.existing.Cluster.Founders, t.existing.Cluster.Join) {
+			voters = append(voters, ledger.Server{Address: address, Voter: true})
+		}
+	}
+	return checkVotersUnreachable(ctx, voters, "cluster "+t.backup.GetCluster()+" may still be running, so nothing was restored. "+
+		"To test the backup, add --rehearsal. To replace the cluster, first stop Fairlead on all old and new machines")
+}
+
+// checkNoQueues keeps a rehearsal from taking over the queues of a node that has lost its ledger.
+func (t *restoreTarget) checkNoQueues() error {
+	storage := queueserver.StorageIn(t.setup.dataDir)
+	streams, err := storage.Streams()
+	if len(withoutInternal(streams)) > 0 {
+		return &usageError{fmt.Errorf("%s already contains queues; restore a rehearsal into an empty data directory", storage)}
+	}
+	return err
 }
 
 // prepare writes the node file and credentials that are missing. The data directory is locked.

@@ -107,7 +107,11 @@ func renderStatus(p *page, s *api.Status) {
 	if s.Cluster.Deployment == 0 && !s.Cluster.Quorum {
 		deployment = "not known yet" // a restarted node replays its ledger only once there is a leader
 	}
-	p.linef(st, "cluster %s: %s, leader %s, deployment %s", s.Cluster.Name, quorum, orNone(s.Cluster.Leader), deployment)
+	name := s.Cluster.Name
+	if s.Cluster.Rehearsal {
+		name += " (REHEARSAL)"
+	}
+	p.linef(st, "cluster %s: %s, leader %s, deployment %s", name, quorum, orNone(s.Cluster.Leader), deployment)
 	if text := s.Cluster.QuorumText; text != "" {
 		p.paragraph(bad, "", text)
 	}

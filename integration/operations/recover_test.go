@@ -33,6 +33,8 @@ func TestNodesRejoinRecoveredCluster(t *testing.T) {
 
 	left.Run("cluster", "recover", "-c", "node.yaml", "--confirm", "edi")
 	left.startHealthy()
+	left.Run("location", "stop", "deletes") // only the old node could pick up this file
+	left.folder("deletes").put("waits")
 	lost.Start()
 	const remedy = "mv raft raft.lost"
 	await.Success(t, testcluster.Timeout, func() error {
@@ -41,6 +43,9 @@ func TestNodesRejoinRecoveredCluster(t *testing.T) {
 		}
 		return errors.New("the log of the other node does not say " + remedy)
 	})
+	left.AwaitOutput(originalRuns, "status")
+	left.folder("deletes").has("waits")
+	left.folder("out").has()
 	lost.Stop()
 	data := filepath.Join(lost.Dir, "data")
 	if err := os.Rename(filepath.Join(data, "raft"), filepath.Join(data, "raft.lost")); err != nil {
@@ -49,4 +54,7 @@ func TestNodesRejoinRecoveredCluster(t *testing.T) {
 	lost.Start()
 	lost.AwaitOutput("deployment 1", "status")
 	lost.AwaitOutput(onlyTwoNodes, "status")
+	if status, _ := left.Try("status"); strings.Contains(status, originalRuns) {
+		t.Errorf("the old node has rejoined, but the status is: %s", status)
+	}
 }

@@ -59,6 +59,8 @@ type Restored struct {
 	Settings map[string]string
 	// RevokedTokens are the names of tokens to leave out.
 	RevokedTokens []string
+	// NewOrigin gives the cluster an ID that does not succeed the one in the backup.
+	NewOrigin bool
 	// HasContent, if not nil, reports whether the content of a fate has been restored to this node.
 	HasContent func(record, key string) bool
 	// PrepareQueues, if not nil, is called once the disk is known to be empty, and before the
@@ -108,6 +110,9 @@ func Restore(r Restored) (state OfflineState, err error) {
 
 // restore turns the backup's state into the state of a new cluster.
 func (m *Machine) restore(r Restored) {
+	if r.NewOrigin {
+		m.s.ClusterId = ""
+	}
 	m.s.ClusterId = successorID(m.s.ClusterId)
 	m.index = m.s.Index
 	m.at = time.Now().UnixMilli() // wall time, for display only

@@ -90,7 +90,7 @@ func (n *Node) openBackend(context.Context) error {
 	b.Deployer = deployments.New(deployments.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Members: n.membership.Members,
 		NoLeader: n.cluster.NoLeader, Secrets: n.vault, Commands: n.cfg.File.Secrets, CheckQueues: n.queues.Check, QueueWarnings: n.queues.Warnings,
-		AwaitApplied: n.groups.AwaitApplied, Hold: n.hold, Placement: n.succession.Cluster, Authorize: b.Store.Authorize, Log: n.log,
+		AwaitApplied: n.awaitApplied, Hold: n.hold, Placement: n.succession.Cluster, Authorize: b.Store.Authorize, Log: n.log,
 		PrepareAdapters: n.distributor.Prepare, AdapterPush: n.cfg.File.Node.AdapterPush, Batches: n.queues,
 		NoNotifications: n.cfg.NoApplicationNotifications,
 	})
@@ -98,7 +98,7 @@ func (n *Node) openBackend(context.Context) error {
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Deployed: n.deployed, History: n.history,
 		Members: n.membership.Members, Quorum: n.cluster.Quorum, Peer: n.peers.Client, Report: n.report, Placement: n.succession.Cluster,
 		Findings: b.Findings, FindingOwners: b.FindingOwners,
-		Dial: n.connTo, MissingAdapters: n.distributor.Missing,
+		Dial: n.connTo, MissingAdapters: n.distributor.Missing, Rehearsal: n.rehearsal,
 		Replaces: func(p config.SendPort) bool { return n.adaptersOf(p.Host).Replaces(p) },
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
 			return n.adaptersOf(l.Host).SuspendedAt(l.Adapter, l.Endpoint, key)
@@ -113,7 +113,7 @@ func (n *Node) openBackend(context.Context) error {
 	b.Manager = n.queues.Manager()
 	b.Finder = content.New(content.Config{
 		Node: n.name, Deployed: n.deployed, Peers: n.peers, Members: n.membership.Members, View: b.View,
-		Copies: n.history, Identity: n.identity, Kept: n.kept, Groups: n.groups, Dial: n.connTo, NewID: newID,
+		Copies: n.history, Identity: n.identity, Kept: n.kept, Groups: n.groups, Dial: n.connTo, NewID: newID, FindShared: n.sharedContentFinder(),
 	})
 	b.Admission = admission.New(admission.Config{
 		File: n.cfg.File, Ledger: n.ledger, Peers: n.peers, Membership: n.membership, Credentials: n.credentials,
@@ -121,7 +121,7 @@ func (n *Node) openBackend(context.Context) error {
 	})
 	n.alertLog = alertlog.New(alertlog.Config{
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Peers: n.peers, Status: b.StatusWithSymptoms,
-		Members: n.membership.Members, CurrentNotify: n.settings.Notify, Patience: n.thresholds, Log: n.log,
+		Members: n.membership.Members, CurrentNotify: n.notifySettings(), Patience: n.thresholds, Log: n.log,
 		Applications: n.notifiedApplications(), Resolver: n.resolver(),
 	})
 	n.credentials.Serve(credentials.Config{
@@ -245,6 +245,9 @@ func (b *backend) HostReady(host string) error { return b.node.groups.HostReady(
 
 // TestNotify implements api.NotifyTester.
 func (b *backend) TestNotify(ctx context.Context) ([]api.NotifyResult, error) {
+	if b.node.rehearsal {
+		return nil, rehearsalRefusal("sends no notifications")
+	}
 	return b.node.alertLog.TestNotify(ctx)
 }
 

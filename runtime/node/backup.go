@@ -48,6 +48,9 @@ func (b *backend) Backup(ctx context.Context, passphrase string) ([]byte, error)
 // WriteBackup implements api.BackupWriter. The file has the dumps of the messages, and then a pb.Backup.
 func (b *backend) WriteBackup(ctx context.Context, passphrase string, w io.Writer) (report api.BackupReport, err error) {
 	n := b.node
+	if n.rehearsal { // a scheduled job could replace production's backup with this outdated state
+		return report, rehearsalRefusal("creates no backups")
+	}
 	current, err := b.beginBackup(ctx)
 	if err != nil {
 		return report, err
@@ -186,6 +189,16 @@ func (b *backend) ledgerBackup(ctx context.Context) (*pb.Backup, error) {
 		AtMs:    min(n.ledger.LastEntryAt().UnixMilli(), time.Now().UnixMilli()),
 		Cluster: file.Cluster.Name, Profile: n.settings.Profile(), GossipKey: b.Admission.GossipKey(),
 		Source: &pb.BackupSource{Tls: file.TLS.Enabled(), HttpTls: file.Listen.HTTPTLS, Settings: file.FileValues()},
+	}
+	servers, err := n.ledger.Servers()
+	if err != nil {
+		return nil, api.Unavailable("%v", err)
+	}
+	data.Voters = map[string]string{}
+	for _, s := range servers {
+		if s.Voter {
+			data.Voters[s.Node] = s.Address
+		}
 	}
 	if err := b.snapshotWithKey(ctx, data); err != nil {
 		return nil, api.Unavailable("%v", err)

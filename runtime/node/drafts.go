@@ -107,6 +107,9 @@ type draftsServer struct {
 
 // Test implements peerpb.DraftsServer.
 func (s *draftsServer) Test(ctx context.Context, r *peerpb.TestDraftRequest) (*peerpb.TestDraftReply, error) {
+	if s.n.rehearsal {
+		return &peerpb.TestDraftReply{Problem: rehearsalRefusal("connects to no endpoints").Error()}, nil
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.n.ctx, cancel)()

@@ -101,6 +101,7 @@ type Node struct {
 	// disk identifies the storage of this node's ledger, and queueDisk that of its queues.
 	disk, queueDisk string
 	newDisk         bool // the node started without a ledger
+	rehearsal       bool // see rehearsal.go
 	log             *slog.Logger
 
 	// Cluster membership and communication.
@@ -213,7 +214,7 @@ func (n *Node) Start(ctx context.Context) (err error) {
 		}
 	}()
 	for _, open := range []func(context.Context) error{
-		n.lockDirectory, n.completeFile,
+		n.lockDirectory, n.isolateRehearsal, n.completeFile,
 		n.openStores, n.openTracing, n.openTransport, n.openLedger, n.openMonitor, n.openMembership, n.openOwnership, n.openBackend, n.openAPI,
 	} {
 		if err := open(ctx); err != nil {
@@ -231,16 +232,16 @@ func (n *Node) onStop(f func(context.Context) error) { n.closers = append(n.clos
 // tasks to hand over its groups.
 func (n *Node) run() {
 	for _, task := range []func(context.Context){
-		n.coordinator.Run, n.cluster.Run, n.duplicates.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept, n.replicateHistory,
-		n.addresses.Run, n.traffic.Run, n.arrivals.Run, n.alertLog.Run, n.backend.View.Follow, n.backend.Runner.RunDrills,
+		n.coordinator.Run, n.cluster.Run, n.duplicates.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.sweepKept, n.replicateHistory,
+		n.traffic.Run, n.arrivals.Run, n.alertLog.Run, n.backend.View.Follow,
 		n.storeName, n.distributor.Run, n.serveEnrollments, n.watchAddress, n.oncePrepared(n.backend.Deployer.Review), n.oncePrepared(n.loadDeployedAdapters),
 	} {
 		n.tasks.Go(func() { task(n.ctx) })
 	}
-	if n.cfg.File.Node.Role != "witness" {
-		n.tasks.Go(func() { n.selfCheck.Run(n.ctx) })
-		n.tasks.Go(func() { n.dependencies.Run(n.ctx) })
-	} else {
+	for _, task := range n.hostTasks() {
+		n.tasks.Go(func() { task(n.ctx) })
+	}
+	if n.cfg.File.Node.Role == "witness" {
 		n.tasks.Go(func() { n.yieldLeadership(n.ctx) })
 	}
 	if n.cfg.File.Deploy != "" {
@@ -259,6 +260,18 @@ func (n *Node) run() {
 			n.leaseHolder.Run(tenure, leaveLimit)
 		}
 	})
+}
+
+// hostTasks returns the background tasks that support hosts. They can reach partners and run programs.
+func (n *Node) hostTasks() []func(context.Context) {
+	if n.rehearsal {
+		return nil
+	}
+	tasks := []func(context.Context){n.groups.Run, n.launcher.KeepStandby, n.addresses.Run, n.backend.Runner.RunDrills}
+	if n.cfg.File.Node.Role != "witness" {
+		tasks = append(tasks, n.selfCheck.Run, n.dependencies.Run)
+	}
+	return tasks
 }
 
 // leaveLimit is how long a stopping node may take to drain its groups. Stop's context may expire

@@ -293,7 +293,7 @@ func (n *Node) openGroups() {
 	n.groups = groups.New(groups.Config{
 		Node: n.name, Witness: n.cfg.File.Node.Role == "witness", Lease: func() time.Duration { return n.leaseHolder.TTL() },
 		Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Succession: n.succession, Adapters: n.adapters, Launcher: n.launcher, Dependencies: n.dependencies,
-		Gate: n.gate, Hold: n.hold, Arrivals: n.arrivals, Ports: n.ports, BatchCaller: n.sender, Spool: n.spool, Kept: n.kept, KeptServers: n.keptServers, History: n.history,
+		Gate: n.gate, Hold: n.groupsHold(), Arrivals: n.arrivals, Ports: n.ports, BatchCaller: n.sender, Spool: n.spool, Kept: n.kept, KeptServers: n.keptServers, History: n.history,
 		HasQueueServer: n.queues.HasServer,
 		TellBurdened: func(overloaded bool) error {
 			return n.membership.Update(func(m *membership.Meta) { m.Burdened = overloaded })

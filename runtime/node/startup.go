@@ -134,7 +134,7 @@ func (n *Node) loadDeployedAdapters(ctx context.Context) {
 func (n *Node) loadRemainingAdapters(ctx context.Context) {
 	if now := n.deployment(); now != nil {
 		within, cancel := context.WithTimeout(ctx, hostsStartWithin)
-		n.groups.AwaitApplied(within, now.Number)
+		n.awaitApplied(within, now.Number)
 		cancel()
 	}
 	if pause.For(ctx, restDelay) {

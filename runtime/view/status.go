@@ -34,7 +34,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) {
 	reports := v.reportsAndTotals(ctx)
 	s := &api.Status{
-		Cluster:          api.ClusterStatus{Name: v.cfg.Cluster, Leader: v.cfg.Ledger.Leader()},
+		Cluster:          api.ClusterStatus{Name: v.cfg.Cluster, Leader: v.cfg.Ledger.Leader(), Rehearsal: v.cfg.Rehearsal},
 		Nodes:            []api.NodeStatus{},
 		Hosts:            []api.HostStatus{},
 		ReceiveLocations: []api.LocationStatus{},
@@ -107,6 +107,9 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 		explainUnwritableDisks(s, quorum.Missing)
 		noteWorkingNodes(s, v.cfg.Node)
 	}
+	if s.Cluster.Rehearsal {
+		inRehearsal(s)
+	}
 	s.AlertsListed = true
 	var symptoms []alerts.Symptom
 	s.Attention, symptoms = alerts.WithSymptoms(s, facts)
@@ -146,6 +149,13 @@ func withoutQuorum(s *api.Status) {
 		if h := &s.Hosts[i]; h.Clustered && h.State != "running" {
 			h.State, h.Reason = "unowned", "no quorum: this node cannot tell whether another one runs it"
 		}
+	}
+}
+
+// inRehearsal corrects the states of hosts that have an owner but will never start.
+func inRehearsal(s *api.Status) {
+	for i := range s.Hosts {
+		s.Hosts[i].State, s.Hosts[i].Reason = "stopped", "a rehearsal starts no hosts"
 	}
 }
 

@@ -27,6 +27,8 @@ type Config struct {
 	Node, Cluster string
 	Ledger        *ledger.Ledger
 	Deployed      *deployed.Cache
+	// Rehearsal is as in api.ClusterStatus.
+	Rehearsal bool
 	// History is this node's message history.
 	History *tracking.Store
 	// Replicas, if not nil, returns this node's copies of other nodes' histories.

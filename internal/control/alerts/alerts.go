@@ -119,6 +119,10 @@ func (l *list) collect() {
 		l.node(&s.Nodes[i])
 	}
 	l.queues()
+	if s.Cluster.Rehearsal {
+		l.rehearsal()
+		return // no host is meant to run
+	}
 	if !s.Cluster.Quorum {
 		return // all other alerts would be symptoms
 	}

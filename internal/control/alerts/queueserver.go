@@ -45,7 +45,7 @@ func (l *list) queueServer(n *api.NodeStatus) {
 			action: "delivered messages keep their space for up to ten minutes; make sure that the queues are being read, free up disk space, or raise queue_server.max_bytes; to see the backlogs", command: "fairlead queue list",
 		})
 	}
-	if q.ClientProblem != "" {
+	if q.ClientProblem != "" && !l.s.Cluster.Rehearsal { // a rehearsal keeps the port closed
 		l.add(of, alert{
 			typ: typeQueuePortClosed, id: "queue port for applications",
 			title: "applications cannot connect to the queues on node " + n.Name, cause: q.ClientProblem,

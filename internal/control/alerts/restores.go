@@ -36,3 +36,12 @@ func (l *list) duplicateClusters() {
 		})
 	}
 }
+
+func (l *list) rehearsal() {
+	l.add(l.clusterSubject(), alert{
+		typ: typeRehearsal, id: "rehearsal", applications: everyone,
+		title:  "this is a restore rehearsal, not production",
+		cause:  "the node joins no other node, sends no notifications and starts no endpoints",
+		action: "when you are done, stop it and delete its data directory and node file",
+	})
+}

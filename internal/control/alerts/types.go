@@ -94,6 +94,7 @@ var (
 	typeNotificationsFailed = define("notifications-failed", Warning, Type{})
 
 	// Some messages are waiting.
+	typeRehearsal            = define("rehearsal", Warning, Type{mutedBy: nothing})
 	typeHostStarting         = define("host-starting", Warning, Type{Label: "starting", mutedBy: startingHosts})
 	typeHostStopped          = define("host-stopped", Warning, Type{Label: "stopped"})
 	typePortStopped          = define("port-stopped", Warning, Type{Label: "stopped"})

@@ -79,6 +79,8 @@ type ClusterStatus struct {
 	// Refused is true if this node has no quorum because the other nodes reject its certificate,
 	// or it rejects theirs.
 	Refused bool `json:"refused,omitempty"`
+	// Rehearsal is true for an isolated copy from `fairlead restore --rehearsal`, which starts no endpoints.
+	Rehearsal bool `json:"rehearsal,omitempty"`
 	// Findings are validation errors in the running deployment, which an earlier version
 	// accepted. A new deployment with the same errors would be rejected.
 	Findings []string `json:"findings,omitempty"`

@@ -6193,7 +6193,9 @@ type Backup struct {
 	// The ways in which the backup is incomplete or inexact.
 	Warnings []string `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// Whether the backup is outdated or lacks messages. Absent in backups of 0.5.0 and earlier.
-	Incomplete    *bool `protobuf:"varint,9,opt,name=incomplete,proto3,oneof" json:"incomplete,omitempty"`
+	Incomplete *bool `protobuf:"varint,9,opt,name=incomplete,proto3,oneof" json:"incomplete,omitempty"`
+	// The cluster address of each voter, by node. Absent in backups of 0.6.0 and earlier.
+	Voters        map[string]string `protobuf:"bytes,10,rep,name=voters,proto3" json:"voters,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6289,6 +6291,13 @@ func (x *Backup) GetIncomplete() bool {
 		return *x.Incomplete
 	}
 	return false
+}
+
+func (x *Backup) GetVoters() map[string]string {
+	if x != nil {
+		return x.Voters
+	}
+	return nil
 }
 
 // PauseFates makes the leader delay fate changes for a moment, or ends that delay. It does not
@@ -11129,7 +11138,7 @@ type DeliverySeeds_Override struct {
 
 func (x *DeliverySeeds_Override) Reset() {
 	*x = DeliverySeeds_Override{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[179]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11141,7 +11150,7 @@ func (x *DeliverySeeds_Override) String() string {
 func (*DeliverySeeds_Override) ProtoMessage() {}
 
 func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[179]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11694,7 +11703,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x1b\n" +
 	"\titem_keys\x18\x03 \x01(\tR\bitemKeys\x12\x14\n" +
 	"\x05start\x18\x04 \x01(\bR\x05start\x12\"\n" +
-	"\rskip_until_ms\x18\x05 \x01(\x03R\vskipUntilMs\"\xba\x02\n" +
+	"\rskip_until_ms\x18\x05 \x01(\x03R\vskipUntilMs\"\xb5\x03\n" +
 	"\x06Backup\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x1a\n" +
@@ -11707,7 +11716,12 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\bwarnings\x18\b \x03(\tR\bwarnings\x12#\n" +
 	"\n" +
 	"incomplete\x18\t \x01(\bH\x00R\n" +
-	"incomplete\x88\x01\x01B\r\n" +
+	"incomplete\x88\x01\x01\x12>\n" +
+	"\x06voters\x18\n" +
+	" \x03(\v2&.fairlead.ledger.v1.Backup.VotersEntryR\x06voters\x1a9\n" +
+	"\vVotersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\r\n" +
 	"\v_incompleteJ\x04\bd\x10eJ\x04\be\x10fJ\x04\bf\x10i\"$\n" +
 	"\n" +
 	"PauseFates\x12\x16\n" +
@@ -12299,7 +12313,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 182)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 183)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
@@ -12450,46 +12464,47 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	nil,                            // 146: fairlead.ledger.v1.Concern.ToldEntry
 	nil,                            // 147: fairlead.ledger.v1.Reply.SummaryEntry
 	nil,                            // 148: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                            // 149: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                            // 150: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                            // 151: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                            // 152: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                            // 153: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                            // 154: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                            // 155: fairlead.ledger.v1.State.SessionsEntry
-	nil,                            // 156: fairlead.ledger.v1.State.GroupsEntry
-	nil,                            // 157: fairlead.ledger.v1.State.LocationsEntry
-	nil,                            // 158: fairlead.ledger.v1.State.NodesEntry
-	nil,                            // 159: fairlead.ledger.v1.State.HostsEntry
-	nil,                            // 160: fairlead.ledger.v1.State.HoldersEntry
-	nil,                            // 161: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                            // 162: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                            // 163: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                            // 164: fairlead.ledger.v1.State.HeldEntry
-	nil,                            // 165: fairlead.ledger.v1.State.RecordsEntry
-	nil,                            // 166: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                            // 167: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                            // 168: fairlead.ledger.v1.State.DrillsEntry
-	nil,                            // 169: fairlead.ledger.v1.State.AddressesEntry
-	nil,                            // 170: fairlead.ledger.v1.State.GrantsEntry
-	nil,                            // 171: fairlead.ledger.v1.State.CountersEntry
-	nil,                            // 172: fairlead.ledger.v1.State.TokensEntry
-	nil,                            // 173: fairlead.ledger.v1.State.PortsEntry
-	nil,                            // 174: fairlead.ledger.v1.State.NoticesEntry
-	nil,                            // 175: fairlead.ledger.v1.State.LocksEntry
-	nil,                            // 176: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                            // 177: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                            // 178: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                            // 179: fairlead.ledger.v1.Session.DependenciesEntry
-	nil,                            // 180: fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	nil,                            // 181: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                            // 182: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                            // 183: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                            // 184: fairlead.ledger.v1.Location.FatesEntry
-	nil,                            // 185: fairlead.ledger.v1.FateDetails.ContextEntry
-	(*DeliverySeeds_Override)(nil), // 186: fairlead.ledger.v1.DeliverySeeds.Override
-	nil,                            // 187: fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	nil,                            // 188: fairlead.ledger.v1.Counter.NextEntry
+	nil,                            // 149: fairlead.ledger.v1.Backup.VotersEntry
+	nil,                            // 150: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 151: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 152: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 153: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 154: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 155: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 156: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 157: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 158: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 159: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 160: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 161: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 162: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 163: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 164: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 165: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 166: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 167: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 168: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 169: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 170: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 171: fairlead.ledger.v1.State.GrantsEntry
+	nil,                            // 172: fairlead.ledger.v1.State.CountersEntry
+	nil,                            // 173: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 174: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 175: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 176: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 177: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 178: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 179: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 180: fairlead.ledger.v1.Session.DependenciesEntry
+	nil,                            // 181: fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	nil,                            // 182: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 183: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 184: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 185: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 186: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 187: fairlead.ledger.v1.DeliverySeeds.Override
+	nil,                            // 188: fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	nil,                            // 189: fairlead.ledger.v1.Counter.NextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	8,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -12603,126 +12618,127 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	3,   // 108: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
 	70,  // 109: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
 	79,  // 110: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	149, // 111: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	150, // 112: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	151, // 113: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	152, // 114: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	85,  // 115: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	153, // 116: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	154, // 117: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	155, // 118: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	156, // 119: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	157, // 120: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	115, // 121: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	158, // 122: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	159, // 123: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	105, // 124: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	105, // 125: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	160, // 126: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	161, // 127: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	162, // 128: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	163, // 129: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	164, // 130: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	165, // 131: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	98,  // 132: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	166, // 133: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	167, // 134: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	168, // 135: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	169, // 136: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	88,  // 137: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	76,  // 138: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
-	170, // 139: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	108, // 140: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
-	171, // 141: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
-	129, // 142: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
-	172, // 143: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	12,  // 144: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	100, // 145: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
-	173, // 146: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	174, // 147: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	175, // 148: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	176, // 149: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	95,  // 150: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	58,  // 151: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	177, // 152: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	35,  // 153: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	46,  // 154: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	45,  // 155: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 156: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	110, // 157: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	178, // 158: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	179, // 159: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	107, // 160: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
-	110, // 161: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
-	180, // 162: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	108, // 163: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
-	114, // 164: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	181, // 165: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	182, // 166: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	183, // 167: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	184, // 168: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 169: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	185, // 170: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	65,  // 171: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	55,  // 172: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	61,  // 173: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	50,  // 174: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	122, // 175: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	51,  // 176: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	52,  // 177: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	48,  // 178: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	121, // 179: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 180: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	127, // 181: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
-	119, // 182: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
-	63,  // 183: fairlead.ledger.v1.FateDetails.code:type_name -> fairlead.ledger.v1.ReasonCode
-	70,  // 184: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
-	117, // 185: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
-	186, // 186: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	187, // 187: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	126, // 188: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
-	188, // 189: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
-	127, // 190: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
-	6,   // 191: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
-	25,  // 192: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	25,  // 193: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	32,  // 194: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	30,  // 195: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	30,  // 196: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	126, // 197: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
-	40,  // 198: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	89,  // 199: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	89,  // 200: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	89,  // 201: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	90,  // 202: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	106, // 203: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	111, // 204: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	116, // 205: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	101, // 206: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	102, // 207: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	73,  // 208: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	99,  // 209: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	96,  // 210: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	39,  // 211: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	104, // 212: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	113, // 213: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	87,  // 214: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	125, // 215: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
-	85,  // 216: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	31,  // 217: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	94,  // 218: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	92,  // 219: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	93,  // 220: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	97,  // 221: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	124, // 222: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	25,  // 223: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	117, // 224: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	124, // 225: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	226, // [226:226] is the sub-list for method output_type
-	226, // [226:226] is the sub-list for method input_type
-	226, // [226:226] is the sub-list for extension type_name
-	226, // [226:226] is the sub-list for extension extendee
-	0,   // [0:226] is the sub-list for field type_name
+	149, // 111: fairlead.ledger.v1.Backup.voters:type_name -> fairlead.ledger.v1.Backup.VotersEntry
+	150, // 112: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	151, // 113: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	152, // 114: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	153, // 115: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	85,  // 116: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	154, // 117: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	155, // 118: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	156, // 119: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	157, // 120: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	158, // 121: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	115, // 122: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	159, // 123: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	160, // 124: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	105, // 125: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	105, // 126: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	161, // 127: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	162, // 128: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	163, // 129: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	164, // 130: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	165, // 131: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	166, // 132: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	98,  // 133: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	167, // 134: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	168, // 135: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	169, // 136: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	170, // 137: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	88,  // 138: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	76,  // 139: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
+	171, // 140: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	108, // 141: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
+	172, // 142: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
+	129, // 143: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
+	173, // 144: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	12,  // 145: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	100, // 146: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
+	174, // 147: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	175, // 148: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	176, // 149: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	177, // 150: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	95,  // 151: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	58,  // 152: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	178, // 153: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	35,  // 154: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	46,  // 155: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	45,  // 156: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 157: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	110, // 158: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	179, // 159: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	180, // 160: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	107, // 161: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
+	110, // 162: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
+	181, // 163: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	108, // 164: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
+	114, // 165: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	182, // 166: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	183, // 167: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	184, // 168: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	185, // 169: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 170: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	186, // 171: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	65,  // 172: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	55,  // 173: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	61,  // 174: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	50,  // 175: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	122, // 176: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	51,  // 177: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	52,  // 178: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	48,  // 179: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	121, // 180: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 181: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	127, // 182: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
+	119, // 183: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
+	63,  // 184: fairlead.ledger.v1.FateDetails.code:type_name -> fairlead.ledger.v1.ReasonCode
+	70,  // 185: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
+	117, // 186: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
+	187, // 187: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	188, // 188: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	126, // 189: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
+	189, // 190: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
+	127, // 191: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
+	6,   // 192: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
+	25,  // 193: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	25,  // 194: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	32,  // 195: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	30,  // 196: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	30,  // 197: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	126, // 198: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
+	40,  // 199: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	89,  // 200: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	89,  // 201: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	89,  // 202: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	90,  // 203: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	106, // 204: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	111, // 205: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	116, // 206: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	101, // 207: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	102, // 208: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	73,  // 209: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	99,  // 210: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	96,  // 211: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	39,  // 212: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	104, // 213: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	113, // 214: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	87,  // 215: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	125, // 216: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
+	85,  // 217: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	31,  // 218: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	94,  // 219: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	92,  // 220: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	93,  // 221: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	97,  // 222: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	124, // 223: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	25,  // 224: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	117, // 225: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	124, // 226: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	227, // [227:227] is the sub-list for method output_type
+	227, // [227:227] is the sub-list for method input_type
+	227, // [227:227] is the sub-list for extension type_name
+	227, // [227:227] is the sub-list for extension extendee
+	0,   // [0:227] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -12797,7 +12813,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   182,
+			NumMessages:   183,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -29,6 +29,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 	"github.com/fairlead-io/fairlead/runtime/view"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 const (
@@ -50,6 +51,8 @@ type Config struct {
 	Copies *tracking.Store
 	Kept   *kept.Store
 	Groups *groups.Groups
+	// FindShared finds content on the queue servers. Default: Groups.FindShared.
+	FindShared func(ctx context.Context, record, key string) (message string, c *adapterpb.Content, err error)
 	// Identity decrypts the properties of copies.
 	Identity *secrets.Identity
 	// Dial returns the connection to another node. NewID returns a new message ID.
@@ -64,7 +67,12 @@ type Finder struct {
 }
 
 // New returns a Finder.
-func New(cfg Config) *Finder { return &Finder{cfg: cfg} }
+func New(cfg Config) *Finder {
+	if cfg.FindShared == nil {
+		cfg.FindShared = cfg.Groups.FindShared
+	}
+	return &Finder{cfg: cfg}
+}
 
 var _ api.ContentStore = (*Finder)(nil)
 
@@ -193,7 +201,7 @@ func (f *Finder) findLocal(ctx context.Context, r *peerpb.ContentRequest) (*api.
 	message, content, err := f.cfg.Kept.Find(ctx, r.GetRecord(), r.GetKey())
 	if err == nil && content == nil {
 		from = "the queue servers"
-		message, content, err = f.cfg.Groups.FindShared(ctx, r.GetRecord(), r.GetKey())
+		message, content, err = f.cfg.FindShared(ctx, r.GetRecord(), r.GetKey())
 	}
 	if err != nil || content == nil || message != r.GetMessage() {
 		return nil, err

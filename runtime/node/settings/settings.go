@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/rehearsal"
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -35,7 +36,8 @@ type Settings struct {
 
 // shared is the state of the cluster-wide values.
 type shared struct {
-	cfg Config
+	cfg       Config
+	rehearsal bool
 
 	mu        sync.Mutex
 	known     cached
@@ -76,6 +78,9 @@ func Open(file *config.Node, log *slog.Logger) (*Settings, error) {
 	s.cfg = Config{
 		Incarnation: func() string { return "" }, Changed: func(*Effective) {},
 		QueueServersAnnounced: func() bool { return true }, QueueUser: func() string { return "" },
+	}
+	if s.rehearsal, err = rehearsal.IsMarked(file.Node.DataDir); err != nil {
+		return nil, err
 	}
 	s.loadCache()
 	return s, nil

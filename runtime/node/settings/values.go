@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/control/rehearsal"
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -67,7 +68,11 @@ func (s *Settings) loadCache() {
 }
 
 func (s *Settings) applyLocked() {
-	node, err := s.file.WithCluster(s.known.Values)
+	values := s.known.Values
+	if s.rehearsal {
+		values = rehearsal.Settings(values)
+	}
+	node, err := s.file.WithCluster(values)
 	if err != nil {
 		s.log.Error("a cluster setting cannot be applied on this node", "error", err)
 	}
