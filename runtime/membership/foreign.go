@@ -71,6 +71,9 @@ func (t *table) addForeign(node Member, mine string) {
 		clear(t.foreignNodes)
 	}
 	t.foreignNodes[node.Address] = foreignNode{Member: node, heard: t.now()}
+	if was := t.members[node.Name]; was.Address == node.Address && was.ClusterID == "" { // it was accepted while it was empty
+		delete(t.members, node.Name)
+	}
 	if !logged {
 		t.signalLocked()
 	}

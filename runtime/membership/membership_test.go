@@ -301,6 +301,23 @@ func TestDifferentClusterIDsDoNotMerge(t *testing.T) {
 	}
 }
 
+func TestEmptyNodeLeavesTheClusterThatItDidNotJoin(t *testing.T) {
+	t.Parallel()
+	var log lines
+	old := gossip(t, Config{Node: "old", Meta: Meta{ClusterID: "one"}, Log: slog.New(slog.NewTextHandler(&log, nil))})
+	empty := gossip(t, Config{Node: "empty", Join: []string{addressOf(old)}})
+	sees(t, old, "empty", "alive", in(Alive))
+	sees(t, empty, "old", "alive", in(Alive))
+
+	_ = empty.Update(func(m *Meta) { m.ClusterID = "two" }) // a late broadcast still arrives
+	log.waitFor(t, "its_cluster=two")
+	for _, m := range []*Membership{old, empty} {
+		if members := m.Members(); len(members) != 1 {
+			t.Errorf("%s has the members %v", m.cfg.Node, members)
+		}
+	}
+}
+
 func TestDuplicateNodeNameIsReported(t *testing.T) {
 	var log lines
 	a := gossip(t, Config{Node: "a", Log: slog.New(slog.NewTextHandler(&log, nil))})

@@ -9,6 +9,7 @@ package alerts
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -87,6 +88,11 @@ func NoQuorum(s *api.Status) api.Attention {
 	l := &list{s: &api.Status{Cluster: api.ClusterStatus{Name: s.Cluster.Name}, Nodes: s.Nodes}}
 	l.cluster()
 	a := l.alerts[0]
+	if slices.ContainsFunc(s.Attention, func(other api.Attention) bool { return other.Type == typeClusterDuplicated }) {
+		// Without a quorum, that alert is not sent, and starting the missing nodes could duplicate messages.
+		a.Action = "a second cluster with this one's data is running; decide which to keep before you start any node"
+		a.Order = "fairlead status"
+	}
 	a.Text = fullText(&a)
 	return a
 }
