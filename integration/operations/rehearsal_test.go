@@ -2,6 +2,8 @@ package operations
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -122,14 +124,33 @@ func TestRehearsalIsIsolatedAndCanBeInspected(t *testing.T) {
 		conn.Close()
 		t.Error("the rehearsal has opened the listener")
 	}
-	status, _ := test.Try("status")
-	t.Log(status)
-	if strings.Contains(strings.ToLower(status), "critical") {
-		t.Error("the rehearsal has a critical alert")
+	if status, _ := test.Try("status", "-o", "json"); strings.Contains(status, `"critical"`) {
+		t.Errorf("the rehearsal has a critical alert: %s", status)
 	}
 	out.has()
 	test.folder("in").has("untouched")
 	for _, m := range []*machine{a, b, c} {
 		m.logLacks(test.Name, "another cluster")
+	}
+}
+
+func TestRehearsalOnANewMachineKeepsHTTPS(t *testing.T) {
+	t.Parallel()
+	production, test := newMachine(t), newMachine(t)
+	production.Init("edi")
+	production.startHeld("FAIRLEAD_LISTEN__HTTP_TLS=true")
+	test.Create("restore", production.backUp(), "--rehearsal")
+	test.startHeld()
+	test.AwaitOutput(`"rehearsal": true`, "status", "-o", "json")
+
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM([]byte(production.readFile("data/tls/ca.pem")))
+	client := &http.Client{Timeout: testcluster.Timeout, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}}}
+	defer client.CloseIdleConnections()
+	response, err := client.Get("https://" + test.Address(2) + "/v1/status")
+	test.noError(err)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusUnauthorized {
+		t.Errorf("an anonymous request gets %s", response.Status)
 	}
 }
