@@ -43,7 +43,7 @@ func newMachine(t *testing.T) *machine {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	return &machine{t, dir, port}
+	return &machine{t: t, dir: dir, port: port}
 }
 
 func (m *machine) file() string { return filepath.Join(m.dir, "node.yaml") }

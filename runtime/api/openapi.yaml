@@ -4040,6 +4040,9 @@ components:
         refused:
           type: boolean
           description: '`refused` is true if this node has no quorum because the other nodes reject its certificate, or it rejects theirs.'
+        rehearsal:
+          type: boolean
+          description: '`rehearsal` is true for an isolated copy from `fairlead restore --rehearsal`, which starts no endpoints.'
         findings:
           items: {type: string}
           type: array
