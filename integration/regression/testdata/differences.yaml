@@ -327,12 +327,3 @@
     - out/repeated.hl7: "MSH|^~\\&|A|B|C|D|20260301||ADT^A08|1|P|2.5\rPID|1|X~b\r"
     + in/repeated.hl7: untouched
     + location in: 1 suspended
-
-- case: hl7-overwritten-repeat-defaults
-  releases: [0.6.0]
-  corrects: The second repetition of a hidden field was delivered.
-  neighbor: out/other-field.hl7
-  diff: |
-    - out/repeated.hl7: "MSH|^~\\&|A|B|C|D|20260301||ADT^A08|1|P|2.5\rPID|1|X~b\r"
-    + in/repeated.hl7: untouched
-    + location in: 1 suspended

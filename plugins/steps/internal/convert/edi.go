@@ -115,7 +115,7 @@ func (s settings) readEDI(target io.Writer, in *sdk.StepInput, charset *text.Cha
 	if in.Request() != nil { // a later step can still pass on the request's repetitions
 		delete(result.properties, itemcontext.UndeclaredRepeats)
 	}
-	if e.HasOtherRepeats && s.OtherRepeats == "" {
+	if e.HasOtherRepeats && s.checksRepeats() {
 		result.properties[itemcontext.UndeclaredRepeats] = "true"
 	}
 	return result, output.Close()
