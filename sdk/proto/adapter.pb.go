@@ -3817,8 +3817,8 @@ type Response struct {
 	// The properties that tell the outcome, such as a status code: at most 256 bytes, and without
 	// content or secrets, because the ledger stores them. They can come with lost.
 	Summary map[string]string `protobuf:"bytes,6,rep,name=summary,proto3" json:"summary,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// The send has changed nothing at the destination, so the runtime may repeat it instead of storing
-	// the response.
+	// The send has changed nothing at the destination, so the runtime may repeat it until some port
+	// has the result.
 	ReadOnly      bool `protobuf:"varint,7,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
