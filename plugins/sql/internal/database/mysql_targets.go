@@ -37,6 +37,10 @@ func (db *DB) mySQLTargets(ctx context.Context, s *Statement) ([]target, error) 
 			name = strconv.Itoa(p.argument)
 		}
 		targets[i] = byName[name]
+		if p.destination != "" || p.usage != stored {
+			name = p.destination
+		}
+		targets[i].rounds = integerTypes[byName[name].typeName]
 	}
 	return targets, nil
 }
@@ -44,7 +48,7 @@ func (db *DB) mySQLTargets(ctx context.Context, s *Statement) ([]target, error) 
 func (s *Statement) identifiers() (names []any) {
 	seen := map[string]bool{}
 	for _, l := range newOutline(MySQL, s.SQL).lexemes {
-		if name := strings.Trim(s.SQL[l.start:l.end], "`\""); isName(l.text) && !seen[name] {
+		if name := unquote(s.SQL[l.start:l.end]); isName(l.text) && !seen[name] {
 			names, seen[name] = append(names, name), true
 		}
 	}
@@ -57,7 +61,7 @@ const textOrNumber = "text or number"
 // commonTarget returns a target whose checks are valid for two columns of the same name.
 func commonTarget(a, b target) target {
 	switch {
-	case a == b, a.isText() && b.isText():
+	case a == b, a.isText() && b.isText(), integerTypes[a.typeName] && integerTypes[b.typeName]:
 		return a
 	case a.isNumber() && b.isNumber():
 		return target{typeName: "decimal"}
@@ -77,9 +81,9 @@ var (
 
 // fitMySQL handles the conversions that neither strict mode nor [DB.CheckWarnings] reveals.
 func (s *Statement) fitMySQL(i int, v Value) (Value, error) {
-	t, use := s.target(i), s.placeholders[i].usage
+	t := s.target(i)
 	switch {
-	case use == stored && integerTypes[t.typeName] && hasFraction(v.Text):
+	case t.rounds && hasFraction(v.Text):
 		return v, fmt.Errorf("%w by rounding it to an integer; correct the message, or use ROUND in the statement", ErrAltered)
 	case v.Kind == Text && mySQLTimeTypes[t.typeName] && !mySQLTime.MatchString(v.Text):
 		return v, fmt.Errorf("%w, which is not a time such as 2026-01-31 21:30:00; correct the message, or use STR_TO_DATE in the statement", ErrAltered)

@@ -11,6 +11,8 @@ type site struct {
 	operator string
 	// argument is the position in a CALL, starting at 1, or 0.
 	argument int
+	// destination is the result of [outline.destination]. It is set only for MySQL.
+	destination string
 	// nested means that the placeholder is only part of the value: an operand or a function's argument.
 	nested bool
 	// converted means that the statement converts the value explicitly.
@@ -54,9 +56,14 @@ func (o outline) site(i int) site {
 	case l.parent >= 0:
 		o.completeListSite(&s, i)
 	}
-	s.operand = strings.Trim(s.operand, "`\"")
+	s.operand = unquote(s.operand)
+	if o.driver == MySQL {
+		s.destination = o.destination(i, i)
+	}
 	return s
 }
+
+func unquote(name string) string { return strings.Trim(name, "`\"") }
 
 // completeListSite completes the site of a placeholder in parentheses or in a CASE.
 func (o outline) completeListSite(s *site, i int) {

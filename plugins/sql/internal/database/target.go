@@ -17,6 +17,8 @@ type target struct {
 	typeName string
 	// limit is the length at which the server silently truncates the value, or 0.
 	limit int
+	// rounds means that the value ends up in an integer, which MySQL silently rounds it to.
+	rounds bool
 	// dayFirst means that the type is unknown, and the login reads 2026-03-01 as January 3.
 	dayFirst bool
 }

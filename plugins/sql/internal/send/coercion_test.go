@@ -147,6 +147,58 @@ func TestMySQLWritesNoAlteredValue(t *testing.T) {
 	}, database.MySQL)
 }
 
+func TestMySQLRoundsNoFractionOnItsWayToAnInteger(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createTables(t, db)
+		db.Run(t, "CREATE TABLE stock (qty int, price decimal(9,2), shelf int)")
+		db.Run(t, "CREATE TABLE totals (qty bigint)")
+		db.Run(t, "INSERT INTO stock VALUES (20, 0.5, 1)")
+		db.Run(t, "CREATE PROCEDURE restock(p decimal(9,2), n int) UPDATE stock SET qty = n")
+		for _, c := range []struct {
+			statement string
+			rounds    bool
+		}{
+			{"INSERT INTO stock (qty) SELECT :v", true},
+			{"INSERT INTO stock (price, `qty`) SELECT ROUND(1, 2), IFNULL(:v, 0) AS n FROM DUAL", true},
+			{"INSERT INTO totals (qty) SELECT :v FROM stock", true},
+			{"INSERT INTO stock (qty) VALUES (COALESCE(:v, 0))", true},
+			{"INSERT INTO stock (price, qty) VALUES (1, COALESCE(NULLIF(:v, ''), 0))", true},
+			{"INSERT INTO stock (qty) VALUES (1) ON DUPLICATE KEY UPDATE qty = qty + :v", true},
+			{"UPDATE stock SET qty = qty - :v WHERE shelf = 1", true},
+			{"UPDATE stock s SET price = 0.5, s.qty = IFNULL(:v, 0) + s.qty", true},
+			{"CALL restock(1, NULLIF(:v, ''))", true},
+
+			{"INSERT INTO stock (qty) VALUES (:v * 100)", false},
+			{"INSERT INTO stock (qty) VALUES (COALESCE(:v, 0) * 100)", false},
+			{"INSERT INTO stock (qty) VALUES (NULLIF(1, :v))", false},
+			{"INSERT INTO stock (qty) SELECT ROUND(:v)", false},
+			{"INSERT INTO stock (qty) SELECT :v > 1", false},
+			{"INSERT INTO stock (qty, price) SELECT 1, :v", false},
+			{"INSERT INTO stock (shelf, qty, price) SELECT s.*, :v FROM (SELECT 1, 2) s", false},
+			{"UPDATE stock SET qty = :v + :w", false},
+			{"UPDATE stock SET qty = qty + :v + :w", false},
+			{"UPDATE stock SET qty = qty - :v * 100", false},
+			{"UPDATE stock SET qty = ROUND(qty - :v)", false},
+			{"UPDATE stock SET qty = price + :v", false},
+			{"UPDATE stock SET price = price - COALESCE(:v, 0)", false},
+			{"UPDATE stock SET shelf = 2 WHERE qty = COALESCE(:v, qty) OR qty - :v > 0", false},
+			{"CALL restock(IFNULL(:v, 0), 1)", false},
+		} {
+			p := startPort(t, db, "out", settings{"statement": c.statement})
+			for _, v := range []string{"7.5", `"7.5"`} {
+				err := p.try(message(`{"w": 0.5, "v": ` + v + `}`))
+				suspended := sdk.IsPermanent(err) && strings.Contains(err.Error(), "rounding")
+				if c.rounds && !suspended || !c.rounds && err != nil {
+					t.Errorf("%s with %s: got %v", c.statement, v, err)
+				}
+			}
+			p.send(message(`{"w": 1, "v": "7.0"}`))
+		}
+		p := startPort(t, db, "out", settings{"statement": "INSERT INTO totals VALUES (ABS(:v))", "types": settings{"v": "integer"}})
+		p.fails(message(`{"v": 7.5}`), sdk.IsPermanent, "integer")
+	}, database.MySQL)
+}
+
 func TestProcedureGetsNoAlteredArgument(t *testing.T) {
 	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
 		createCustomers(t, db)

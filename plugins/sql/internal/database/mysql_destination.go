@@ -1,0 +1,84 @@
+package database
+
+import "strconv"
+
+var (
+	valueStart  = wordSet("( , = SELECT DISTINCT")
+	valueEnd    = wordSet(") , ; AS FROM WHERE ORDER LIMIT ON UNION RETURNING")
+	insertStart = wordSet("INSERT REPLACE IGNORE INTO")
+	addition    = wordSet("+ -")
+)
+
+// destination returns the column, or the position in a CALL, that receives the expression from first
+// to last with its fraction intact. It returns "" if there is none: :a * 100 and :a + :b may be whole
+// numbers even if :a is not.
+func (o outline) destination(first, last int) string {
+	before, after := o.at(first-1), o.at(last+1)
+	if start, ok := o.name(first-2, -1); ok && addition[before] {
+		return o.incrementedColumn(first-2, start+1, last)
+	}
+	if end, ok := o.name(last+2, 1); ok && addition[after] {
+		return o.incrementedColumn(end-1, first, end-1)
+	}
+	l := o.lexemes[first]
+	switch clause := o.at(l.clause); {
+	case !valueStart[before], after != "" && !valueEnd[after]:
+		return ""
+	case before == "=":
+		if (clause == "SET" || clause == "UPDATE") && o.equalTo(first-2) == stored {
+			return unquote(o.at(first - 2))
+		}
+	case l.parent < 0 && clause == "SELECT":
+		return o.selectDestination(first)
+	case l.parent >= 0 && clause == "":
+		return o.listDestination(first)
+	}
+	return ""
+}
+
+// incrementedColumn returns the destination of a sum if it is the sum's other operand, as in
+// qty = qty - :n. Any other column might have a fraction of its own.
+func (o outline) incrementedColumn(operand, first, last int) string {
+	if column := o.destination(first, last); column == unquote(o.at(operand)) {
+		return column
+	}
+	return ""
+}
+
+// listDestination returns the destination of the list element that starts at i.
+func (o outline) listDestination(i int) string {
+	open := o.lexemes[i].parent
+	list := o.lexemes[open]
+	position := len(o.commas(open, i))
+	switch function, clause := o.at(open-1), o.at(list.clause); {
+	case function == "COALESCE", function == "IFNULL", function == "NULLIF" && position == 0:
+		return o.destination(open-1, list.partner)
+	case clause == "CALL":
+		return strconv.Itoa(position + 1)
+	case clause == "VALUES", clause == "VALUE":
+		return o.insertColumn(list.clause-1, position)
+	}
+	return ""
+}
+
+// selectDestination returns the destination of the element of INSERT ... SELECT that starts at i.
+func (o outline) selectDestination(i int) string {
+	commas := o.commas(-1, i)
+	for _, comma := range commas {
+		if o.at(comma-1) == "*" { // an unknown number of columns
+			return ""
+		}
+	}
+	return o.insertColumn(o.lexemes[i].clause-1, len(commas))
+}
+
+// insertColumn returns a name from the INSERT column list that closes at end, or "".
+func (o outline) insertColumn(end, position int) string {
+	if o.at(end) != ")" {
+		return ""
+	}
+	if beforeTable, _ := o.name(o.lexemes[end].partner-1, -1); !insertStart[o.at(beforeTable)] {
+		return ""
+	}
+	return unquote(o.element(end, position))
+}
