@@ -1,11 +1,13 @@
 package send
 
 import (
+	"errors"
 	"net/http"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/plugins/http/internal/inspect"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -14,12 +16,14 @@ var loginRequired = []int{http.StatusUnauthorized, http.StatusProxyAuthRequired,
 // isAnswer reports whether a response is the service's answer to the message, which is final for a
 // waiting sender. A 2xx that is cut off is not, and neither is a 409 for a request in progress.
 // A refusal of the port's own login or URL is an outage.
-func isAnswer(o outcome, resp *response, f *fault) bool {
+func (s *sink) isAnswer(o outcome, resp *response, f *fault) bool {
 	switch {
 	case o == pause:
 		return resp.status/100 != 3 && !slices.Contains(loginRequired, resp.status) && !refusesTLS(resp)
 	case o != inDoubt, f != nil:
 		return true
+	case errors.Is(resp.doubt, inspect.ErrHTML) && !s.props.RelayPages: // probably a proxy's, so the port retries
+		return false
 	case resp.status/100 == 2:
 		return !resp.cut
 	}

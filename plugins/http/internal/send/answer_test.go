@@ -47,7 +47,8 @@ func TestWaitingCallerGetsAFinalAnswer(t *testing.T) {
 				ID: testID, Parts: []adaptertest.Part{{Content: []byte("x")}},
 				Context: map[string]string{"http.method": c.method, "http.header.accept": c.accept},
 			})
-			if outcomeOf(err) != c.want || sdk.IsUnanswered(err) || (r == nil) != (c.want == pause) {
+			noAnswer := c.want == pause || strings.HasPrefix(name, "unrelayed")
+			if outcomeOf(err) != c.want || sdk.IsUnanswered(err) || (r == nil) != noAnswer {
 				t.Errorf("got %v and response %v, want %s", err, r, c.want)
 			}
 		})

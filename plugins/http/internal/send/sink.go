@@ -94,7 +94,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 			return err
 		}
 	}
-	if m.WantsResponse() && isAnswer(o, resp, f) {
+	if m.WantsResponse() && s.isAnswer(o, resp, f) {
 		m.Respond(s.responseOf(r, resp))
 	}
 	if o != delivered {
