@@ -179,7 +179,8 @@ func (s *Store) path(i id) string {
 // Ready always returns "", because the disk accepts content unless it is full.
 func (s *Store) Ready(string) string { return "" }
 
-// CheckRoom returns an error if Put would fail now for the only copy of a small item.
+// CheckRoom returns an error if Put would fail now for the only copy of a small item, or if the disk
+// has little more space than that.
 func (s *Store) CheckRoom() error {
 	if err := s.reserve(inlineMax); err != nil {
 		return err
@@ -188,8 +189,8 @@ func (s *Store) CheckRoom() error {
 	s.mu.Lock()
 	used := s.used
 	s.mu.Unlock()
-	if s.disk.Limit(datadir.Transit, used, used+inlineMax) < used+inlineMax {
-		return datadir.NoSpace(inlineMax, s.dir)
+	if s.disk.IsInReserve() || s.disk.Limit(datadir.Transit, used, used+inlineMax) < used+inlineMax {
+		return fmt.Errorf("%w in %s; free up space or enlarge the disk", datadir.ErrNoSpace, s.dir)
 	}
 	trial, err := os.MkdirTemp(s.dir, "*"+tempSuffix) // the disk may be read-only or out of inodes
 	if err != nil {

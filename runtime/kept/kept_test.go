@@ -165,8 +165,8 @@ func TestInlineContentNeedsOneFile(t *testing.T) {
 func TestCheckRoom(t *testing.T) {
 	for name, spoil := range map[string]func(*Store){
 		"the store is full": func(s *Store) { put(t, s, "a", inline(strings.Repeat("a", 2*inlineMax))) },
-		"the disk is full": func(s *Store) {
-			s.UseBudget(datadir.NewBudget(s.dir, func(string) (uint64, uint64, bool) { return 0, 1 << 30, true }))
+		"the disk is nearly full": func(s *Store) {
+			s.UseBudget(datadir.NewBudget(s.dir, func(string) (uint64, uint64, bool) { return 2 << 20, 1 << 30, true }))
 		},
 		"the directory is gone": func(s *Store) { _ = os.Remove(s.dir) },
 	} {
