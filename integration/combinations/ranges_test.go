@@ -147,7 +147,7 @@ var seedRanges = []seedRange{
 		about:    "files or requests pass through lookups whose answers change, during drains and the loss of a node's stored content",
 		first:    lookupSeeds,
 		generate: generateLookups,
-		sample:   []uint64{0, 1},
+		sample:   []uint64{1, 4},
 	},
 	{
 		name:     "restores",
