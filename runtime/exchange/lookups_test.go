@@ -169,6 +169,25 @@ func TestAPartlySentResultWithoutItsResponseIsSuspended(t *testing.T) {
 	})
 }
 
+func TestARequestThatWaitsForItsResponseIsNotRejected(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.useCalls("")
+		w.servers = nil
+		w.settleAfter("chain")
+		w.lookUp("north")
+		ports := w.sites("copy")
+		ports["north"] = stoppedPort
+		w.requestTerm(0, ports)
+		w.node = "node-b"
+		answer, _ := w.requestTerm(0, w.sites("copy"))
+		wantVerdict(t, "after the failover", answer, undecided)
+		if !strings.Contains(answer.GetReason(), "stored only on node node-a") {
+			t.Errorf("got the reason %q", answer.GetReason())
+		}
+	})
+}
+
 func TestASharedItemReturnsToTheNodeWithItsResponse(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		w := newSharedWorld(t)

@@ -108,6 +108,16 @@ func TestNoAdviceNeedsAMissingQuorum(t *testing.T) {
 	}
 }
 
+func TestAHostOnEveryNodeIsNotMovedToItsContent(t *testing.T) {
+	got := Of(&api.Status{
+		Cluster:          api.ClusterStatus{Quorum: true},
+		ReceiveLocations: []api.LocationStatus{{Name: "in", Node: "a", Nodes: []string{"a"}, State: "stopped", KeptOn: map[string]int{"b": 1}}},
+	})
+	if len(got) != 1 || !strings.Contains(got[0].Text, "cannot read") || strings.Contains(got[0].Text, "host move") {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestOnlyCopyOnTheOwnerNeedsNoMove(t *testing.T) {
 	got := Of(&api.Status{
 		Cluster:          api.ClusterStatus{Quorum: true},

@@ -95,13 +95,17 @@ func (l *list) messages(s *api.LocationStatus) {
 			continue
 		}
 		action := "move the host to that node"
-		if !l.isRunning(node) {
+		command := "fairlead host move " + s.Host + " " + node
+		if runsOnEveryNode := len(s.Nodes) > 0; runsOnEveryNode {
+			action = "start or uncordon that node; to list the messages"
+			command = "fairlead message list --location " + s.Name
+		} else if !l.isRunning(node) {
 			action = "start that node, then move the host to it"
 		}
 		l.add(of, alert{
 			typ: typeContentStranded, id: "kept on " + node, title: name + " cannot read " + Count(s.KeptOn[node], "undelivered message"),
 			cause:  "the only copy of the content is on the disk of node " + node,
-			action: action, command: "fairlead host move " + s.Host + " " + node,
+			action: action, command: command,
 		})
 	}
 	if s.Held > 0 {

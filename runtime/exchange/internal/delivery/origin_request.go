@@ -94,7 +94,7 @@ func (o *request) failure(v adapterpb.Verdict, fate *pb.Fate) string {
 		return "the request has failed at the reply_from port; to send it again, use a new key"
 	case finished && key.GetDiscarded():
 		return reasonDiscarded
-	case fate.GetState() != pb.Fate_SUSPENDED, items.AwaitsContent(fate):
+	case fate.GetState() != pb.Fate_SUSPENDED, items.AwaitsContent(fate), len(items.MissingResponses(fate)) > 0:
 	case key.GetRefused(), o.activity.refused.Load(), !items.IsInDoubt(fate):
 		return fate.GetReason()
 	}

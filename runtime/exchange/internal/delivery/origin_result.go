@@ -242,11 +242,10 @@ func (o *result) load(ctx context.Context, store items.Store) error {
 		if err := o.commit(ctx); err != nil {
 			return err
 		}
-		why := "neither this node nor a queue server provides its response"
-		if o.keptOn != "" {
-			why = "its response was stored only on node " + o.keptOn
+		if o.keptOn == "" {
+			return o.lost("its response is not on this node; delivery resumes automatically only if a queue server has it")
 		}
-		return o.lost(why + "; delivery resumes automatically when the location's owner has the response again")
+		return o.lost("its response was stored only on node " + o.keptOn + "; delivery resumes automatically when that node runs the location again")
 	}
 	_, content, err := store.Contents.Find(ctx, store.Record, item.GetKey())
 	switch {

@@ -74,11 +74,9 @@ func (s *storedItems) CheckResponses(key string, ids []string) (unneeded bool, r
 	if fate.GetState() != pb.Fate_SUSPENDED || items.IsOvertaken(fate) {
 		return !isUndelivered(fate), nil
 	}
-	for f := range fate.Tree() {
-		for _, r := range f.Results() {
-			if r.GetMissing() && slices.Contains(ids, r.GetMessageId()) {
-				return false, fate
-			}
+	for _, id := range items.MissingResponses(fate) {
+		if slices.Contains(ids, id) {
+			return false, fate
 		}
 	}
 	return false, nil

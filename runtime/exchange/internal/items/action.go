@@ -102,6 +102,18 @@ func IsChainOpenAt(f *pb.Fate, port string) bool {
 	return p.GetState() == pb.Progress_ANSWERED || IsPartlySent(p.GetResult().GetFate())
 }
 
+// MissingResponses returns the message IDs of the stored responses for whose lack an item was suspended.
+func MissingResponses(item *pb.Fate) (ids []string) {
+	for f := range item.Tree() {
+		for _, r := range f.Results() {
+			if r.GetMissing() {
+				ids = append(ids, r.GetMessageId())
+			}
+		}
+	}
+	return ids
+}
+
 // HasNegativeReply reports whether the reply_from port has given a request a final negative answer.
 func HasNegativeReply(f *pb.Fate) bool { return f.GetRequest().GetReply().GetNegative() }
 
