@@ -1,6 +1,9 @@
 package database
 
-import "strconv"
+import (
+	"strconv"
+	"strings"
+)
 
 var (
 	valueStart  = wordSet("( , = SELECT DISTINCT")
@@ -50,8 +53,10 @@ func (o outline) listDestination(i int) string {
 	open := o.lexemes[i].parent
 	list := o.lexemes[open]
 	position := len(o.commas(open, i))
+	// NULLIF(:v, -99.9) may replace the very fraction that would be refused.
+	keepsFractions := position == 0 && o.at(list.partner-2) == "," && !strings.Contains(o.at(list.partner-1), ".")
 	switch function, clause := o.at(open-1), o.at(list.clause); {
-	case function == "COALESCE", function == "IFNULL", function == "NULLIF" && position == 0:
+	case function == "COALESCE", function == "IFNULL", function == "NULLIF" && keepsFractions:
 		return o.destination(open-1, list.partner)
 	case clause == "CALL":
 		return strconv.Itoa(position + 1)

@@ -171,6 +171,7 @@ func TestMySQLRoundsNoFractionOnItsWayToAnInteger(t *testing.T) {
 			{"INSERT INTO stock (qty) VALUES (:v * 100)", false},
 			{"INSERT INTO stock (qty) VALUES (COALESCE(:v, 0) * 100)", false},
 			{"INSERT INTO stock (qty) VALUES (NULLIF(1, :v))", false},
+			{"INSERT INTO stock (qty) VALUES (NULLIF(:v, 7.5))", false},
 			{"INSERT INTO stock (qty) SELECT ROUND(:v)", false},
 			{"INSERT INTO stock (qty) SELECT :v > 1", false},
 			{"INSERT INTO stock (qty, price) SELECT 1, :v", false},
