@@ -269,11 +269,12 @@ func (o *result) load(ctx context.Context, store items.Store) error {
 }
 
 func (o *result) lost(why string) error {
-	reason := fmt.Sprintf("send port %q has the message, but %s; if the response is lost, discard the message, or repeat the call with `fairlead message resume %s --to %[1]s`",
+	reason := fmt.Sprintf("send port %q has the message, but %s; `fairlead message resume %s --to %[1]s` repeats the call instead",
 		o.send.port, why, o.sends.journal.itemID())
 	if unconfirmed := o.fate.UnconfirmedPorts(); len(unconfirmed) > 0 {
 		reason += "; check " + strings.Join(unconfirmed, ", ") + " first, where the earlier result may have arrived"
 	}
+	reason += "; repeat or discard it only if the response is lost"
 	return &suspension{code: reasons.ChainFailed, reason: reason, final: true}
 }
 
