@@ -82,6 +82,8 @@ type MessageList struct {
 	Truncated bool `json:"truncated"`
 	// Warnings describe the names in the filter that are not deployed, if no message matches.
 	Warnings []string `json:"warnings,omitempty"`
+	// Coverage is set if the filter includes the history.
+	Coverage *Coverage `json:"coverage,omitempty"`
 }
 
 // MessageCommand is the body of POST /v1/messages/resume and POST /v1/messages/discard. It

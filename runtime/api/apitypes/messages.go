@@ -27,6 +27,14 @@ type Message struct {
 	Subject string `json:"subject,omitempty"`
 	// State is one of MessageStates.
 	State string `json:"state"`
+	// Outcome is one of Outcomes. It is omitted while the message is unfinished, or waits in a batch.
+	Outcome string `json:"outcome,omitempty"`
+	// Ports has the outcome and the receipts at each send port, in name order.
+	Ports []PortOutcome `json:"ports,omitempty"`
+	// Parts describes the content as it was received: first the body, and then up to 31 attachments.
+	Parts []Checksum `json:"parts,omitempty"`
+	// Batch is the ID of the batch that this message delivers. A search for it finds the batch's members.
+	Batch string `json:"batch,omitempty"`
 	// Node is delivering the message, or was the last to do so. It is empty if delivery has not
 	// started.
 	Node string `json:"node"`

@@ -23,6 +23,8 @@ type ResendPreview struct {
 	// Derived counts the matching copies, responses and parts. They are in neither list, because
 	// resending their original creates them again.
 	Derived int `json:"derived"`
+	// Coverage says whether further messages may match.
+	Coverage *Coverage `json:"coverage,omitempty"`
 }
 
 // ResendCandidate is a message in a ResendPreview.
