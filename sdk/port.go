@@ -43,6 +43,7 @@ func (p *port) sentMessage(call uint64, m *Message, receipt string, err error) *
 		answer.GetSent().Replaced = escapeInvalid(m.replaced)
 		answer.GetSent().Dropped = p.wireDropped(m.dropped)
 		answer.GetSent().Written = escapeInvalid(m.written)
+		answer.GetSent().Address, answer.GetSent().Answer = m.wireAnswer()
 	}
 	return answer
 }
@@ -115,7 +116,7 @@ func (p *port) probe(m *adapterpb.Probe) {
 	}
 	p.s.op(func() {
 		answer := Unknown
-		written := ""
+		var found *Message // nil unless the message has arrived
 		err := p.inSlot(p.s.accepting, func() error {
 			prober, ok := p.sink.(Prober)
 			if !ok {
@@ -127,7 +128,9 @@ func (p *port) probe(m *adapterpb.Probe) {
 			}
 			err = p.callUnlessThrottled(p.s.ctx, "probe", probeTimeout, func(ctx context.Context) (err error) {
 				answer, err = prober.Probe(ctx, msg)
-				written = msg.written
+				if err == nil && answer == Arrived {
+					found = msg
+				}
 				return err
 			})
 			err = p.withCheck(err)
@@ -138,7 +141,10 @@ func (p *port) probe(m *adapterpb.Probe) {
 			answer = Unknown // a failed probe proves nothing, whatever the adapter returned
 		}
 		reply := probed(m.GetCall(), answer, err)
-		reply.GetProbed().Written = sanitize(written)
+		if err == nil && found != nil {
+			reply.GetProbed().Written = sanitize(found.written)
+			reply.GetProbed().Address, reply.GetProbed().Answer = found.wireAnswer()
+		}
 		p.emit(reply)
 	})
 }

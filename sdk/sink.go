@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"io"
+
+	"github.com/fairlead-io/fairlead/internal/contract/answers"
 )
 
 // Sink sends messages to the destination of one endpoint.
@@ -153,6 +155,8 @@ type Message struct {
 	stored        func()
 	replaced      string
 	written       string
+	address       string
+	answer        string
 	dropped       []Dropped
 	wantsResponse bool
 	senderWaits   bool
@@ -192,6 +196,20 @@ func (m *Message) ReportWritten(name string) { m.written = name }
 
 // Written returns the name given to [Message.ReportWritten], or "".
 func (m *Message) Written() string { return m.written }
+
+// ReportAnswer tells the runtime where this message went, such as a URL or a queue, and what the
+// destination answered, such as a status or a queue ID. The history shows both as proof of delivery,
+// up to 512 bytes each. Leave out credentials, and pass "" if the destination gave no answer. Call it
+// before Send or Publish returns successfully, or before Probe returns Arrived.
+func (m *Message) ReportAnswer(address, answer string) { m.address, m.answer = address, answer }
+
+// Answer returns the values given to [Message.ReportAnswer].
+func (m *Message) Answer() (address, answer string) { return m.address, m.answer }
+
+// wireAnswer returns the reported address and answer for the protocol.
+func (m *Message) wireAnswer() (address, answer string) {
+	return answers.Limit(sanitize(m.address)), answers.Limit(sanitize(m.answer))
+}
 
 // Body returns the message's first part.
 func (m *Message) Body() *MessagePart { return &m.Parts[0] }

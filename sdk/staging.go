@@ -56,6 +56,7 @@ func (s *session) publish(m *adapterpb.Publish) {
 			answer.Inferred = result.Inferred
 			answer.Replaced = escapeInvalid(msg.replaced)
 			answer.Written = escapeInvalid(msg.written)
+			answer.Address, answer.Answer = msg.wireAnswer()
 		}
 		return err
 	})

@@ -43,6 +43,7 @@ func (f *fakeStager) Publish(ctx context.Context, m *Message, receipt string, re
 		return Publication{Arrival: Absent}, nil
 	case "replace":
 		m.ReportReplaced("a.csv")
+		m.ReportAnswer("ftp://a", "250 OK\r\n")
 	}
 	return Publication{Arrival: Arrived, Inferred: repeated}, nil
 }
@@ -128,7 +129,7 @@ func TestReceiptsAreResolvedDuringDrain(t *testing.T) {
 		}
 		r.publish(expect(&adapterpb.Resolved{Arrival: arrived}), "out", "r", false)
 		r.publish(expect(&adapterpb.Resolved{Arrival: arrived, Inferred: true}), "out", "r", true)
-		r.publish(expect(&adapterpb.Resolved{Arrival: arrived, Replaced: "a.csv"}), "out", "replace", false)
+		r.publish(expect(&adapterpb.Resolved{Arrival: arrived, Replaced: "a.csv", Address: "ftp://a", Answer: "250 OK"}), "out", "replace", false)
 		r.publish(expect(&adapterpb.Resolved{Arrival: adapterpb.Arrival_ARRIVAL_UNKNOWN}), "out", "absent", true)
 		r.publish(expect(failed(adapterpb.Error_RETRYABLE)), "out", "panic", false)
 		r.publish(expect(&adapterpb.Resolved{Error: &adapterpb.Error{Kind: adapterpb.Error_RETRYABLE, Unanswered: true}}), "out", "hang", false)

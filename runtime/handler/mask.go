@@ -3,6 +3,7 @@ package handler
 import (
 	"google.golang.org/grpc/status"
 
+	"github.com/fairlead-io/fairlead/internal/contract/answers"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -39,11 +40,13 @@ func maskMessage(m *adapterpb.FromAdapter) {
 	case *adapterpb.FromAdapter_Probed:
 		maskError(k.Probed.GetError())
 		k.Probed.Written = mask.Text(k.Probed.GetWritten())
+		k.Probed.Address, k.Probed.Answer = maskAnswer(k.Probed.GetAddress()), maskAnswer(k.Probed.GetAnswer())
 	case *adapterpb.FromAdapter_Sent:
 		maskError(k.Sent.GetError())
 		maskDropped(k.Sent.GetDropped())
 		k.Sent.Replaced = mask.Text(k.Sent.GetReplaced())
 		k.Sent.Written = mask.Text(k.Sent.GetWritten())
+		k.Sent.Address, k.Sent.Answer = maskAnswer(k.Sent.GetAddress()), maskAnswer(k.Sent.GetAnswer())
 		if r := k.Sent.GetResponse(); r != nil {
 			r.Lost = mask.Text(r.GetLost())
 		}
@@ -51,6 +54,7 @@ func maskMessage(m *adapterpb.FromAdapter) {
 		maskError(k.Resolved.GetError())
 		k.Resolved.Replaced = mask.Text(k.Resolved.GetReplaced())
 		k.Resolved.Written = mask.Text(k.Resolved.GetWritten())
+		k.Resolved.Address, k.Resolved.Answer = maskAnswer(k.Resolved.GetAddress()), maskAnswer(k.Resolved.GetAnswer())
 	case *adapterpb.FromAdapter_LeftOut:
 		for _, g := range k.LeftOut.GetGroups() {
 			g.Reason = mask.Text(g.GetReason())
@@ -60,6 +64,9 @@ func maskMessage(m *adapterpb.FromAdapter) {
 		}
 	}
 }
+
+// maskAnswer also enforces the limit, because an adapter need not use an SDK.
+func maskAnswer(text string) string { return answers.Limit(mask.Text(text)) }
 
 func maskReady(r *adapterpb.Ready) {
 	maskEach(r.GetInterfaces(), mask.Data)

@@ -6019,6 +6019,8 @@ type Resolved struct {
 	// As in Sent.
 	Replaced      string `protobuf:"bytes,5,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	Written       string `protobuf:"bytes,6,opt,name=written,proto3" json:"written,omitempty"`
+	Address       string `protobuf:"bytes,7,opt,name=address,proto3" json:"address,omitempty"`
+	Answer        string `protobuf:"bytes,8,opt,name=answer,proto3" json:"answer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6091,6 +6093,20 @@ func (x *Resolved) GetReplaced() string {
 func (x *Resolved) GetWritten() string {
 	if x != nil {
 		return x.Written
+	}
+	return ""
+}
+
+func (x *Resolved) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Resolved) GetAnswer() string {
+	if x != nil {
+		return x.Answer
 	}
 	return ""
 }
@@ -6183,7 +6199,11 @@ type Sent struct {
 	// After Send.wants_response. With an error, it is the destination's negative answer.
 	Response *Response `protobuf:"bytes,6,opt,name=response,proto3" json:"response,omitempty"`
 	// The name that the message finally has at the destination, such as a file's path.
-	Written       string `protobuf:"bytes,7,opt,name=written,proto3" json:"written,omitempty"`
+	Written string `protobuf:"bytes,7,opt,name=written,proto3" json:"written,omitempty"`
+	// Where the message went, such as a URL or a queue, and what the destination answered, such as a
+	// status or a queue ID. Both are optional, for display, and cut off at 512 bytes.
+	Address       string `protobuf:"bytes,8,opt,name=address,proto3" json:"address,omitempty"`
+	Answer        string `protobuf:"bytes,9,opt,name=answer,proto3" json:"answer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6267,6 +6287,20 @@ func (x *Sent) GetWritten() string {
 	return ""
 }
 
+func (x *Sent) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Sent) GetAnswer() string {
+	if x != nil {
+		return x.Answer
+	}
+	return ""
+}
+
 // Probe asks whether a message has already arrived at the port's destination. If a step has
 // produced other bytes since the attempt in question, the parts have that attempt's sizes and
 // checksums, but no content.
@@ -6345,8 +6379,10 @@ type Probed struct {
 	Call    uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
 	Arrival Arrival                `protobuf:"varint,2,opt,name=arrival,proto3,enum=fairlead.adapter.v1.Arrival" json:"arrival,omitempty"`
 	Error   *Error                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
-	// With ARRIVED: the name that the message has at the destination, as in Sent. Optional.
+	// With ARRIVED: as in Sent. Optional.
 	Written       string `protobuf:"bytes,4,opt,name=written,proto3" json:"written,omitempty"`
+	Address       string `protobuf:"bytes,5,opt,name=address,proto3" json:"address,omitempty"`
+	Answer        string `protobuf:"bytes,6,opt,name=answer,proto3" json:"answer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6405,6 +6441,20 @@ func (x *Probed) GetError() *Error {
 func (x *Probed) GetWritten() string {
 	if x != nil {
 		return x.Written
+	}
+	return ""
+}
+
+func (x *Probed) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Probed) GetAnswer() string {
+	if x != nil {
+		return x.Answer
 	}
 	return ""
 }
@@ -7690,19 +7740,21 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\n" +
 	"\x06CREATE\x10\x01\x12\n" +
 	"\n" +
-	"\x06REMOVE\x10\x02\"\xda\x01\n" +
+	"\x06REMOVE\x10\x02\"\x8c\x02\n" +
 	"\bResolved\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x126\n" +
 	"\aarrival\x18\x02 \x01(\x0e2\x1c.fairlead.adapter.v1.ArrivalR\aarrival\x120\n" +
 	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x12\x1a\n" +
 	"\binferred\x18\x04 \x01(\bR\binferred\x12\x1a\n" +
 	"\breplaced\x18\x05 \x01(\tR\breplaced\x12\x18\n" +
-	"\awritten\x18\x06 \x01(\tR\awritten\"j\n" +
+	"\awritten\x18\x06 \x01(\tR\awritten\x12\x18\n" +
+	"\aaddress\x18\a \x01(\tR\aaddress\x12\x16\n" +
+	"\x06answer\x18\b \x01(\tR\x06answer\"j\n" +
 	"\x06Growth\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x1c\n" +
 	"\tavailable\x18\x02 \x01(\x03R\tavailable\x12\x16\n" +
 	"\x06sha256\x18\x03 \x01(\fR\x06sha256\x12\x16\n" +
-	"\x06broken\x18\x04 \x01(\tR\x06broken\"\x8f\x02\n" +
+	"\x06broken\x18\x04 \x01(\tR\x06broken\"\xc1\x02\n" +
 	"\x04Sent\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x120\n" +
 	"\x05error\x18\x02 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x12\x18\n" +
@@ -7710,17 +7762,21 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\breplaced\x18\x04 \x01(\tR\breplaced\x126\n" +
 	"\adropped\x18\x05 \x03(\v2\x1c.fairlead.adapter.v1.DroppedR\adropped\x129\n" +
 	"\bresponse\x18\x06 \x01(\v2\x1d.fairlead.adapter.v1.ResponseR\bresponse\x12\x18\n" +
-	"\awritten\x18\a \x01(\tR\awritten\"\x90\x01\n" +
+	"\awritten\x18\a \x01(\tR\awritten\x12\x18\n" +
+	"\aaddress\x18\b \x01(\tR\aaddress\x12\x16\n" +
+	"\x06answer\x18\t \x01(\tR\x06answer\"\x90\x01\n" +
 	"\x05Probe\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\tR\x04port\x126\n" +
 	"\amessage\x18\x03 \x01(\v2\x1c.fairlead.adapter.v1.MessageR\amessage\x12'\n" +
-	"\x0fconnection_only\x18\x04 \x01(\bR\x0econnectionOnly\"\xa0\x01\n" +
+	"\x0fconnection_only\x18\x04 \x01(\bR\x0econnectionOnly\"\xd2\x01\n" +
 	"\x06Probed\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x126\n" +
 	"\aarrival\x18\x02 \x01(\x0e2\x1c.fairlead.adapter.v1.ArrivalR\aarrival\x120\n" +
 	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x12\x18\n" +
-	"\awritten\x18\x04 \x01(\tR\awritten\"\x9a\x02\n" +
+	"\awritten\x18\x04 \x01(\tR\awritten\x12\x18\n" +
+	"\aaddress\x18\x05 \x01(\tR\aaddress\x12\x16\n" +
+	"\x06answer\x18\x06 \x01(\tR\x06answer\"\x9a\x02\n" +
 	"\rEndpointState\x12\x1a\n" +
 	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x12>\n" +

@@ -1836,6 +1836,8 @@ type DeliverReply struct {
 	// If it is spooled, the path is a token for one call to Content.
 	Response      *proto.Response `protobuf:"bytes,9,opt,name=response,proto3" json:"response,omitempty"`
 	Written       string          `protobuf:"bytes,10,opt,name=written,proto3" json:"written,omitempty"`
+	Address       string          `protobuf:"bytes,11,opt,name=address,proto3" json:"address,omitempty"`
+	Answer        string          `protobuf:"bytes,12,opt,name=answer,proto3" json:"answer,omitempty"`
 	Destination   uint64          `protobuf:"fixed64,20,opt,name=destination,proto3" json:"destination,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1937,6 +1939,20 @@ func (x *DeliverReply) GetResponse() *proto.Response {
 func (x *DeliverReply) GetWritten() string {
 	if x != nil {
 		return x.Written
+	}
+	return ""
+}
+
+func (x *DeliverReply) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *DeliverReply) GetAnswer() string {
+	if x != nil {
+		return x.Answer
 	}
 	return ""
 }
@@ -2400,7 +2416,7 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x0fWithdrawRequest\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"\x0f\n" +
-	"\rWithdrawReply\"\xb9\x03\n" +
+	"\rWithdrawReply\"\xeb\x03\n" +
 	"\fDeliverReply\x120\n" +
 	"\x05error\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x126\n" +
 	"\aarrival\x18\x02 \x01(\x0e2\x1c.fairlead.adapter.v1.ArrivalR\aarrival\x12 \n" +
@@ -2412,7 +2428,9 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\adropped\x18\b \x03(\v2\x1c.fairlead.adapter.v1.DroppedR\adropped\x129\n" +
 	"\bresponse\x18\t \x01(\v2\x1d.fairlead.adapter.v1.ResponseR\bresponse\x12\x18\n" +
 	"\awritten\x18\n" +
-	" \x01(\tR\awritten\x12 \n" +
+	" \x01(\tR\awritten\x12\x18\n" +
+	"\aaddress\x18\v \x01(\tR\aaddress\x12\x16\n" +
+	"\x06answer\x18\f \x01(\tR\x06answer\x12 \n" +
 	"\vdestination\x18\x14 \x01(\x06R\vdestination\"\x0f\n" +
 	"\rStatusRequest\"!\n" +
 	"\vStatusReply\x12\x12\n" +

@@ -705,16 +705,20 @@ class Probe(_message.Message):
     def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., message: _Optional[_Union[Message, _Mapping]] = ..., connection_only: bool = ...) -> None: ...
 
 class Probed(_message.Message):
-    __slots__ = ["arrival", "call", "error", "written"]
+    __slots__ = ["address", "answer", "arrival", "call", "error", "written"]
+    ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    ANSWER_FIELD_NUMBER: _ClassVar[int]
     ARRIVAL_FIELD_NUMBER: _ClassVar[int]
     CALL_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
     WRITTEN_FIELD_NUMBER: _ClassVar[int]
+    address: str
+    answer: str
     arrival: Arrival
     call: int
     error: Error
     written: str
-    def __init__(self, call: _Optional[int] = ..., arrival: _Optional[_Union[Arrival, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., written: _Optional[str] = ...) -> None: ...
+    def __init__(self, call: _Optional[int] = ..., arrival: _Optional[_Union[Arrival, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., written: _Optional[str] = ..., address: _Optional[str] = ..., answer: _Optional[str] = ...) -> None: ...
 
 class ProcessRequest(_message.Message):
     __slots__ = ["id", "inline_max", "inputs", "max_bytes", "request", "spool_dir", "timeout_ms"]
@@ -860,20 +864,24 @@ class Request(_message.Message):
     def __init__(self, fingerprint: _Optional[int] = ..., remember_ms: _Optional[int] = ..., serial: _Optional[int] = ..., large_response: bool = ..., feed: _Optional[str] = ..., ambiguous: bool = ...) -> None: ...
 
 class Resolved(_message.Message):
-    __slots__ = ["arrival", "call", "error", "inferred", "replaced", "written"]
+    __slots__ = ["address", "answer", "arrival", "call", "error", "inferred", "replaced", "written"]
+    ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    ANSWER_FIELD_NUMBER: _ClassVar[int]
     ARRIVAL_FIELD_NUMBER: _ClassVar[int]
     CALL_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
     INFERRED_FIELD_NUMBER: _ClassVar[int]
     REPLACED_FIELD_NUMBER: _ClassVar[int]
     WRITTEN_FIELD_NUMBER: _ClassVar[int]
+    address: str
+    answer: str
     arrival: Arrival
     call: int
     error: Error
     inferred: bool
     replaced: str
     written: str
-    def __init__(self, call: _Optional[int] = ..., arrival: _Optional[_Union[Arrival, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., inferred: bool = ..., replaced: _Optional[str] = ..., written: _Optional[str] = ...) -> None: ...
+    def __init__(self, call: _Optional[int] = ..., arrival: _Optional[_Union[Arrival, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., inferred: bool = ..., replaced: _Optional[str] = ..., written: _Optional[str] = ..., address: _Optional[str] = ..., answer: _Optional[str] = ...) -> None: ...
 
 class Response(_message.Message):
     __slots__ = ["body", "content_type", "context", "lost", "read_only", "spooled", "summary"]
@@ -938,7 +946,9 @@ class SenderLeft(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., serial: _Optional[int] = ...) -> None: ...
 
 class Sent(_message.Message):
-    __slots__ = ["call", "dropped", "error", "receipt", "replaced", "response", "written"]
+    __slots__ = ["address", "answer", "call", "dropped", "error", "receipt", "replaced", "response", "written"]
+    ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    ANSWER_FIELD_NUMBER: _ClassVar[int]
     CALL_FIELD_NUMBER: _ClassVar[int]
     DROPPED_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
@@ -946,6 +956,8 @@ class Sent(_message.Message):
     REPLACED_FIELD_NUMBER: _ClassVar[int]
     RESPONSE_FIELD_NUMBER: _ClassVar[int]
     WRITTEN_FIELD_NUMBER: _ClassVar[int]
+    address: str
+    answer: str
     call: int
     dropped: _containers.RepeatedCompositeFieldContainer[Dropped]
     error: Error
@@ -953,7 +965,7 @@ class Sent(_message.Message):
     replaced: str
     response: Response
     written: str
-    def __init__(self, call: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., receipt: _Optional[str] = ..., replaced: _Optional[str] = ..., dropped: _Optional[_Iterable[_Union[Dropped, _Mapping]]] = ..., response: _Optional[_Union[Response, _Mapping]] = ..., written: _Optional[str] = ...) -> None: ...
+    def __init__(self, call: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., receipt: _Optional[str] = ..., replaced: _Optional[str] = ..., dropped: _Optional[_Iterable[_Union[Dropped, _Mapping]]] = ..., response: _Optional[_Union[Response, _Mapping]] = ..., written: _Optional[str] = ..., address: _Optional[str] = ..., answer: _Optional[str] = ...) -> None: ...
 
 class SetPosition(_message.Message):
     __slots__ = ["id", "location", "position"]

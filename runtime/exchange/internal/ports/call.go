@@ -143,6 +143,8 @@ type Reply struct {
 	Replaced string
 	// Written is the name that the message has at the destination, or "".
 	Written string
+	// Address is where the message went, and Answer is what the destination answered. Both may be "".
+	Address, Answer string
 	// Dropped lists the parts and properties that the destination does not get.
 	Dropped []*adapterpb.Dropped
 	// Response is the destination's response, or nil. It can come with an error.
@@ -181,13 +183,19 @@ func (r *Request) toAdapter(call uint64) *adapterpb.ToAdapter {
 // replyOf converts an adapter's response to a Reply.
 func replyOf(m *adapterpb.FromAdapter) (Reply, error) {
 	if r := m.GetResolved(); r != nil {
-		return Reply{Arrival: r.GetArrival(), Inferred: r.GetInferred(), Replaced: r.GetReplaced(), Written: r.GetWritten()}, ErrorOf(r.GetError())
+		return Reply{
+			Arrival: r.GetArrival(), Inferred: r.GetInferred(), Replaced: r.GetReplaced(),
+			Written: r.GetWritten(), Address: r.GetAddress(), Answer: r.GetAnswer(),
+		}, ErrorOf(r.GetError())
 	}
 	if p := m.GetProbed(); p != nil {
-		return Reply{Arrival: p.GetArrival(), Written: p.GetWritten()}, ErrorOf(p.GetError())
+		return Reply{Arrival: p.GetArrival(), Written: p.GetWritten(), Address: p.GetAddress(), Answer: p.GetAnswer()}, ErrorOf(p.GetError())
 	}
 	s := m.GetSent()
-	return Reply{Receipt: s.GetReceipt(), Replaced: s.GetReplaced(), Written: s.GetWritten(), Dropped: s.GetDropped(), Response: s.GetResponse()}, ErrorOf(s.GetError())
+	return Reply{
+		Receipt: s.GetReceipt(), Replaced: s.GetReplaced(), Dropped: s.GetDropped(), Response: s.GetResponse(),
+		Written: s.GetWritten(), Address: s.GetAddress(), Answer: s.GetAnswer(),
+	}, ErrorOf(s.GetError())
 }
 
 // WithoutContent returns a message that shares everything with m except the content of its parts.
