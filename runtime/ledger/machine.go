@@ -171,7 +171,7 @@ func (m *Machine) found(f *pb.Found) error {
 	case m.s.ClusterId != "":
 		return fmt.Errorf("create cluster %s: the cluster ID is already %s: %w", f.GetClusterId(), m.s.ClusterId, ErrStale)
 	}
-	m.s.ClusterId = f.GetClusterId()
+	m.s.ClusterId, m.s.HistoryDays = f.GetClusterId(), f.GetHistoryDays()
 	m.event(&pb.Event{Kind: "cluster-founded", Text: "the cluster is " + m.s.ClusterId})
 	return nil
 }

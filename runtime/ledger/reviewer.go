@@ -206,6 +206,9 @@ func (r *reviewer) reportForeignNodes(peers []Peer) {
 	}
 }
 
+// HistoryDays is the default of history.max_age in the clusters that this release creates.
+const HistoryDays = 90
+
 // found assigns a new cluster its ID.
 func (r *reviewer) found(ctx context.Context) {
 	if r.ClusterID() != "" {
@@ -213,7 +216,7 @@ func (r *reviewer) found(ctx context.Context) {
 	}
 	id, err := uuid.NewRandom()
 	if err == nil {
-		err = r.submit(ctx, &pb.Command{Kind: &pb.Command_Found{Found: &pb.Found{ClusterId: id.String()}}})
+		err = r.submit(ctx, &pb.Command{Kind: &pb.Command_Found{Found: &pb.Found{ClusterId: id.String(), HistoryDays: HistoryDays}}})
 	}
 	if err != nil {
 		r.log.Debug("the cluster has no ID yet", "error", err)

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/internal/replicas"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
@@ -17,7 +20,7 @@ import (
 // openHistory opens this node's message history and its replicas of other nodes' histories.
 func (n *Node) openHistory(budget *datadir.Budget) (err error) {
 	dir, retention := n.cfg.File.Node.DataDir, n.settings.Current().History
-	cfg := tracking.Config{Dir: filepath.Join(dir, "history"), MaxBytes: retention.MaxBytes, MaxAge: time.Duration(retention.MaxAge), Disk: budget, Log: n.log}
+	cfg := tracking.Config{Dir: filepath.Join(dir, "history"), MaxBytes: retention.MaxBytes, MaxAge: historyAge(retention, nil), Disk: budget, Log: n.log}
 	if n.history, err = tracking.Open(cfg); err != nil {
 		return fmt.Errorf("open the message history: %w", err)
 	}
@@ -32,8 +35,19 @@ func (n *Node) replicateHistory(ctx context.Context) {
 	n.replicas.Run(ctx, replicas.Cluster{Node: n.name, Members: n.membership.Members, Dial: n.connTo})
 }
 
+// historyAge returns history.max_age, or the default with which the cluster was created. A node that
+// does not know its cluster yet assumes the longer default, so that it deletes nothing early.
+func historyAge(h config.HistorySection, s *pb.State) time.Duration {
+	days := s.GetHistoryDays()
+	if s.GetClusterId() == "" {
+		days = ledger.HistoryDays
+	}
+	return cmp.Or(time.Duration(h.MaxAge), time.Duration(days)*24*time.Hour, tracking.DefaultMaxAge)
+}
+
 func (n *Node) setRetention(h config.HistorySection) {
-	age := time.Duration(h.MaxAge)
+	var age time.Duration
+	n.ledger.View(func(s *pb.State) { age = historyAge(h, s) })
 	if err := errors.Join(n.history.SetRetention(h.MaxBytes, age), n.replicas.SetRetention(h.MaxBytes, age)); err != nil {
 		n.log.Error("cannot apply the history settings", "error", err)
 	}

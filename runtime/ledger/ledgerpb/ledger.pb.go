@@ -2063,8 +2063,10 @@ func (x *Piece) GetLast() bool {
 
 // Found sets a new cluster's ID, once.
 type Found struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ClusterId     string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	ClusterId string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	// See State.history_days.
+	HistoryDays   uint32 `protobuf:"varint,2,opt,name=history_days,json=historyDays,proto3" json:"history_days,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2104,6 +2106,13 @@ func (x *Found) GetClusterId() string {
 		return x.ClusterId
 	}
 	return ""
+}
+
+func (x *Found) GetHistoryDays() uint32 {
+	if x != nil {
+		return x.HistoryDays
+	}
+	return 0
 }
 
 // Upgrade raises the state machine version, provided that every live node supports it.
@@ -7330,11 +7339,14 @@ type State struct {
 	ItemEvents  []*Event               `protobuf:"bytes,11,rep,name=item_events,json=itemEvents,proto3" json:"item_events,omitempty"`                                              // for individual items; oldest first, limited in length
 	// The group that may act for each receive location. When a deployment moves a location to another
 	// group, it stays with its current group, if that is owned, until the owner yields.
-	Holders          map[string]string `protobuf:"bytes,12,rep,name=holders,proto3" json:"holders,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	ClusterId        string            `protobuf:"bytes,9,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	Version          uint32            `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"`                                                                                                                     // of the state machine
-	StoppedLocations map[string]int64  `protobuf:"bytes,13,rep,name=stopped_locations,json=stoppedLocations,proto3" json:"stopped_locations,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by name: when an operator stopped it
-	StoppedPorts     map[string]int64  `protobuf:"bytes,14,rep,name=stopped_ports,json=stoppedPorts,proto3" json:"stopped_ports,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Holders   map[string]string `protobuf:"bytes,12,rep,name=holders,proto3" json:"holders,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	ClusterId string            `protobuf:"bytes,9,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	// The default of history.max_age; 0 if a release before 0.7.0 created the cluster. No command
+	// depends on it, so a replica of an older version may lack it.
+	HistoryDays      uint32           `protobuf:"varint,890,opt,name=history_days,json=historyDays,proto3" json:"history_days,omitempty"`
+	Version          uint32           `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"`                                                                                                                     // of the state machine
+	StoppedLocations map[string]int64 `protobuf:"bytes,13,rep,name=stopped_locations,json=stoppedLocations,proto3" json:"stopped_locations,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by name: when an operator stopped it
+	StoppedPorts     map[string]int64 `protobuf:"bytes,14,rep,name=stopped_ports,json=stoppedPorts,proto3" json:"stopped_ports,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// By node, as wall time: certificates that the built-in CA issued to the node up to this time are
 	// rejected.
 	RevokedMs map[string]int64 `protobuf:"bytes,60,rep,name=revoked_ms,json=revokedMs,proto3" json:"revoked_ms,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
@@ -7471,6 +7483,13 @@ func (x *State) GetClusterId() string {
 		return x.ClusterId
 	}
 	return ""
+}
+
+func (x *State) GetHistoryDays() uint32 {
+	if x != nil {
+		return x.HistoryDays
+	}
+	return 0
 }
 
 func (x *State) GetVersion() uint32 {
@@ -11316,10 +11335,11 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\acommand\x18\x01 \x01(\tR\acommand\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x12\n" +
 	"\x04data\x18\x03 \x01(\fR\x04data\x12\x12\n" +
-	"\x04last\x18\x04 \x01(\bR\x04last\"&\n" +
+	"\x04last\x18\x04 \x01(\bR\x04last\"I\n" +
 	"\x05Found\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\x01 \x01(\tR\tclusterId\"l\n" +
+	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12!\n" +
+	"\fhistory_days\x18\x02 \x01(\rR\vhistoryDays\"l\n" +
 	"\aUpgrade\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12G\n" +
 	"\vdeployments\x18\x02 \x03(\v2%.fairlead.ledger.v1.DeploymentSourcesR\vdeployments\"\xd3\x01\n" +
@@ -11814,7 +11834,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\x04R\achanged\x12\x13\n" +
-	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\x99\x1e\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xbd\x1e\n" +
 	"\x05State\x12C\n" +
 	"\bsessions\x18\x01 \x03(\v2'.fairlead.ledger.v1.State.SessionsEntryR\bsessions\x12=\n" +
 	"\x06groups\x18\x02 \x03(\v2%.fairlead.ledger.v1.State.GroupsEntryR\x06groups\x12F\n" +
@@ -11828,7 +11848,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"itemEvents\x12@\n" +
 	"\aholders\x18\f \x03(\v2&.fairlead.ledger.v1.State.HoldersEntryR\aholders\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\t \x01(\tR\tclusterId\x12\x18\n" +
+	"cluster_id\x18\t \x01(\tR\tclusterId\x12\"\n" +
+	"\fhistory_days\x18\xfa\x06 \x01(\rR\vhistoryDays\x12\x18\n" +
 	"\aversion\x18\n" +
 	" \x01(\rR\aversion\x12\\\n" +
 	"\x11stopped_locations\x18\r \x03(\v2/.fairlead.ledger.v1.State.StoppedLocationsEntryR\x10stoppedLocations\x12P\n" +

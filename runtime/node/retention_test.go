@@ -1,0 +1,44 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/config"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+const day = 24 * time.Hour
+
+func TestHistoryAgeDependsOnWhenTheClusterWasCreated(t *testing.T) {
+	for name, c := range map[string]struct {
+		set, want time.Duration
+		state     *pb.State
+	}{
+		"before the ledger is open": {0, 90 * day, nil},
+		"new cluster":               {0, 90 * day, &pb.State{ClusterId: "c", HistoryDays: 90}},
+		"older cluster":             {0, 7 * day, &pb.State{ClusterId: "c"}},
+		"explicit setting":          {day, day, &pb.State{ClusterId: "c", HistoryDays: 90}},
+	} {
+		if got := historyAge(config.HistorySection{MaxAge: sdk.Duration(c.set)}, c.state); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestNewClusterKeepsHistoryFor90Days(t *testing.T) {
+	t.Parallel()
+	n := startNodes(t, longLease)[0]
+	if _, err := n.ledger.Founded(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	n.setRetention(n.settings.Current().History)
+	for id, age := range map[string]time.Duration{"kept": 89 * day, "expired": 91 * day} {
+		n.history.Note(tracking.Entry{At: time.Now().Add(-age), Message: id, Location: "in", Kind: tracking.Received})
+	}
+	if records, _, err := n.history.Query(t.Context(), tracking.Query{}); err != nil || len(records) != 1 || records[0].Message != "kept" {
+		t.Errorf("got %+v, %v; want only the message from 89 days ago", records, err)
+	}
+}
