@@ -35,6 +35,8 @@ type Message struct {
 	Parts []Checksum `json:"parts,omitempty"`
 	// Batch is the ID of the batch that this message delivers. A search for it finds the batch's members.
 	Batch string `json:"batch,omitempty"`
+	// Matched has the field in which each word of a search was found. It is set only in a list.
+	Matched []Match `json:"matched,omitempty"`
 	// Node is delivering the message, or was the last to do so. It is empty if delivery has not
 	// started.
 	Node string `json:"node"`

@@ -9,6 +9,14 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 )
 
+// Match is a field of a message in which a search found a word.
+type Match struct {
+	// Field is name, id, key, from, subject, written, answer, sha256, error, or the name of a property.
+	Field string `json:"field"`
+	// Value is the field's whole value, with credentials masked.
+	Value string `json:"value"`
+}
+
 // masked returns a field as users see it. Matching the stored text would reveal a secret one
 // character at a time.
 func masked(field string) string { return credential.Declared().Text(mask.Data(field)) }
