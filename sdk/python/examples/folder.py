@@ -70,6 +70,7 @@ class Endpoint:
         sdk.check_lease()
         temporary.rename(self.root / message.delivery_id)  # atomic, and every attempt uses the same name
         message.report_written(str(self.root / message.delivery_id))
+        message.report_answer(self.root.absolute().as_uri(), "")  # a server's reply would be the second argument
 
     def probe(self, message: sdk.Message) -> sdk.Arrival:
         unfinished = (self.root / f".{message.delivery_id}").exists()  # check first: it may be renamed in between

@@ -12,7 +12,7 @@ from .endpoint import BACKING_OFF, IDLE, Endpoint
 from .errors import Disconnected, Permanent, Throttled
 from .scope import Scope
 from .sink import MAX_RECEIPT_BYTES, Arrival, ConnectionChecker, Message, MessagePart, Prober, Sink, StagingSink
-from .wire import escape_invalid, wire_dropped, wire_error
+from .wire import escape_invalid, wire_answer, wire_dropped, wire_error
 
 # The maximum number of calls queued beyond max_in_flight.
 _MAX_QUEUED = 4096
@@ -57,8 +57,10 @@ class Port(Endpoint):
             result = sink.publish(message, m.receipt, m.repeated)
             if result.arrival is not Arrival.ARRIVED:
                 return pb.Resolved(arrival=pb.ARRIVAL_UNKNOWN)
-            replaced, written = escape_invalid(message.replaced), escape_invalid(message.written)
-            return pb.Resolved(arrival=pb.ARRIVAL_ARRIVED, inferred=result.inferred, replaced=replaced, written=written)
+            replaced = escape_invalid(message.replaced)
+            resolved = pb.Resolved(arrival=pb.ARRIVAL_ARRIVED, inferred=result.inferred, replaced=replaced)
+            _add_reports(resolved, message)
+            return resolved
 
         self._resolve(m.call, "publish", call, m.message.context)
 
@@ -128,7 +130,7 @@ class Port(Endpoint):
                 self.call_unless_throttled("send", lambda: self._sink.send(message))
             dropped = wire_dropped(message.dropped)
             sent = pb.Sent(receipt=receipt, replaced=escape_invalid(message.replaced), dropped=dropped)
-            sent.written = escape_invalid(message.written)
+            _add_reports(sent, message)
         except Exception as err:
             failure = err
         self._report_result(failure, m.message.context)
@@ -165,6 +167,7 @@ class Port(Endpoint):
     def _probe(self, m: pb.Probe) -> None:
         answer = Arrival.UNKNOWN
         err: Optional[Exception] = None
+        found: Optional[Message] = None
         if m.connection_only:
             passed, err = self._connection.run()
             if passed:
@@ -175,10 +178,11 @@ class Port(Endpoint):
             try:
                 message = sdk_message(m.message)
                 answer = self.call_unless_throttled("probe", lambda: sink.probe(message))
+                found = message if answer is Arrival.ARRIVED else None
             except Exception as e:
                 err = e
             self._report_result(err, m.message.context)
-        self._reply_probed(m.call, answer, err)
+        self._reply_probed(m.call, answer, err, found)
 
     def _report_result(self, err: Optional[Exception], context: Mapping[str, str]) -> None:
         if err is None:
@@ -198,9 +202,18 @@ class Port(Endpoint):
         sent.call = call
         self.session.out.answer(pb.FromAdapter(sent=sent))
 
-    def _reply_probed(self, call: int, answer: Arrival, err: Optional[Exception]) -> None:
+    def _reply_probed(
+        self, call: int, answer: Arrival, err: Optional[Exception], found: Optional[Message] = None
+    ) -> None:
         probed = pb.Probed(call=call, arrival=_ARRIVALS[answer], error=wire_error(err))
+        if found:
+            _add_reports(probed, found)
         self.session.out.answer(pb.FromAdapter(probed=probed))
 
     def close(self) -> None:
         self._sink.close()
+
+
+def _add_reports(reply: pb.Sent | pb.Resolved | pb.Probed, message: Message) -> None:
+    reply.written = escape_invalid(message.written)
+    reply.address, reply.answer = map(wire_answer, message.answer)

@@ -49,6 +49,7 @@ class Message:
     temporary names, deduplication and probes. It equals id if the message was routed only to this port."""
     _replaced: list[str] = field(default_factory=list, init=False, repr=False, compare=False)
     _written: list[str] = field(default_factory=list, init=False, repr=False, compare=False)
+    _answer: list[str] = field(default_factory=list, init=False, repr=False, compare=False)
     _dropped: list[Dropped] = field(default_factory=list, init=False, repr=False, compare=False)
 
     def __post_init__(self) -> None:
@@ -66,13 +67,26 @@ class Message:
 
     def report_written(self, name: str) -> None:
         """Tells the runtime the name that this message finally has at the destination, such as a file's
-        path, for the history. Call it in send or publish."""
+        path, for the history. Call it in send or publish, or in a probe that finds the message."""
         self._written[:] = [name]
 
     @property
     def written(self) -> str:
         """The name given to report_written, or an empty string."""
         return "".join(self._written)
+
+    def report_answer(self, address: str, answer: str) -> None:
+        """Tells the runtime where this message went, such as a URL or a queue, and what the destination
+        answered, such as a status or a queue ID. The history shows both as proof of delivery, up to 512
+        bytes each. Leave out credentials, and pass an empty string if the destination gave no answer.
+        Call it in send or publish, or in a probe that finds the message."""
+        self._answer[:] = [address, answer]
+
+    @property
+    def answer(self) -> tuple[str, str]:
+        """The address and the answer given to report_answer, or empty strings."""
+        address, answer = self._answer or ("", "")
+        return address, answer
 
     def report_dropped(self, name: str, reason: str) -> None:
         """Tells the runtime that the destination does not get a part or property of this message. Call it

@@ -27,6 +27,13 @@ def escape_invalid(text: str) -> str:
     return escaped.encode("utf-8", "replace").decode("utf-8")
 
 
+def wire_answer(text: str) -> str:
+    """Converts a reported address or answer to one line of at most 512 bytes. The ellipsis lets the
+    runtime recognize the start of a secret that was cut off."""
+    line = clean(text).encode()
+    return line.decode() if len(line) <= 512 else line[:509].decode(errors="ignore") + "..."
+
+
 def clean(text: str) -> str:
     """Converts text from a server to a single line of valid UTF-8."""
     return escape_invalid(re.sub(r"[\x00-\x1f\x7f]", " ", text.strip()))

@@ -19,6 +19,7 @@ class CheckedSink(MemoryStagingSink, sdk.ConnectionChecker):
         if self.error:
             raise self.error
         message.report_written("out/\udcff.csv")
+        message.report_answer("a\nb", "é" * 300)
 
     def publish(self, message: sdk.Message, receipt: str, repeated: bool) -> sdk.Publication:
         self.send(message)
@@ -28,6 +29,14 @@ class CheckedSink(MemoryStagingSink, sdk.ConnectionChecker):
         self.calls.append("check")
         if self.check_error:
             raise self.check_error
+
+
+class ProbedSink(CheckedSink, sdk.Prober):
+    arrival = sdk.Arrival.ARRIVED
+
+    def probe(self, message: sdk.Message) -> sdk.Arrival:
+        self.send(message)
+        return self.arrival
 
 
 class Connections(unittest.TestCase):
@@ -80,6 +89,17 @@ class Connections(unittest.TestCase):
         r = start(CheckedSink())
         r.send(send=pb.Send(**message(1)))
         self.assertEqual((r.expect("sent").written, publish(r, "r").written), ("out/%FF.csv", "out/%FF.csv"))
+
+    def test_answer_is_reported_within_its_limit(self) -> None:
+        sink = ProbedSink()
+        r, want = start(sink), ("a b", "é" * 254 + "...")
+        r.send(send=pb.Send(**message(1)))
+        for reply in (r.expect("sent"), publish(r, "r")):
+            self.assertEqual((reply.address, reply.answer), want)
+        for sink.arrival, reported in ((sdk.Arrival.ARRIVED, want), (sdk.Arrival.ABSENT, ("", ""))):
+            r.send(probe=pb.Probe(**message(2)))
+            reply = r.expect("probed")
+            self.assertEqual((reply.address, reply.answer), reported)
 
     def test_only_plain_exceptions_inherit_a_missing_answer(self) -> None:
         for err, want in ((RuntimeError(), True), (sdk.Disconnected(), False)):
