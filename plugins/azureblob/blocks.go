@@ -69,7 +69,10 @@ func (s *store) put(ctx context.Context, w objects.Write, content io.ReadSeeker,
 	options.Metadata = toMetadata(w.Metadata)
 	options.Tier = s.tier(w.Key)
 	options.CPKScopeInfo = s.scope()
-	_, err := s.api.NewBlockBlobClient(w.Key).Upload(ctx, streaming.NopCloser(content), options)
+	stored, err := s.api.NewBlockBlobClient(w.Key).Upload(ctx, streaming.NopCloser(content), options)
+	if err == nil {
+		w.Confirm(unquoted(stored.ETag), value(stored.VersionID))
+	}
 	return s.convert(err)
 }
 
@@ -149,10 +152,13 @@ func (s *store) Complete(ctx context.Context, u objects.Upload, w objects.Write,
 	if parts[0] == blockID(u, placeholder, idSize(parts[0])) {
 		parts = nil
 	}
-	_, err := s.api.NewBlockBlobClient(u.Key).CommitBlockList(ctx, parts, &blockblob.CommitBlockListOptions{
+	stored, err := s.api.NewBlockBlobClient(u.Key).CommitBlockList(ctx, parts, &blockblob.CommitBlockListOptions{
 		AccessConditions: ifReplaces(w.Replaces), HTTPHeaders: &blob.HTTPHeaders{BlobContentType: objects.Optional(w.ContentType)},
 		Metadata: toMetadata(w.Metadata), Tier: s.tier(w.Key), CPKScopeInfo: s.scope(),
 	})
+	if err == nil {
+		w.Confirm(unquoted(stored.ETag), value(stored.VersionID))
+	}
 	return s.convert(err)
 }
 

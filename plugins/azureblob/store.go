@@ -34,6 +34,11 @@ type store struct {
 	signature string // of the SAS, for redaction
 }
 
+func (s *store) Address() string {
+	address, _, _ := strings.Cut(s.api.URL(), "?") // the query is the SAS
+	return address
+}
+
 func value[T any](p *T) (v T) {
 	if p != nil {
 		v = *p

@@ -33,4 +33,9 @@ func TestAcceptsEveryMessageAndLeavesNoneInDoubt(t *testing.T) {
 			t.Errorf("probe returned %v, %v; want Absent", got, err)
 		}
 	}
+	m := &sdk.Message{}
+	err := sink{}.Send(t.Context(), m)
+	if _, answer := m.Answer(); err != nil || answer != "dropped on purpose" {
+		t.Errorf("got the answer %q, %v", answer, err)
+	}
 }

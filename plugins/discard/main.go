@@ -32,7 +32,10 @@ var _ sdk.Prober = sink{}
 
 func openSink(context.Context, properties, sdk.Env) (sdk.Sink, error) { return sink{}, nil }
 
-func (sink) Send(context.Context, *sdk.Message) error { return nil }
+func (sink) Send(_ context.Context, m *sdk.Message) error {
+	m.ReportAnswer("", "dropped on purpose")
+	return nil
+}
 
 // Probe returns Absent because discarding a message twice is harmless, so none is ever in doubt.
 func (sink) Probe(context.Context, *sdk.Message) (sdk.Arrival, error) { return sdk.Absent, nil }

@@ -14,6 +14,7 @@ import (
 
 	ftpclient "github.com/jlaffaye/ftp"
 
+	"github.com/fairlead-io/fairlead/internal/contract/answers"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
@@ -179,7 +180,13 @@ func (l *link) isFree(ctx context.Context, name string) error {
 
 // renameTo sends RNTO. Only a refusal proves that the file was not renamed.
 func (l *link) renameTo(ctx context.Context, to string, replace bool) error {
-	err := l.c.run(ctx, func() error { return l.c.expect(ftpclient.StatusRequestedFileActionOK, "RNTO", l.c.absolute(to)) })
+	err := l.c.run(ctx, func() error {
+		text, err := l.c.expectText(ftpclient.StatusRequestedFileActionOK, "RNTO", l.c.absolute(to))
+		if err == nil {
+			answers.Renamed(ctx, to, strconv.Itoa(ftpclient.StatusRequestedFileActionOK)+" "+text)
+		}
+		return err
+	})
 	if err == nil || !isRefusal(err) {
 		return err
 	}
@@ -197,11 +204,17 @@ func (l *link) renameTo(ctx context.Context, to string, replace bool) error {
 
 // expect sends a command and treats any reply code other than want as an error.
 func (s *session) expect(want int, verb, target string) error {
+	_, err := s.expectText(want, verb, target)
+	return err
+}
+
+// expectText is like expect, and returns the text of the reply.
+func (s *session) expectText(want int, verb, target string) (string, error) {
 	code, text, err := s.command("%s %s", verb, target)
 	if err == nil && code != want {
 		err = &textproto.Error{Code: code, Msg: text} // the outcome is unknown
 	}
-	return err
+	return text, err
 }
 
 // RenameSized implements [files.SizedRenamer]. It pipelines SIZE with RNFR.

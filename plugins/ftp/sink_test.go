@@ -41,6 +41,9 @@ func TestMessagesArriveWholeUnderTheirNames(t *testing.T) {
 				if err := k.Send(testContext(t), m); err != nil {
 					t.Errorf("send %q: %v", name, err)
 				}
+				if address, answer := m.Answer(); address != fmt.Sprint("ftp://", s.props["address"]) || !strings.HasPrefix(answer, "250 ") {
+					t.Errorf("%q: reported %q and %q, want the server and its reply to the rename", name, address, answer)
+				}
 			})
 		}
 		wg.Wait()

@@ -87,6 +87,15 @@ func (a *ack) result() result { return result(a.code[1:]) }
 
 func (a *ack) level() string { return a.code[:1] }
 
+// describe returns the ACK as one line for the history.
+func (a *ack) describe() string {
+	text := a.code + " for control ID " + printable(a.controlID)
+	if reason := a.reason(); reason != "" {
+		text += ": " + reason
+	}
+	return text
+}
+
 // reasonFields lists the fields that explain a refusal: MSA-3 and MSA-6, ERR-1 before HL7 2.5, and
 // since then the location, the two codes, the diagnostics and the user message.
 var reasonFields = map[string][]int{"MSA": {3, 6}, "ERR": {1, 2, 3, 5, 7, 8}}

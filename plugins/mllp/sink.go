@@ -134,6 +134,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 		return fmt.Errorf("send to %s: %w", s.props.Address, err)
 	case a == nil:
 		s.env.Note("some messages ask for no ACK in MSH-15 and MSH-16, so their delivery is not confirmed; remove on_close if the receiver acknowledges them anyway")
+		m.ReportAnswer("mllp://"+s.props.Address, "")
 		m.Respond(sdk.Response{Lost: "the message asks for no ACK in MSH-15 and MSH-16", Summary: map[string]string{propACKCode: ""}})
 		return nil
 	}
@@ -145,6 +146,7 @@ func (s *sink) react(m *sdk.Message, a *ack) error {
 	properties := a.header.properties()
 	properties[propACKCode] = a.code
 	m.Respond(sdk.Response{ContentType: contentType, Body: a.raw, Context: properties, Summary: a.summary()})
+	m.ReportAnswer("mllp://"+s.props.Address, a.describe())
 	if a.result() == accepted {
 		return nil
 	}

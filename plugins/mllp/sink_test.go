@@ -33,8 +33,12 @@ func TestReactionToNegativeACK(t *testing.T) {
 		a, err := parseACK([]byte(ackOf(c.code, "1")))
 		check(t, err)
 		s := &sink{props: p, env: sdk.Env{Log: slog.New(slog.DiscardHandler)}}
-		if err := s.react(&sdk.Message{}, a); !c.want(err) {
+		m := &sdk.Message{}
+		if err := s.react(m, a); !c.want(err) {
 			t.Errorf("%s with %q: got %v", c.code, c.settings, err)
+		}
+		if address, answer := m.Answer(); address != "mllp://localhost:2575" || !strings.HasPrefix(answer, c.code+" for control ID 1") {
+			t.Errorf("%s: reported %q and %q", c.code, address, answer)
 		}
 	}
 }

@@ -226,6 +226,7 @@ func (r *rabbit) runIndependent(t *testing.T) {
 		"dead-letters suspended messages":      r.deadLettersWithReason,
 		"retries within the delivery limit":    r.retriesWithoutRequeue,
 		"narrows before the delivery limit":    r.narrowsBeforeTheDeliveryLimit,
+		"reports the confirmation":             r.reportsConfirmation,
 		"waits for room in a full queue":       r.waitsForRoom,
 		"waits for its queue to be created":    r.isMissingAtFirst,
 		"waits for room for dead letters":      r.waitsForDeadLetterRoom,
@@ -390,4 +391,16 @@ func (r *rabbit) sends(t *testing.T, scheme string) {
 			}
 		},
 	})
+}
+
+func (r *rabbit) reportsConfirmation(t *testing.T, scheme string) {
+	broker, queue := scheme+"://"+r.s.Address(0), r.queue(t, nil)
+	s := queuetest.OpenSink(t, map[string]any{"broker": broker, "user": r.s.Info["user"], "password": r.s.Info["password"], "queue": queue})
+	defer s.Close()
+	m := queuetest.Message(queuetest.NewID(t), "x")
+	err := s.Send(t.Context(), m)
+	want := map[string]string{"amqp": "confirmed", "amqp1": "accepted"}[scheme]
+	if address, answer := m.Answer(); err != nil || address != broker+", queue "+queue || answer != want {
+		t.Errorf("reported %q and %q, %v; want the queue and %q", address, answer, err, want)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync/atomic"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -32,6 +33,10 @@ type store struct {
 }
 
 var errNoNextPage = errors.New("the server truncated a listing without naming the next page")
+
+func (s *store) Address() string {
+	return strings.TrimSuffix(s.connection.URL, "/") + "/" + s.connection.Bucket
+}
 
 func (s *store) bucket() *string { return &s.connection.Bucket }
 

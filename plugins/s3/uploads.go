@@ -81,6 +81,9 @@ func (s *store) put(ctx context.Context, w objects.Write, request *s3.PutObjectI
 	if err == nil && o.ETag == nil {
 		return errUnconfirmed
 	}
+	if err == nil {
+		w.Confirm(unquoted(o.ETag), aws.ToString(o.VersionId))
+	}
 	return s.convert(err)
 }
 
@@ -146,6 +149,9 @@ func (s *store) Complete(ctx context.Context, u objects.Upload, w objects.Write,
 	})
 	if err == nil && o.ETag == nil {
 		return errUnconfirmed
+	}
+	if err == nil {
+		w.Confirm(unquoted(o.ETag), aws.ToString(o.VersionId))
 	}
 	return s.convert(err)
 }

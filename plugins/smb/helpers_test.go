@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -63,7 +64,11 @@ func send(t *testing.T, properties map[string]any, contents ...string) {
 	t.Helper()
 	k := newSink(t, properties)
 	for _, content := range contents {
-		check(t, k.Send(t.Context(), message(t, "a", content)))
+		m := message(t, "a", content)
+		check(t, k.Send(t.Context(), m))
+		if address, _ := m.Answer(); address != fmt.Sprint("smb://", properties["address"], "/", properties["share"]) {
+			t.Errorf("reported the address %q", address)
+		}
 	}
 }
 

@@ -27,8 +27,12 @@ func TestEximAcceptsEmails(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			s := newSink(t, c.props)
 			body := strings.Repeat("0123456789\r\n.\r\n", 50_000)
-			if err := s.Send(t.Context(), message(nil, sdk.InlinePart("a.txt", "text/plain", []byte(body)))); err != nil {
+			m := message(nil, sdk.InlinePart("a.txt", "text/plain", []byte(body)))
+			if err := s.Send(t.Context(), m); err != nil {
 				t.Fatal(err)
+			}
+			if address, answer := m.Answer(); address != "smtp://"+server.Address(i)+", to edi@partner.example" || !strings.HasPrefix(answer, "250 OK id=") {
+				t.Errorf("reported %q and %q, want the recipient and Exim's queue ID", address, answer)
 			}
 			mails := waitForMails(t, server.Data, i+1)
 			header, parts := unpack(t, []byte(strings.ReplaceAll(mails[i], "\n", "\r\n")))

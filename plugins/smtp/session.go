@@ -185,13 +185,16 @@ func (se *session) send(l *email) error {
 	}
 	se.conn.SetTimeout(max(acceptTime, se.server.Timeout.D()))
 	defer se.conn.SetTimeout(se.server.Timeout.D())
-	if _, err := data.CloseWithResponse(); err != nil {
+	accepted, err := data.CloseWithResponse()
+	if err != nil {
 		if reply := (*smtp.SMTPError)(nil); !errors.As(err, &reply) {
 			se.broken = true
 			return sdk.Unanswered(fmt.Errorf("the email was transmitted, but the server did not confirm it: %w", err))
 		}
 		return se.failed("send email", err)
 	}
+	// The library accepts only 250, and returns the text after it.
+	l.m.ReportAnswer("smtp://"+l.props.Address+", to "+strings.Join(l.to, ", "), "250 "+se.server.Clean(accepted.StatusText))
 	return nil
 }
 

@@ -47,6 +47,7 @@ func (k *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	if err != nil {
 		return sdk.Unknown, beforeArrival(fmt.Errorf("probe %s: %w", at.Name, err))
 	}
+	m.ReportAnswer(k.Address, "")
 	return arrival, nil
 }
 
@@ -66,6 +67,7 @@ func (k *sink) probeAppended(ctx context.Context, target string, m *sdk.Message)
 				return sdk.Unknown, err
 			}
 		}
+		m.ReportWritten(target)
 		return sdk.Arrived, nil
 	}
 	return sdk.Absent, nil // the next attempt starts over

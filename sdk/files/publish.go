@@ -29,6 +29,8 @@ func (k *sink) Publish(ctx context.Context, m *sdk.Message, receipt string, repe
 		return sdk.Publication{}, err
 	}
 	k.note(m.DeliveryID(), func(r *record) { r.history = history{} }) // another process may have staged it
+	ctx, report := k.collectAnswer(ctx, m)
+	defer report()
 	first := !repeated && !m.Attempted
 	var result sdk.Publication
 	err = k.withReceipt(ctx, s, func(k *sink) (err error) {

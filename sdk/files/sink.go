@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/answers"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -25,6 +26,9 @@ type Port struct {
 	// Server identifies the server, so that ports in one process can serialize writes to the
 	// same file.
 	Server string
+	// Address is the server as the history shows it, such as sftp://files.example.com; see
+	// [sdk.Message.ReportAnswer]. It is empty for a local folder.
+	Address string
 	// SizeIs describes how reliable the sizes reported by the server are.
 	SizeIs sdk.SizeKind
 	// Marker, if set, names a file that must exist in the fixed part of Directory. It guards
@@ -163,6 +167,8 @@ func hasSiblings(m *sdk.Message) bool { return m.DeliveryID() != m.ID }
 // before the rename is requested, so an earlier server failure makes the port wait and does not
 // use up an attempt.
 func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
+	ctx, report := k.collectAnswer(ctx, m)
+	defer report()
 	var s *staged
 	err := k.attempt(ctx, m, func(k *sink, at place) (err error) {
 		if k.Placement.IfExists == ExistsAppend {
@@ -186,6 +192,16 @@ func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
 		k.records.remove(m.DeliveryID())
 	}
 	return err
+}
+
+// collectAnswer returns a function that reports the server, with its reply to the rename that gave
+// the message its final name.
+func (k *sink) collectAnswer(ctx context.Context, m *sdk.Message) (_ context.Context, report func()) {
+	if k.Address == "" {
+		return ctx, func() {}
+	}
+	ctx, renames := answers.CollectRenames(ctx)
+	return ctx, func() { m.ReportAnswer(k.Address, renames.Reply(m.Written())) }
 }
 
 // attempt calls do on one connection, once the message's directories exist.

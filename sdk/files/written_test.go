@@ -15,12 +15,15 @@ func TestFinalPathIsReported(t *testing.T) {
 			p.put(want, "another order")
 			want, onceTaken = "out/"+files.MarkedName("order.xml", m.ID), ""
 		}
-		k := p.open(t, files.Port{Placement: files.Placement{IfExists: ifExists}})
+		k := p.open(t, files.Port{Address: "mem://a", Placement: files.Placement{IfExists: ifExists}})
 		publish := func(receipt string, repeated bool, want string) {
 			t.Helper()
 			m := &sdk.Message{ID: m.ID, Parts: m.Parts}
 			if _, err := k.Publish(t.Context(), m, receipt, repeated); err != nil || m.Written() != want {
 				t.Errorf("%s: got %q, %v, want %q", ifExists, m.Written(), err, want)
+			}
+			if address, _ := m.Answer(); address != "mem://a" {
+				t.Errorf("%s: got the address %q", ifExists, address)
 			}
 		}
 		receipt := mustStage(t, k, m)

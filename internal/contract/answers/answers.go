@@ -1,4 +1,4 @@
-// Package answers limits the address and the answer that an adapter reports for a delivery.
+// Package answers collects and limits the address and the answer that an adapter reports for a delivery.
 package answers
 
 import "strings"

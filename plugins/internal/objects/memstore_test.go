@@ -213,6 +213,8 @@ func (s *memStore) Copy(_ context.Context, from objects.Object, to string) error
 	})
 }
 
+func (*memStore) Address() string { return "mem://bucket" }
+
 func (s *memStore) Put(_ context.Context, w objects.Write, content []byte) error {
 	return s.do("Put", func() error {
 		if s.conflicts(w.Key, w.Replaces) {

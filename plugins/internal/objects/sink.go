@@ -228,7 +228,7 @@ func (k *sink) choose(ctx context.Context, m *sdk.Message, keys []string) (*rece
 		case err != nil:
 			return nil, fmt.Errorf("check %s: %w", key, err)
 		case o.Metadata[deliveryKey] == r.Delivery:
-			r.Key, r.Skipped = key, true
+			r.Key, r.Skipped, r.answer = key, true, answerOf(o.ETag, "")
 			return r, nil
 		case k.IfExists == files.ExistsReplace:
 			latest, _ := k.latest.Get(key)
@@ -244,7 +244,7 @@ func (k *sink) choose(ctx context.Context, m *sdk.Message, keys []string) (*rece
 // describe expands the attributes of a message's object. Its errors are permanent.
 func (k *sink) describe(r *receipt, m *sdk.Message) (w Write, err error) {
 	received, _ := files.IDTime(m.ID) // checked with the name
-	w = Write{Key: r.Key, Replaces: r.Replaces, Metadata: map[string]string{deliveryKey: r.Delivery}}
+	w = Write{Key: r.Key, Replaces: r.Replaces, Metadata: map[string]string{deliveryKey: r.Delivery}, answer: &r.answer}
 	for name, template := range k.Metadata {
 		value, err := template.ExpandText(m, received)
 		if err != nil {
@@ -267,6 +267,7 @@ func (k *sink) describe(r *receipt, m *sdk.Message) (w Write, err error) {
 // report records that a message has arrived.
 func (k *sink) report(r *receipt, m *sdk.Message) {
 	m.ReportWritten(r.Key)
+	m.ReportAnswer(k.store.Address(), r.answer)
 	if r.Replaces != "" {
 		m.ReportReplaced(r.Key)
 	}
@@ -288,6 +289,7 @@ func (k *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 		}
 		if o.Metadata[deliveryKey] == m.DeliveryID() {
 			m.ReportWritten(key)
+			m.ReportAnswer(k.store.Address(), answerOf(o.ETag, ""))
 			return sdk.Arrived, k.explain(outage(k.removeAttempts(ctx, m, keys)))
 		}
 	}

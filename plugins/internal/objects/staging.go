@@ -33,6 +33,9 @@ type receipt struct {
 	Inferable bool `json:"inferable,omitempty"`
 	// Skipped means that there is no upload, because the key has this message or a newer one.
 	Skipped bool `json:"skipped,omitempty"`
+
+	// answer is how the server identified the message's object in this call, or "".
+	answer string
 }
 
 func parseReceipt(text string) (*receipt, error) {
@@ -126,6 +129,7 @@ func (k *sink) inspect(ctx context.Context, r *receipt, batch string) (_ state, 
 	case err != nil && !free:
 		return lost, nil, err
 	case o.Metadata[deliveryKey] == r.Delivery:
+		r.answer = answerOf(o.ETag, "")
 		return published, nil, nil
 	case isDenied(partsErr):
 		return hidden, nil, partsErr

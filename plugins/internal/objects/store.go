@@ -19,6 +19,8 @@ const (
 // Store is a bucket or container. It is safe for concurrent use. Error responses are reported with
 // [ResponseError]. A request that makes an object visible or deletes one is never retried.
 type Store interface {
+	// Address returns the URL of the bucket or container, without credentials.
+	Address() string
 	// List calls each for all objects and directories directly below prefix.
 	List(ctx context.Context, prefix string, each func(Object)) error
 	// ListAll calls each for the objects at any depth below prefix, until it returns false.
@@ -90,6 +92,26 @@ type Write struct {
 	Replaces    string
 	ContentType string
 	Metadata    map[string]string
+
+	answer *string // see Confirm
+}
+
+// Confirm records how the server identified the object that it stored. version may be empty.
+func (w Write) Confirm(etag, version string) {
+	if w.answer != nil {
+		*w.answer = answerOf(etag, version)
+	}
+}
+
+func answerOf(etag, version string) string {
+	var known []string
+	if etag != "" {
+		known = append(known, "ETag "+etag)
+	}
+	if version != "" && version != "null" { // S3's version in a bucket without versioning
+		known = append(known, "version "+version)
+	}
+	return strings.Join(known, ", ")
 }
 
 // Upload identifies an incomplete upload.

@@ -183,6 +183,7 @@ func (s *sender) Close() {
 
 // Publish implements mq.Sender.
 func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
+	original := m
 	m = s.b.fit(m)
 	if err := s.checkEncodable(m); err != nil {
 		return sdk.Permanent(err)
@@ -200,7 +201,10 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 	if err != nil {
 		return err
 	}
-	return s.confirmation(ctx, w, tag)
+	if err = s.confirmation(ctx, w, tag); err == nil {
+		original.Answer = "confirmed"
+	}
+	return err
 }
 
 // Ping implements mq.Pinger. It closes a connection that does not answer, unless the broker is

@@ -170,7 +170,10 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 		}
 		return sdk.Interrupted(fmt.Errorf("message to %q: no confirmation from the broker: %w", s.address, err))
 	}
-	return s.outcome(state, int64(len(m.Body)))
+	if err = s.outcome(state, int64(len(m.Body))); err == nil {
+		m.Answer = "accepted"
+	}
+	return err
 }
 
 // Ping implements mq.Pinger. The protocol has no ping and some brokers allow only one link per

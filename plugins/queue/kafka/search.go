@@ -43,6 +43,7 @@ type query struct {
 	since  time.Time
 	doneCh chan struct{}
 	answer sdk.Arrival
+	place  string
 	err    error
 }
 
@@ -52,9 +53,15 @@ func NewSearch(cfg Config, final bool) *Search {
 	return &Search{broker: newBroker(cfg), topic: cfg.Topic, transactions: cfg.Split != "" && final, token: make(chan struct{}, 1)}
 }
 
-// Find reports whether the topic contains the message with this ID, which was created at made.
-// Concurrent calls share one scan.
+// Find is like Locate, without the place.
 func (s *Search) Find(ctx context.Context, id string, made time.Time) (sdk.Arrival, error) {
+	arrival, _, err := s.Locate(ctx, id, made)
+	return arrival, err
+}
+
+// Locate reports whether the topic contains the message with this ID, which was created at made,
+// and where. Concurrent calls share one scan.
+func (s *Search) Locate(ctx context.Context, id string, made time.Time) (_ sdk.Arrival, place string, _ error) {
 	w := &query{id: id, since: made.Add(-clockSlack), doneCh: make(chan struct{})}
 	s.mu.Lock()
 	s.waiting = append(s.waiting, w)
@@ -71,10 +78,10 @@ func (s *Search) Find(ctx context.Context, id string, made time.Time) (sdk.Arriv
 		}
 	case <-w.doneCh:
 	case <-ctx.Done():
-		return 0, ctx.Err()
+		return 0, "", ctx.Err()
 	}
 	<-w.doneCh
-	return w.answer, w.err
+	return w.answer, w.place, w.err
 }
 
 // find answers all queries with one scan.
@@ -92,8 +99,8 @@ func (s *Search) find(ctx context.Context, all []*query) {
 		for _, h := range r.Headers {
 			if h.Key == headerID {
 				id, _, _ := strings.Cut(string(h.Value), "/") // strip the record number of a split message
-				if w := byID[id]; w != nil {
-					w.answer = sdk.Arrived
+				if w := byID[id]; w != nil && w.answer != sdk.Arrived {
+					w.answer, w.place = sdk.Arrived, describeRecord(r)
 				}
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -220,8 +221,11 @@ func (s *sender) start(m *mq.Message, done func(error)) bool {
 		failed := a
 		failed.partition = r.Partition
 		if isBadRecord(err) && !s.mayBeStored(failed, err) {
-			s.started.run(func() { one.end(s.result(failed, s.resend(r))) })
+			s.started.run(func() { one.end(s.result(failed, s.resend(m, r))) })
 			return
+		}
+		if err == nil {
+			m.Answer = describeRecord(r)
 		}
 		one.end(s.result(failed, err))
 	})
@@ -230,7 +234,7 @@ func (s *sender) start(m *mq.Message, done func(error)) bool {
 
 // resend sends a record in a batch of its own. The broker rejects a whole batch for one bad record,
 // and the client rejects a record above its default limit if the topic's limit is unknown.
-func (s *sender) resend(r *kgo.Record) error {
+func (s *sender) resend(m *mq.Message, r *kgo.Record) error {
 	s.singleMu.Lock()
 	defer s.singleMu.Unlock()
 	doneCh := make(chan error, 1)
@@ -238,10 +242,22 @@ func (s *sender) resend(r *kgo.Record) error {
 	s.single.Produce(s.life, again, func(_ *kgo.Record, err error) { doneCh <- err })
 	select {
 	case err := <-doneCh:
+		if err == nil {
+			m.Answer = describeRecord(again)
+		}
 		return err
 	case <-s.life.Done():
 		return errAbandoned
 	}
+}
+
+// describeRecord returns the place of a stored record for the history.
+func describeRecord(r *kgo.Record) string {
+	place := "partition " + strconv.Itoa(int(r.Partition))
+	if r.Offset < 0 { // the broker recognized a repeat, and no longer knows the offset
+		return place
+	}
+	return place + ", offset " + strconv.FormatInt(r.Offset, 10)
 }
 
 // attempt is a send, with the monitor's counters at its start.

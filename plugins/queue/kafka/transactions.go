@@ -36,6 +36,8 @@ type queuedMessage struct {
 	*splitMessage
 	size int
 	done func(error)
+	// place is that of the first record, once the broker has confirmed it.
+	place string
 }
 
 var _ mq.AsyncSender = (*splitter)(nil)
@@ -83,7 +85,13 @@ func (t *splitter) add(m *mq.Message, done func(error)) error {
 	if err := t.paused(); err != nil {
 		return err
 	}
-	b := &queuedMessage{splitMessage: split(m, t.topic, t.separator), size: len(m.Body), done: done}
+	b := &queuedMessage{splitMessage: split(m, t.topic, t.separator), size: len(m.Body)}
+	b.done = func(err error) {
+		if err == nil {
+			m.Answer = "committed; first record at " + b.place
+		}
+		done(err)
+	}
 	if err := b.check(t.sender.Largest()); err != nil {
 		return err
 	}
@@ -222,8 +230,13 @@ func (t *splitter) produceAll(ctx context.Context, all []*queuedMessage) error {
 		}
 	}
 	for _, b := range all {
+		promise := func(r *kgo.Record, err error) {
+			b.place = describeRecord(r)
+			answered(r, err)
+		}
 		for r := range b.records() {
-			t.c.Produce(ctx, r, answered)
+			t.c.Produce(ctx, r, promise)
+			promise = answered
 		}
 	}
 	select {

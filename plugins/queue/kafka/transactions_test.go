@@ -83,6 +83,9 @@ func TestSplitSendsSeveralRecords(t *testing.T) {
 	if valuesOf(got) != "a|b||c" {
 		t.Fatalf("the topic has %q", valuesOf(got))
 	}
+	if _, answer := m.Answer(); answer != fmt.Sprintf("committed; first record at partition %d, offset %d", got[0].Partition, got[0].Offset) {
+		t.Errorf("reported %q, want the place of the first record", answer)
+	}
 	for i, r := range got {
 		headers := map[string]string{}
 		for _, h := range r.Headers {
@@ -226,8 +229,13 @@ func TestKafkaProbe(t *testing.T) {
 			if err := s.Send(t.Context(), sent); err != nil {
 				t.Fatal(err)
 			}
+			address, confirmed := sent.Answer()
+			sent.ReportAnswer("", "")
 			if got := probe(t, k, c.epoch, c.more, sent); got != sdk.Arrived {
 				t.Errorf("a message that was sent: %v", got)
+			}
+			if _, found := sent.Answer(); !strings.HasSuffix(address, ", topic orders") || found == "" || !strings.HasSuffix(confirmed, found) {
+				t.Errorf("the send reported %q and %q, and the probe %q; want the same place", address, confirmed, found)
 			}
 			if got := probe(t, k, c.epoch, c.more, other); got != c.absent {
 				t.Errorf("a message that was not sent: %v, want %v", got, c.absent)

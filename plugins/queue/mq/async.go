@@ -28,5 +28,13 @@ func (s *Sink) Start(_ context.Context, m *sdk.Message, done func(error)) (start
 	if err == nil {
 		err = s.addBody(out, m.Body(), to)
 	}
-	return err == nil && to.Start(out, done) // the fallback to Send reports the error
+	if err != nil {
+		return false // the fallback to Send reports the error
+	}
+	return to.Start(out, func(err error) {
+		if err == nil {
+			s.Report(m, out.Answer)
+		}
+		done(err)
+	})
 }

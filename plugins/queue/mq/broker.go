@@ -149,6 +149,9 @@ type Message struct {
 	// Held is canceled if the broker reassigns the message to another consumer while the
 	// connection is up. It is nil if that cannot happen.
 	Held context.Context
+	// Answer is the broker's confirmation of an outgoing message, for the history. The driver sets it
+	// before it reports success.
+	Answer string
 	// Raw is private to the driver.
 	Raw any
 

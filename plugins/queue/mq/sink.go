@@ -16,6 +16,8 @@ import (
 // SinkConfig configures a Sink.
 type SinkConfig struct {
 	To Target
+	// Address is the broker and the target, for the history.
+	Address string
 	// Takes reports whether a context property is sent as a header.
 	Takes func(name string) bool
 	// Group returns the session ID for a message. If nil, the ID comes from the message's context.
@@ -64,8 +66,14 @@ func (s *Sink) Send(ctx context.Context, m *sdk.Message) error {
 	if err := s.addBody(out, m.Body(), to); err != nil {
 		return err
 	}
-	return s.out.publish(ctx, out)
+	if err = s.out.publish(ctx, out); err == nil {
+		s.Report(m, out.Answer)
+	}
+	return err
 }
+
+// Report records the sink's address and the broker's answer for a message that has arrived.
+func (s *Sink) Report(m *sdk.Message, answer string) { m.ReportAnswer(s.cfg.Address, answer) }
 
 // withoutBody builds the outgoing message's properties and headers.
 func (s *Sink) withoutBody(m *sdk.Message) (*Message, error) {

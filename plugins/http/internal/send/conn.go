@@ -118,8 +118,10 @@ func (c *conn) close() {
 // response is a server's answer, with the start of its body.
 type response struct {
 	status int
-	header http.Header
-	body   []byte
+	// statusLine is the code with the server's reason phrase.
+	statusLine string
+	header     http.Header
+	body       []byte
 	// incomplete is the reason why body is not the whole body, or "".
 	incomplete string
 	// spooled is the whole body if that exceeds the limit, or nil.
@@ -165,9 +167,9 @@ func (c *conn) roundTrip(ctx context.Context, r *request, authorization string, 
 	defer resp.Body.Close()
 	if resp.StatusCode == http.StatusSwitchingProtocols { // the body would be the connection itself
 		c.close()
-		return &response{status: resp.StatusCode, header: resp.Header}, nil
+		return &response{status: resp.StatusCode, statusLine: resp.Status, header: resp.Header}, nil
 	}
-	answer := &response{status: resp.StatusCode, header: resp.Header, forwarded: c.forwarded}
+	answer := &response{status: resp.StatusCode, statusLine: resp.Status, header: resp.Header, forwarded: c.forwarded}
 	content := decodeBody(resp)
 	if r.download != nil && hasContent(resp.StatusCode) {
 		content.onRead = func() { watchdog.Reset(timeout) }

@@ -18,6 +18,14 @@ const (
 
 // secretsOf returns the configured values that a server might echo and that errors must not show.
 func secretsOf(p properties, b *builder) []string {
+	secrets := secretsOutsidePath(p, b)
+	for _, literal := range b.target.rest.Literals() {
+		secrets = append(secrets, longWords(literal)...)
+	}
+	return secrets
+}
+
+func secretsOutsidePath(p properties, b *builder) []string {
 	secrets := []string{p.Password.Reveal(), p.Token.Reveal(), p.ClientSecret.Reveal()}
 	if p.Auth == authBasic {
 		secrets = append(secrets, p.basicCredentials())
@@ -35,9 +43,6 @@ func secretsOf(p properties, b *builder) []string {
 				}
 			}
 		}
-	}
-	for _, literal := range b.target.rest.Literals() {
-		secrets = append(secrets, longWords(literal)...)
 	}
 	for name, value := range b.headers {
 		for _, literal := range value.Literals() {

@@ -37,6 +37,8 @@ type sink struct {
 	builder *builder
 	pool    *pool
 	secrets []string
+	// reported masks the configured secrets in the address and the answer.
+	reported *strings.Replacer
 	// ntlmScheme is the name under which the server accepts NTLM.
 	ntlmScheme atomic.Pointer[string]
 }
@@ -58,7 +60,7 @@ func open(ctx context.Context, p properties, _ sdk.Env) (sdk.Sink, error) {
 	p.Tokens.ClientAuth = p.ClientAuth
 	p.UseHTTPDialer(dialer)
 	s := &sink{
-		props: p, builder: b, secrets: secretsOf(p, b),
+		props: p, builder: b, secrets: secretsOf(p, b), reported: reportMask(p, b),
 		pool: &pool{target: b.target, dialer: dialer, maxIdle: maxIdle},
 	}
 	s.ntlmScheme.Store(new("NTLM"))
@@ -77,6 +79,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 	if r.checksBody {
 		r.limit = sdk.MaxResponseBytes
 	}
+	requested := r.url
 	resp, err := s.follow(ctx, r)
 	if err != nil {
 		return s.describe(err, r.secrets...)
@@ -103,6 +106,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 		}
 		return s.failure(o, r, resp, f)
 	}
+	s.report(m, r, resp, r.url != requested)
 	return nil
 }
 

@@ -132,8 +132,8 @@ func (q *amqpDriver) openSink(ctx context.Context, p sendProperties, env sdk.Env
 		return nil, err
 	}
 	cfg := mq.SinkConfig{
-		To:    mq.Target{Queue: p.Queue, Exchange: p.Exchange, RoutingKey: p.RoutingKey},
-		Takes: p.selected().includes, Timeout: p.Timeout.D(),
+		To:      mq.Target{Queue: p.Queue, Exchange: p.Exchange, RoutingKey: p.RoutingKey},
+		Address: p.address(), Takes: p.selected().includes, Timeout: p.Timeout.D(),
 	}
 	if p.GroupID.String() != "" {
 		cfg.Group = func(m *sdk.Message) (string, error) {

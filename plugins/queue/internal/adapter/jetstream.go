@@ -54,7 +54,7 @@ func (jetStream) openSink(ctx context.Context, p sendProperties, env sdk.Env) (s
 	cfg.Warn = func(text string) { env.WarnAbout("stream", text) }
 	b := natsjs.New(ctx, cfg, env)
 	b.MonitorLosses()
-	sink := mq.SinkConfig{To: mq.Target{Queue: p.Subject}, Takes: p.selected().includes, Timeout: p.Timeout.D()}
+	sink := mq.SinkConfig{To: mq.Target{Queue: p.Subject}, Address: p.address(), Takes: p.selected().includes, Timeout: p.Timeout.D()}
 	return &streamSink{mq.NewSink(b, sink), b}, nil
 }
 
@@ -75,7 +75,9 @@ func (s *streamSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, er
 	if !ok {
 		return sdk.Unknown, nil
 	}
-	return s.broker.Find(ctx, m.DeliveryID(), made)
+	arrival, place, err := s.broker.Find(ctx, m.DeliveryID(), made)
+	s.Report(m, place)
+	return arrival, err
 }
 
 // minDuplicateWindow is the smallest window that the broker accepts.

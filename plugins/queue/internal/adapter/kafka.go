@@ -88,7 +88,7 @@ func (k kafkaDriver) openSink(ctx context.Context, p sendProperties, env sdk.Env
 		return nil, err
 	}
 	cfg.Compression = p.Compression
-	sink := mq.SinkConfig{To: mq.Target{Queue: p.Topic}, Takes: p.selected().includes, Timeout: p.Timeout.D()}
+	sink := mq.SinkConfig{To: mq.Target{Queue: p.Topic}, Address: p.address(), Takes: p.selected().includes, Timeout: p.Timeout.D()}
 	if p.Split != nil {
 		cfg.Split, cfg.Transactions, sink.Most = p.Split.Separator, transactionalID(env), kafka.MaxSplit
 	}
@@ -117,11 +117,12 @@ func (s *topicSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, err
 	if err := s.Connect(ctx); err != nil {
 		return 0, err
 	}
-	arrival, err := s.search.Find(ctx, m.DeliveryID(), made)
+	arrival, place, err := s.search.Locate(ctx, m.DeliveryID(), made)
 	// The search goes by timestamp, and a forwarded record may have kept an earlier one.
 	kept, _ := time.Parse(time.RFC3339Nano, m.Context["queue.timestamp"])
 	if err == nil && arrival != sdk.Arrived && s.keepsTimestamps && kept.Before(made) && kept.UnixMilli() >= 0 {
-		return s.search.Find(ctx, m.DeliveryID(), kept)
+		arrival, place, err = s.search.Locate(ctx, m.DeliveryID(), kept)
 	}
+	s.Report(m, place)
 	return arrival, err
 }

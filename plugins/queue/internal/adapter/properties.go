@@ -248,3 +248,20 @@ func checkSubject(property, subject string, wildcards bool) error {
 	}
 	return nil
 }
+
+// address names the broker and the target for the history. Validation keeps credentials out of both.
+func (p *sendProperties) address() string {
+	address := p.Broker
+	if address == protocol.EmbeddedQueue {
+		address = "embedded queue"
+	}
+	for _, part := range [][2]string{
+		{"virtual host", p.VirtualHost}, {"subject", p.Subject}, {"topic", p.Topic},
+		{"queue", p.Queue}, {"exchange", p.Exchange}, {"routing key", p.RoutingKey},
+	} {
+		if part[1] != "" {
+			address += ", " + part[0] + " " + part[1]
+		}
+	}
+	return address
+}

@@ -33,7 +33,7 @@ func TestStreamWithoutLeaderIsAnOutage(t *testing.T) {
 	if err := (&sender{b: b, c: c}).Ping(t.Context()); err == nil {
 		t.Error("Ping succeeded, so an unconfirmed message would lose an attempt")
 	}
-	if arrival, err := b.Find(t.Context(), "order-1", time.Now()); !sdk.IsDisconnected(err) {
+	if arrival, _, err := b.Find(t.Context(), "order-1", time.Now()); !sdk.IsDisconnected(err) {
 		t.Errorf("Find returned %v, %v, want a Disconnected error", arrival, err)
 	}
 }

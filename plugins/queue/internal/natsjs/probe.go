@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -21,7 +22,7 @@ const (
 	scanIdle = 30 * time.Second
 )
 
-// Find reports whether the message with this ID, which was created at made, is in the stream.
+// Find reports whether the message with this ID, which was created at made, is in the stream, and where.
 //
 // If the ID is younger than half the duplicate window and the stream has removed nothing since,
 // a resend cannot create a duplicate. The broker remembers the ID, and after a restart it
@@ -31,42 +32,42 @@ const (
 // Otherwise Find scans the stream's headers from the ID's timestamp. A match proves arrival. No
 // match proves absence only if nothing has been removed since, whether by limits, by consumers
 // (retention other than limits) or manually. In all other cases the result is Unknown.
-func (b *Broker) Find(ctx context.Context, id string, made time.Time) (sdk.Arrival, error) {
+func (b *Broker) Find(ctx context.Context, id string, made time.Time) (_ sdk.Arrival, place string, _ error) {
 	c, stream, err := b.lookUp(ctx, b.cfg.Stream)
 	if err != nil {
-		return 0, err
+		return 0, "", err
 	}
 	info := stream.CachedInfo()
 	if retained(info, made) {
 		if withinWindow(info, made) || nothingSince(info, made) {
-			return sdk.Absent, nil
+			return sdk.Absent, "", nil
 		}
 	}
 	if info.Config.Retention != jetstream.LimitsPolicy {
 		// With this retention policy, the scan would count as a consumer.
-		return sdk.Unknown, nil
+		return sdk.Unknown, "", nil
 	}
-	found, err := b.search(ctx, c, info, id, made)
+	sequence, err := b.search(ctx, c, info, id, made)
 	switch {
 	case ctx.Err() != nil:
-		return 0, ctx.Err()
+		return 0, "", ctx.Err()
 	case errors.Is(err, context.DeadlineExceeded):
 		b.env.Log.Warn("timed out searching the stream for a message", "stream", b.cfg.Stream, "id", id, "limit", scanTimeout)
-		return sdk.Unknown, nil
+		return sdk.Unknown, "", nil
 	case err != nil:
-		return 0, sdk.Disconnected(fmt.Errorf("search stream %q: %w", b.cfg.Stream, err))
-	case found:
-		return sdk.Arrived, nil
+		return 0, "", sdk.Disconnected(fmt.Errorf("search stream %q: %w", b.cfg.Stream, err))
+	case sequence > 0:
+		return sdk.Arrived, placeOf(b.cfg.Stream, strconv.FormatUint(sequence, 10)), nil
 	}
 	// Check again after the search, because the message may have been removed during the search.
 	after, err := freshInfo(ctx, stream, b.cfg.Timeout)
 	if err != nil {
-		return 0, sdk.Disconnected(streamError(b.cfg.Stream, err))
+		return 0, "", sdk.Disconnected(streamError(b.cfg.Stream, err))
 	}
 	if after.Created.Equal(info.Created) && retained(after, made) {
-		return sdk.Absent, nil
+		return sdk.Absent, "", nil
 	}
-	return sdk.Unknown, nil
+	return sdk.Unknown, "", nil
 }
 
 func freshInfo(ctx context.Context, stream jetstream.Stream, timeout time.Duration) (*jetstream.StreamInfo, error) {
@@ -152,12 +153,12 @@ func (b *Broker) scan(ctx context.Context, c *conn, info *jetstream.StreamInfo, 
 		if err != nil {
 			return err
 		}
-		if batch.markFound(msg.Headers().Get(jetstream.MsgIDHeader)) {
-			return nil
-		}
 		meta, err := msg.Metadata()
 		if err != nil {
 			return err
+		}
+		if batch.markFound(msg.Headers().Get(jetstream.MsgIDHeader), meta.Sequence.Stream) {
+			return nil
 		}
 		if meta.NumPending == 0 || meta.Sequence.Stream >= batch.last {
 			return nil

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -80,3 +81,23 @@ func isPlainAck(answer []byte) bool {
 	return ok && len(rest) > 0 && rest[0] != '"' && bytes.HasSuffix(rest, []byte("}")) &&
 		bytes.Contains(rest, []byte(`,"seq":`)) && !bytes.Contains(rest, []byte(`"error"`))
 }
+
+// describeAck returns a stream's confirmation for the history. Like isPlainAck, it avoids decoding
+// the usual reply.
+func describeAck(answer []byte) string {
+	stream, rest, _ := bytes.Cut(bytes.TrimPrefix(answer, []byte(`{"stream":"`)), []byte(`","seq":`))
+	if string(bytes.TrimLeft(rest, "0123456789")) == "}" && !bytes.ContainsAny(stream, `"\`) {
+		return placeOf(string(stream), string(rest[:len(rest)-1]))
+	}
+	var ack jetstream.PubAck
+	if json.Unmarshal(answer, &ack) != nil {
+		return ""
+	}
+	place := placeOf(ack.Stream, strconv.FormatUint(ack.Sequence, 10))
+	if ack.Duplicate {
+		place += ", duplicate"
+	}
+	return place
+}
+
+func placeOf(stream, sequence string) string { return "stream " + stream + ", sequence " + sequence }

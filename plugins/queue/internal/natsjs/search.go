@@ -18,7 +18,7 @@ type searches struct {
 
 // searchBatch is the searches of one scan. Only the scan uses it between its start and done.
 type searchBatch struct {
-	found   map[string]bool // by wanted ID
+	found   map[string]uint64 // the sequence of each wanted ID, or 0
 	missing int
 	oldest  time.Time
 	last    uint64 // the stream's last sequence when the latest search began
@@ -28,9 +28,9 @@ type searchBatch struct {
 }
 
 // markFound notes a message in the stream, and reports whether all wanted ones have been found.
-func (s *searchBatch) markFound(id string) bool {
-	if found, wanted := s.found[id]; wanted && !found {
-		s.found[id] = true
+func (s *searchBatch) markFound(id string, sequence uint64) bool {
+	if found, wanted := s.found[id]; wanted && found == 0 {
+		s.found[id] = sequence
 		s.missing--
 	}
 	return s.missing == 0
@@ -41,13 +41,13 @@ func (s *searches) join(id string, made time.Time, last uint64) *searchBatch {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.next == nil {
-		s.next = &searchBatch{found: map[string]bool{}, oldest: made, done: make(chan struct{})}
+		s.next = &searchBatch{found: map[string]uint64{}, oldest: made, done: make(chan struct{})}
 	}
 	b := s.next
 	if made.Before(b.oldest) {
 		b.oldest = made
 	}
-	b.found[id], b.last = false, max(b.last, last)
+	b.found[id], b.last = 0, max(b.last, last)
 	b.missing = len(b.found)
 	return b
 }
@@ -83,14 +83,14 @@ func (s *searches) await(ctx context.Context, b *searchBatch, scan func() error)
 	}
 }
 
-// search reports whether the stream has a message that was created at made or later.
-func (b *Broker) search(ctx context.Context, c *conn, info *jetstream.StreamInfo, id string, made time.Time) (bool, error) {
+// search returns the sequence of a message that was created at made or later, or 0.
+func (b *Broker) search(ctx context.Context, c *conn, info *jetstream.StreamInfo, id string, made time.Time) (uint64, error) {
 	batch := b.searches.join(id, made, info.State.LastSeq)
 	if err := b.searches.await(ctx, batch, func() error { return b.scan(ctx, c, info, batch) }); err != nil {
-		return false, err
+		return 0, err
 	}
-	if batch.found[id] {
-		return true, nil
+	if sequence := batch.found[id]; sequence > 0 {
+		return sequence, nil
 	}
-	return false, batch.err
+	return 0, batch.err
 }

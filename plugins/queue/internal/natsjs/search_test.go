@@ -23,11 +23,11 @@ func TestConcurrentSearchesShareScans(t *testing.T) {
 					scans++
 					<-release
 					for even := 0; even < 50; even += 2 {
-						b.markFound(fmt.Sprint(even))
+						b.markFound(fmt.Sprint(even), 1)
 					}
 					return nil
 				})
-				if err != nil || b.found[id] != (i%2 == 0) {
+				if err != nil || (b.found[id] > 0) != (i%2 == 0) {
 					t.Errorf("message %s: found %v, error %v", id, b.found[id], err)
 				}
 			})

@@ -92,7 +92,8 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 		return sdk.Unreached(fmt.Errorf("%w; reconnecting", errLost))
 	}
 	began := time.Now()
-	return s.result(s.c.publish(ctx, withBody(m)), began)
+	answer, err := s.c.store(ctx, withBody(m), false)
+	return s.result(m, answer, confirmation(answer, err), began)
 }
 
 // Start implements mq.AsyncSender. It returns false unless the connection is up and the stream was
@@ -104,13 +105,14 @@ func (s *sender) Start(m *mq.Message, done func(error)) (started bool) {
 	began := time.Now()
 	s.c.mux.Load().start(withBody(m), s.b.cfg.Timeout, func(answer *nats.Msg, err error) {
 		if err = confirmation(answer, err); !s.c.elections.canRetry(err, began) {
-			done(s.result(err, began))
+			done(s.result(m, answer, err, began))
 			return
 		}
 		go func() { // the caller waits for done
 			ctx, cancel := context.WithDeadline(context.Background(), began.Add(s.b.cfg.Timeout))
 			defer cancel()
-			done(s.result(confirmation(s.c.store(ctx, &m.Raw.(*outgoing).msg, mayBeStored(err))), began))
+			answer, err := s.c.store(ctx, &m.Raw.(*outgoing).msg, mayBeStored(err))
+			done(s.result(m, answer, confirmation(answer, err), began))
 		}()
 	})
 	return true
@@ -147,8 +149,9 @@ func withBody(m *mq.Message) *nats.Msg {
 
 // result classifies the outcome of a publish. A permission error does not name its message, so it
 // counts only for messages that the stream has not confirmed by the timeout.
-func (s *sender) result(err error, began time.Time) error {
+func (s *sender) result(m *mq.Message, answer *nats.Msg, err error, began time.Time) error {
 	if err == nil {
+		m.Answer = describeAck(answer.Data)
 		return nil
 	}
 	if subject := s.b.cfg.Subject; errors.Is(err, context.DeadlineExceeded) && s.c.deniedSince(subject, began) {

@@ -3,6 +3,7 @@ package natsjs
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -55,11 +56,15 @@ func TestSendCachesStreamCheck(t *testing.T) {
 				}
 			}
 			doneCh := make(chan error, 1)
-			if !sink.Start(t.Context(), message("last", "x"), func(err error) { doneCh <- err }) {
+			last := message("last", "x")
+			if !sink.Start(t.Context(), last, func(err error) { doneCh <- err }) {
 				t.Fatal("the asynchronous send was declined")
 			}
 			if err := errors.Join(await.Receive(t, "the result of the send", doneCh), s.nc.Flush()); err != nil {
 				t.Fatal(err)
+			}
+			if _, answer := last.Answer(); !strings.Contains(answer, ", sequence ") {
+				t.Errorf("the asynchronous send reported %q", answer)
 			}
 			if n, _, err := questions.Pending(); n != 0 || err != nil {
 				t.Errorf("%d API requests for 21 messages, %v", n, err)

@@ -83,7 +83,11 @@ func TestProbeOldMessageScansStream(t *testing.T) {
 		b.Put(t, "orders.in", fmt.Sprint(i))
 	}
 	b.Put(t, "orders.other", "the last one, which the search does not see")
+	there.ReportAnswer("", "")
 	probe(t, s, there, sdk.Arrived)
+	if _, answer := there.Answer(); answer != "stream ORDERS, sequence 2" {
+		t.Errorf("the probe reported %q", answer)
+	}
 	probe(t, s, not, sdk.Absent)
 
 	stream, err := b.JS.Stream(t.Context(), "ORDERS")

@@ -51,9 +51,12 @@ func TestResendIsDeduplicatedAcrossBrokerRestart(t *testing.T) {
 	b.Stream(t, jetstream.StreamConfig{Storage: jetstream.FileStorage})
 	s := queuetest.NewStreamSink(t, b.Server.URL(), nil)
 	m := queuetest.Message(queuetest.NewID(t), "once")
-	for range 2 {
+	for _, want := range []string{"stream ORDERS, sequence 1", "stream ORDERS, sequence 1, duplicate"} {
 		if err := s.Send(t.Context(), m); err != nil {
 			t.Fatal(err)
+		}
+		if address, answer := m.Answer(); address != b.Server.URL()+", subject orders.in" || answer != want {
+			t.Errorf("reported %q and %q, want %q", address, answer, want)
 		}
 	}
 	b.Stop()

@@ -3,6 +3,7 @@ package queuetest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"strings"
 	"sync"
@@ -40,8 +41,12 @@ func RoundTrip(t *testing.T, port, location map[string]any) {
 		id := NewID(t)
 		body := id + strings.Repeat("ü", size/2)
 		pending[body] = true
-		if err := s.Send(t.Context(), Message(id, body)); err != nil {
+		m := Message(id, body)
+		if err := s.Send(t.Context(), m); err != nil {
 			t.Fatal(err)
+		}
+		if address, answer := m.Answer(); !strings.HasPrefix(address, fmt.Sprint(port["broker"], ", ")) || answer == "" {
+			t.Errorf("reported %q and %q, want the broker, the target and a confirmation", address, answer)
 		}
 	}
 	for _, size := range []int{0, 1000, 100_000} {

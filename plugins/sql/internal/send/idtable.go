@@ -33,6 +33,8 @@ type idTable struct {
 type record struct {
 	outcome  string
 	response []byte
+	// answer is for the history, and is not stored in the table.
+	answer string
 }
 
 func newIDTable(db *database.DB, name string) (*idTable, error) {

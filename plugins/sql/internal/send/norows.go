@@ -38,7 +38,7 @@ func countable(words []string) bool {
 }
 
 // changeRows runs the statement once, and fails unless it matches a row.
-func (s *sink) changeRows(ctx context.Context, tx *sql.Tx, query string, args []any) (sets []database.Set, err error) {
+func (s *sink) changeRows(ctx context.Context, tx *sql.Tx, query string, args []any, results *resultSets) (sets []database.Set, err error) {
 	var count int64
 	if s.plan.returning { // drivers report either rows or a count
 		if sets, err = s.db.Read(ctx, tx, query, args, maxResultBytes); len(sets) > 0 {
@@ -50,6 +50,7 @@ func (s *sink) changeRows(ctx context.Context, tx *sql.Tx, query string, args []
 	if err == nil && count == 0 {
 		err = errNoRows
 	}
+	results.count(count)
 	return sets, err
 }
 

@@ -27,6 +27,9 @@ type resultSets struct {
 	size int
 	// separate keeps sets with the same columns apart.
 	separate bool
+	// affected is the number of changed rows, if counted is set.
+	affected int64
+	counted  bool
 }
 
 // add appends the result of [database.DB.Read]. Consecutive sets with the same columns become one.

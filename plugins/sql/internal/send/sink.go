@@ -31,6 +31,11 @@ type sink struct {
 	allNames []string
 	// callsProcedure means that the statement could end the transaction. PostgreSQL prevents that.
 	callsProcedure bool
+	// countsRows means that the driver reports the rows that the statement changes. That of SQL Server
+	// includes triggers, and sees none under SET NOCOUNT ON.
+	countsRows bool
+	// address is the database and the statement, for the history.
+	address string
 
 	// server is nil until the checks have passed, and again after the server was unavailable.
 	server atomic.Pointer[serverLimits]
@@ -53,6 +58,8 @@ func open(ctx context.Context, p Properties, env sdk.Env) (sdk.Sink, error) {
 	if s.db, err = database.Open(ctx, p.Connection, max(env.MaxInFlight, 1)); err != nil {
 		return nil, err
 	}
+	s.countsRows = p.Driver != database.SQLServer && countable(outerWords(plan.statement))
+	s.address = s.db.Connection.Target() + ", " + plan.describeStatement()
 	s.db.WatchZone(func(text string) { env.WarnAbout("zone", text) }, plan.statement)
 	if p.IDTable != noIDTable {
 		if s.ids, err = newIDTable(s.db, p.IDTable); err != nil {
@@ -95,6 +102,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 		}
 		return s.mark("write the message", err)
 	}
+	m.ReportAnswer(s.address, result.answer)
 	s.respond(m, result)
 	return nil
 }
@@ -205,25 +213,32 @@ func (s *sink) execute(ctx context.Context, tx *sql.Tx, m *sdk.Message, limits *
 		return s.db.CheckWarnings(ctx, tx, s.plan.statement, args)
 	})
 	if err != nil || !m.WantsResponse() {
-		return record{outcome: outcomeDone}, err
+		return record{outcome: outcomeDone, answer: results.answer()}, err
 	}
-	return results.encode(s.format)
+	r, err := results.encode(s.format)
+	r.answer = results.answer()
+	return r, err
 }
 
 // runRow runs the statement once, and adds its result to results if the message needs a response.
 func (s *sink) runRow(ctx context.Context, tx *sql.Tx, m *sdk.Message, query string, args []any, results *resultSets) error {
 	switch {
 	case s.plan.needsRows && m.WantsResponse():
-		return results.add(s.changeRows(ctx, tx, query, args))
+		return results.add(s.changeRows(ctx, tx, query, args, results))
 	case s.plan.needsRows:
-		_, err := s.changeRows(ctx, tx, query, args)
+		_, err := s.changeRows(ctx, tx, query, args, results)
 		return err
 	case m.IsLookup() && !s.plan.allowsNoRows:
 		return results.add(s.lookUp(ctx, tx, query, args))
 	case m.WantsResponse():
 		return results.add(s.db.Read(ctx, tx, query, args, maxResultBytes))
 	}
-	_, err := tx.ExecContext(ctx, query, args...)
+	result, err := tx.ExecContext(ctx, query, args...)
+	if err == nil && s.countsRows {
+		if n, unsupported := result.RowsAffected(); unsupported == nil {
+			results.count(n)
+		}
+	}
 	return err
 }
 
@@ -238,6 +253,7 @@ func (s *sink) repeat(ctx context.Context, m *sdk.Message, ports []string) error
 		return fmt.Errorf("the procedure rolled back, or committed on its own and then failed or was interrupted, so message %s may be partly written in %s; "+
 			"check its data, then discard the message, or delete its row from %s and resume it (the row has message_id %s)", m.ID, s.db.Connection.Target(), s.ids.name, m.DeliveryID())
 	}
+	m.ReportAnswer(s.address, s.ids.answer())
 	s.respond(m, r)
 	return nil
 }
@@ -273,6 +289,7 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	case err != nil, r.outcome == outcomeStarted:
 		return sdk.Unknown, err
 	case r.outcome == outcomeDone:
+		m.ReportAnswer(s.address, s.ids.answer())
 		return sdk.Arrived, nil
 	}
 	return sdk.Repeatable, nil // only a repeated send can return the stored response
