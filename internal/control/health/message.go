@@ -15,6 +15,7 @@ import (
 type Reason struct {
 	// Level is the worst of the state and the causes.
 	Level Level
+	// State is the outcome, or the state while there is none.
 	State string
 	// Causes has the worst first. It is empty if there is nothing to explain.
 	Causes []Cause
@@ -31,7 +32,7 @@ type Cause struct {
 
 // ReasonOf returns a message's reason, with times in the zone of now.
 func ReasonOf(m *apitypes.Message, now time.Time) Reason {
-	state := OfState(m.State)
+	state := OfMessage(m)
 	r := Reason{Level: state.Level, State: state.Text}
 	byPort := func(a, b apitypes.Wait) int { return cmp.Compare(a.Port, b.Port) }
 	for _, w := range slices.SortedFunc(slices.Values(m.Waits), byPort) {

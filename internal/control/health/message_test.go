@@ -29,8 +29,8 @@ func TestWaitWording(t *testing.T) {
 
 func TestBusyPortIsNotAWarning(t *testing.T) {
 	m := &apitypes.Message{State: "in-flight", Waits: []apitypes.Wait{{Port: "archive", Cause: apitypes.WaitBusy}}}
-	if got := ReasonOf(m, time.Now()).Level; got != OK {
-		t.Errorf("at a busy port: got %s, want ok", got)
+	if got := ReasonOf(m, time.Now()).Level; got != Off {
+		t.Errorf("at a busy port: got %s, want off", got)
 	}
 	m.Waits = append(m.Waits, apitypes.Wait{Port: "erp", Cause: apitypes.WaitDown})
 	if got := ReasonOf(m, time.Now()).Level; got != Warning {
@@ -44,7 +44,7 @@ func TestBusyPortIsNotAWarning(t *testing.T) {
 func TestReasonCoversFailuresAndNotices(t *testing.T) {
 	twice := apitypes.Notice{Kind: apitypes.NoticePossibleDuplicate, Port: "erp"}
 	for want, m := range map[Health]apitypes.Message{
-		{OK, ""}:                               {State: "settled"},
+		{OK, ""}:                               {State: "settled", Outcome: apitypes.OutcomeDelivered},
 		{Warning, "possible-duplicate at erp"}: {State: "settled", Notices: []apitypes.Notice{twice, twice}},
 		{Critical, "error: no; possible-duplicate at erp"}: {State: "suspended", Reason: `"{\"error\":\"no\"}"`, Notices: []apitypes.Notice{twice}},
 	} {
@@ -61,6 +61,23 @@ func TestLaterBatchIsNotCalledANewerVersion(t *testing.T) {
 		m := &apitypes.Message{Overtaken: true, Context: map[string]string{"batch.id": id}}
 		if got := ReasonOf(m, time.Now()).Summary(); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestOnlyDeliveredIsGreen(t *testing.T) {
+	inBatch := []apitypes.PortOutcome{{Port: "erp", Batch: "b1"}}
+	for want, m := range map[Health]apitypes.Message{
+		{OK, "delivered"}:             {State: "settled", Outcome: apitypes.OutcomeDelivered},
+		{Warning, "partly delivered"}: {State: "settled", Outcome: apitypes.OutcomePartlyDelivered},
+		{Warning, "unknown"}:          {State: "settled", Outcome: apitypes.OutcomeUnknown},
+		{Off, "discarded"}:            {State: "settled", Outcome: apitypes.OutcomeDiscarded},
+		{Off, "settled"}:              {State: "settled"},
+		{Off, "in batch"}:             {State: "settled", Ports: inBatch},
+		{Critical, "suspended"}:       {State: "suspended", Ports: inBatch},
+	} {
+		if r := ReasonOf(&m, time.Now()); (Health{r.Level, r.State}) != want {
+			t.Errorf("got %s %q, want %v", r.Level, r.State, want)
 		}
 	}
 }
