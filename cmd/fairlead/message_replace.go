@@ -31,7 +31,8 @@ message has the original's name and properties, and passes through the location'
 Ports that already have the original do not receive it. For a split item, correct the whole file;
 only its unfinished parts are sent.
 
-The command checks the content, shows the ports, and asks for confirmation. It is safe to repeat.
+The command runs the steps of the location and of each port on the content, shows the result, and
+asks for confirmation. It refuses content that no port would get. It is safe to repeat.
 It needs the admin role, or the right to deploy the message's application.`,
 		Example: `  fairlead message replace 0199a0b0-0000-7000 order.xml --dry-run
   fairlead message replace 0199a0b0-0000-7000 order.xml`,
@@ -98,5 +99,8 @@ func readReplacement(path string) ([]byte, error) {
 
 func renderReplacement(p *page, r *apitypes.ReplaceReply) {
 	p.linef(plain, "%s", r.Summary)
+	for _, text := range r.Warnings {
+		p.linef(warn, "Warning: %s", text)
+	}
 	p.facts([]fact{{"old SHA-256", r.OriginalSHA256}, {"new SHA-256", r.SHA256}})
 }

@@ -18,7 +18,7 @@ type ReplaceRequest struct {
 	Content []byte `json:"content" jsonschema:"required"`
 	// Part selects the part to replace, as for a download. The other parts are copied.
 	Part int `json:"part,omitempty"`
-	// DryRun runs the location's steps and routes, and changes nothing.
+	// DryRun runs the location's steps, the routes and the ports' steps, and changes nothing.
 	DryRun bool `json:"dry_run,omitempty"`
 }
 
@@ -38,6 +38,8 @@ type ReplaceReply struct {
 	SkippedParts int64 `json:"skipped_parts,omitempty"`
 	// FailingParts counts the parts that still fail a step or match no route.
 	FailingParts int64 `json:"failing_parts,omitempty"`
-	// Summary describes the result, for display.
+	// Warnings name the ports whose steps fail on the new content, drop it, or could not check it.
+	Warnings []string `json:"warnings,omitempty"`
+	// Summary describes the result without the warnings, for display.
 	Summary string `json:"summary"`
 }

@@ -56,6 +56,10 @@ func (f *Finder) ReplaceMessage(ctx context.Context, id string, r apitypes.Repla
 	result := &apitypes.ReplaceReply{
 		Original: m.ID, OriginalSHA256: hex.EncodeToString(reply.GetOriginalSha256()), SHA256: hex.EncodeToString(reply.GetSha256()),
 		Ports: reply.GetPorts(), SkippedPorts: reply.GetSkippedPorts(), SkippedParts: reply.GetSkippedParts(), FailingParts: reply.GetFailingParts(),
+		Warnings: reply.GetWarnings(),
+	}
+	if !reply.GetRanPortSteps() {
+		result.Warnings = []string{"the ports' steps were not checked, because node " + m.Node + " runs an older version"}
 	}
 	if !r.DryRun {
 		result.ID = request.GetMessage()
@@ -191,11 +195,20 @@ func (f *Finder) replaceHere(ctx context.Context, r *peerpb.ReplaceRequest, cont
 		return &peerpb.ReplaceReply{Refusal: "no running node has a copy of it; set keep: suspended on location " + r.GetLocation() + ", and resume the message to store one"}
 	case errors.Is(err, exchange.ErrUnconfirmed):
 		return &peerpb.ReplaceReply{Unconfirmed: err.Error()}
-	case err != nil: // a step's error may quote the message's properties
-		return &peerpb.ReplaceReply{Refusal: strings.ToValidUTF8(credential.Declared().Text(mask.Data(err.Error())), "?")}
+	case err != nil:
+		return &peerpb.ReplaceReply{Refusal: withoutCredentials(err.Error())}
 	}
-	return &peerpb.ReplaceReply{
+	reply := &peerpb.ReplaceReply{
 		OriginalSha256: done.OriginalSHA256, Sha256: done.SHA256, Ports: done.Ports, SkippedPorts: done.SkippedPorts,
-		SkippedParts: int64(done.SkippedParts), FailingParts: int64(done.FailingParts),
+		SkippedParts: int64(done.SkippedParts), FailingParts: int64(done.FailingParts), RanPortSteps: true,
 	}
+	for _, text := range done.Warnings {
+		reply.Warnings = append(reply.Warnings, withoutCredentials(text))
+	}
+	return reply
+}
+
+// withoutCredentials masks a step's error, which may quote the message's properties.
+func withoutCredentials(text string) string {
+	return strings.ToValidUTF8(credential.Declared().Text(mask.Data(text)), "?")
 }

@@ -444,6 +444,8 @@ type ReplaceReply struct {
 	SkippedPorts   []string               `protobuf:"bytes,6,rep,name=skipped_ports,json=skippedPorts,proto3" json:"skipped_ports,omitempty"`
 	SkippedParts   int64                  `protobuf:"varint,7,opt,name=skipped_parts,json=skippedParts,proto3" json:"skipped_parts,omitempty"`
 	FailingParts   int64                  `protobuf:"varint,8,opt,name=failing_parts,json=failingParts,proto3" json:"failing_parts,omitempty"`
+	Warnings       []string               `protobuf:"bytes,9,rep,name=warnings,proto3" json:"warnings,omitempty"`                                 // from the ports' steps
+	RanPortSteps   bool                   `protobuf:"varint,10,opt,name=ran_port_steps,json=ranPortSteps,proto3" json:"ran_port_steps,omitempty"` // false up to version 0.6
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -534,6 +536,20 @@ func (x *ReplaceReply) GetFailingParts() int64 {
 	return 0
 }
 
+func (x *ReplaceReply) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *ReplaceReply) GetRanPortSteps() bool {
+	if x != nil {
+		return x.RanPortSteps
+	}
+	return false
+}
+
 var File_runtime_transport_peerpb_history_proto protoreflect.FileDescriptor
 
 const file_runtime_transport_peerpb_history_proto_rawDesc = "" +
@@ -574,7 +590,7 @@ const file_runtime_transport_peerpb_history_proto_rawDesc = "" +
 	"check_only\x18\b \x01(\bR\tcheckOnly\x12\x12\n" +
 	"\x04size\x18\t \x01(\x03R\x04size\x12\x12\n" +
 	"\x04data\x18\n" +
-	" \x01(\fR\x04data\"\x90\x02\n" +
+	" \x01(\fR\x04data\"\xd2\x02\n" +
 	"\fReplaceReply\x12\x18\n" +
 	"\arefusal\x18\x01 \x01(\tR\arefusal\x12 \n" +
 	"\vunconfirmed\x18\x02 \x01(\tR\vunconfirmed\x12'\n" +
@@ -583,7 +599,10 @@ const file_runtime_transport_peerpb_history_proto_rawDesc = "" +
 	"\x05ports\x18\x05 \x03(\tR\x05ports\x12#\n" +
 	"\rskipped_ports\x18\x06 \x03(\tR\fskippedPorts\x12#\n" +
 	"\rskipped_parts\x18\a \x01(\x03R\fskippedParts\x12#\n" +
-	"\rfailing_parts\x18\b \x01(\x03R\ffailingParts2\xad\x01\n" +
+	"\rfailing_parts\x18\b \x01(\x03R\ffailingParts\x12\x1a\n" +
+	"\bwarnings\x18\t \x03(\tR\bwarnings\x12$\n" +
+	"\x0eran_port_steps\x18\n" +
+	" \x01(\bR\franPortSteps2\xad\x01\n" +
 	"\x0eMessageHistory\x12Q\n" +
 	"\tReadSteps\x12\".fairlead.peer.v1.ReadStepsRequest\x1a .fairlead.peer.v1.ReadStepsReply\x12H\n" +
 	"\x06Resend\x12\x1f.fairlead.peer.v1.ResendRequest\x1a\x1d.fairlead.peer.v1.ResendReply2\\\n" +

@@ -60,7 +60,7 @@ func (s *portSend) runSteps(ctx context.Context, runner *stepRunner, source *Mes
 		return err
 	case err != nil:
 	case result.Split:
-		err = &pipeline.Failure{Step: "steps", Reason: "the message was split, which only a receive location's steps may do"}
+		err = splitAtPort()
 	default:
 		s.journal.recordCounts(s.port, result)
 		only, err = result.Only()
@@ -81,6 +81,14 @@ func (s *portSend) runSteps(ctx context.Context, runner *stepRunner, source *Mes
 		s.journal.addEvent(Event{Kind: "dropped", Port: s.port, Text: only.Dropped})
 	}
 	return nil
+}
+
+func counterFailure(name string, err error) *pipeline.Failure {
+	return &pipeline.Failure{Step: "counter " + appname.Local(name), Reason: err.Error()}
+}
+
+func splitAtPort() *pipeline.Failure {
+	return &pipeline.Failure{Step: "steps", Reason: "the message was split, which only a receive location's steps may do"}
 }
 
 // hasOutdatedSteps reports whether the message must be processed again before its next attempt.
@@ -224,7 +232,7 @@ func (s *portSend) wantedNumbers() (wanted []*pb.Number, _ error) {
 	for _, c := range s.counters {
 		key, err := c.KeyOf(s.m)
 		if err != nil {
-			return nil, &pipeline.Failure{Step: "counter " + appname.Local(c.Name), Reason: err.Error()}
+			return nil, counterFailure(c.Name, err)
 		}
 		wanted = append(wanted, &pb.Number{Port: s.port, Counter: c.Name, Key: key})
 	}

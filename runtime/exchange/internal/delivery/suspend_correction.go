@@ -91,16 +91,21 @@ type CorrectionPlan struct {
 	Ports, SkippedPorts []string
 	// SkippedParts are finished. FailingParts still fail a step or match no route.
 	SkippedParts, FailingParts int
+	// Warnings name the ports whose steps fail on the correction, drop it, or could not check it.
+	Warnings []string
 }
 
-// PlanCorrection runs the location's steps and routes on a correction, without recording or sending anything.
+// PlanCorrection runs the location's steps, the routes and the ports' steps on a correction, without
+// recording or sending anything.
 func PlanCorrection(ctx context.Context, cfg *Config, c Correction) (*CorrectionPlan, error) {
 	d, err := c.process(ctx, cfg, c.Parts)
 	if err != nil {
 		return nil, fmt.Errorf("the corrected content fails: %w", err)
 	}
 	defer d.steps.room.Free()
-	p := &correctionPlanner{ports: &cfg.Ports, choice: &d.choice}
+	limited, cancel := context.WithTimeout(ctx, portPreviewTimeout)
+	defer cancel()
+	p := &correctionPlanner{ports: &cfg.Ports, choice: &d.choice, preview: portPreview{ports: &cfg.Ports, runner: &d.runner}}
 	if c.Fate.GetParts().IsSplit() && items.IsPartlySent(c.Fate) {
 		if err := c.compareFinishedParts(ctx, cfg, d.steps.parts); err != nil {
 			return nil, err
@@ -108,9 +113,12 @@ func PlanCorrection(ctx context.Context, cfg *Config, c Correction) (*Correction
 		p.earlier = c.Fate.GetParts()
 	}
 	if d.steps.parts == nil {
-		p.Fate, err = p.planMessage(d.steps.m, c.Fate)
+		p.Fate, err = p.planMessage(limited, d.steps.m, c.Fate)
 	} else {
-		p.Fate, err = p.planParts(c, d.steps.parts)
+		p.Fate, err = p.planParts(limited, c, d.steps.parts)
+	}
+	if err == nil {
+		p.Warnings, err = p.preview.result(d.steps.parts != nil)
 	}
 	if err != nil {
 		return nil, err
@@ -205,14 +213,15 @@ func union(a, b []string) []string {
 type correctionPlanner struct {
 	CorrectionPlan
 
-	ports  *Ports
-	choice *portChoice
+	ports   *Ports
+	choice  *portChoice
+	preview portPreview
 	// earlier has the original's parts. It is nil unless some of them were delivered.
 	earlier *pb.Parts
 }
 
 // planMessage returns the first fate of a corrected message or part, which replaces the fate was.
-func (p *correctionPlanner) planMessage(m *Message, was *pb.Fate) (*pb.Fate, error) {
+func (p *correctionPlanner) planMessage(ctx context.Context, m *Message, was *pb.Fate) (*pb.Fate, error) {
 	routed, err := p.choice.portsOf(m)
 	if err != nil {
 		return nil, fmt.Errorf("routing the corrected content failed: %w", err)
@@ -224,6 +233,7 @@ func (p *correctionPlanner) planMessage(m *Message, was *pb.Fate) (*pb.Fate, err
 	served := servedPorts(was)
 	if len(served) == 0 {
 		p.Ports = union(p.Ports, routed)
+		p.preview.run(ctx, m, routed)
 		return fate, nil
 	}
 	details := &pb.FateDetails{Waived: union(was.GetWaived(), served), Seeds: was.GetSeeds(), Correction: &pb.Correction{Served: served}}
@@ -245,12 +255,13 @@ func (p *correctionPlanner) planMessage(m *Message, was *pb.Fate) (*pb.Fate, err
 	}
 	fate.SetDetails(details)
 	p.Ports = union(p.Ports, fate.Pending)
+	p.preview.run(ctx, m, fate.Pending)
 	p.SkippedPorts = union(p.SkippedPorts, served)
 	return fate, nil
 }
 
 // planParts returns the first fate of a correction that is split.
-func (p *correctionPlanner) planParts(c Correction, parts *partSet) (*pb.Fate, error) {
+func (p *correctionPlanner) planParts(ctx context.Context, c Correction, parts *partSet) (*pb.Fate, error) {
 	if len(servedPorts(c.Fate)) > 0 {
 		return nil, errors.New("a port has the original as one message, but the steps split or drop the corrected content")
 	}
@@ -268,7 +279,7 @@ func (p *correctionPlanner) planParts(c Correction, parts *partSet) (*pb.Fate, e
 			p.SkippedParts++
 			continue
 		}
-		fate, err := p.planPart(o, was)
+		fate, err := p.planPart(ctx, o, was)
 		if err != nil {
 			err = fmt.Errorf("part %d: %w", index+1, err)
 			firstFailure = cmp.Or(firstFailure, err)
@@ -293,14 +304,14 @@ func (p *correctionPlanner) planParts(c Correction, parts *partSet) (*pb.Fate, e
 	return fate, nil
 }
 
-func (p *correctionPlanner) planPart(o pipeline.Outcome, was *pb.Fate) (*pb.Fate, error) {
+func (p *correctionPlanner) planPart(ctx context.Context, o pipeline.Outcome, was *pb.Fate) (*pb.Fate, error) {
 	switch {
 	case o.Failure != nil:
 		return nil, o.Failure
 	case o.Dropped != "":
 		return nil, nil
 	}
-	return p.planMessage(o.Message, was)
+	return p.planMessage(ctx, o.Message, was)
 }
 
 // recordCorrection links an original to its replacement. The delivery does that, because the command
