@@ -216,6 +216,7 @@ func newRecordingProxy(t *testing.T, address string) *recordingProxy {
 		if answer, ok := cannedAnswers[r.Method+" "+r.URL.Path]; ok {
 			w.Header().Set("Content-Type", "application/json")
 			w.Header().Set("Fairlead-Content-Parts", "1")
+			w.Header().Set("Fairlead-Content-Port", r.URL.Query().Get("port"))
 			fmt.Fprint(w, answer)
 			return
 		}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -110,5 +111,35 @@ func TestSafeNames(t *testing.T) {
 		if got := SafeName(name); got != want {
 			t.Errorf("%q: got %q, want %q", name, got, want)
 		}
+	}
+}
+
+func TestContentRange(t *testing.T) {
+	for query, want := range map[string]string{
+		"?offset=2&limit=3": sentPage[2:5], "?offset=2": sentPage[2:], "?limit=99999": sentPage, "?offset=99999": "",
+	} {
+		w := contentTo(t, "127.0.0.1:1", "", query)
+		h := w.Header()
+		if w.Body.String() != want || h.Get("Content-Length") != strconv.Itoa(len(want)) || h.Get("Fairlead-Content-Size") != strconv.Itoa(len(sentPage)) {
+			t.Errorf("%s: got %d %q with %v, want %q", query, w.Code, w.Body, h, want)
+		}
+	}
+	for _, query := range []string{"?offset=-1", "?limit=0", "?response=true", "?receipt=1", "?port=erp&receipt=0"} {
+		if w := contentTo(t, "127.0.0.1:1", "", query); w.Code != http.StatusBadRequest {
+			t.Errorf("%s: got %d, want 400", query, w.Code)
+		}
+	}
+}
+
+func TestClientDoesNotTakeAnOlderNodesInputForOutput(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Fairlead-Content-Parts", "1") }))
+	defer s.Close()
+	c, err := Dial(s.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if _, err := c.Output(t.Context(), heldID, OutputSelector{Port: "erp"}); err == nil || !strings.Contains(err.Error(), "older version") {
+		t.Errorf("got %v, want an error about the version", err)
 	}
 }

@@ -2050,7 +2050,7 @@ paths:
     get:
       operationId: getMessageContent
       tags: [Messages]
-      summary: Download a part of a message.
+      summary: Download a part of a message, as it was received or as a port was sent it.
       x-required-role: operator
       security:
         - token: [operator]
@@ -2066,6 +2066,26 @@ paths:
           in: query
           description: The part's number, starting at 0.
           schema: {type: integer}
+        - name: port
+          in: query
+          description: Return what this send port was sent, after all steps.
+          schema: {type: string}
+        - name: receipt
+          in: query
+          description: 'With port: the number of one of its receipts, starting at 1. Default: the latest.'
+          schema: {type: integer}
+        - name: response
+          in: query
+          description: 'With port: return the body of its response.'
+          schema: {type: boolean}
+        - name: offset
+          in: query
+          description: The number of bytes to skip.
+          schema: {type: integer}
+        - name: limit
+          in: query
+          description: 'The maximum number of bytes to return. Default: all.'
+          schema: {type: integer}
         - name: show
           in: query
           description: Return the first MiB as plain text.
@@ -2079,8 +2099,17 @@ paths:
             Fairlead-Content-From:
               description: Where the content was found, percent-encoded.
               schema: {type: string}
+            Fairlead-Content-Masked:
+              description: Whether credentials were masked, so that the content differs from its receipt.
+              schema: {type: boolean}
             Fairlead-Content-Parts:
               description: The number of parts in the message.
+              schema: {type: integer}
+            Fairlead-Content-Port:
+              description: The parameter port, percent-encoded. Versions before 0.7 ignore that parameter, and omit this header.
+              schema: {type: string}
+            Fairlead-Content-Size:
+              description: The size of the whole part in bytes, regardless of offset and limit.
               schema: {type: integer}
             Fairlead-Content-Type:
               description: The content type that the sender declared, percent-encoded.
@@ -3975,6 +4004,18 @@ components:
       type: object
       required: [count]
       description: BrokerBacklog is a broker's count of the messages that a location has yet to settle.
+    Checksum:
+      properties:
+        size:
+          type: integer
+          format: int64
+          description: '`size` is in bytes.'
+        sha256:
+          type: string
+          description: '`sha256` is in hexadecimal. It is omitted if the adapter that read the content did not compute it.'
+      type: object
+      required: [size]
+      description: Checksum identifies content.
     Clone:
       properties:
         name: {type: string}
@@ -4188,6 +4229,26 @@ components:
       type: object
       required: [name, max, keys, next]
       description: CounterStatus summarizes a counter.
+    Coverage:
+      properties:
+        complete:
+          type: boolean
+          description: '`complete` is true if the history covers the whole selection.'
+        since:
+          type: string
+          format: date-time
+          description: '`since` is where the history begins. It is omitted if nothing has ever been removed from it.'
+        missing_nodes:
+          items: {type: string}
+          type: array
+          description: '`missing_nodes` are the nodes whose history for the period is unavailable, wholly or in part.'
+        gaps:
+          items: {type: string}
+          type: array
+          description: '`gaps` describes everything that the answer lacks, for display. It is empty if `complete` is true.'
+      type: object
+      required: [complete]
+      description: Coverage says whether an answer from the message history can lack messages, and why.
     DataDir:
       properties:
         path: {type: string}
@@ -4224,6 +4285,43 @@ components:
       type: object
       required: [last_used, found, alert]
       description: DataDirCopy describes a ledger directory that was copied into place.
+    DeliveryReceipt:
+      properties:
+        at:
+          type: string
+          format: date-time
+          description: '`at` is when the delivery was confirmed, and `node` is the node that made it.'
+        node:
+          type: string
+          description: '`at` is when the delivery was confirmed, and `node` is the node that made it.'
+        deployment:
+          type: integer
+          format: int64
+          description: '`deployment` is the version of the deployment that configured the port.'
+        address:
+          type: string
+          description: '`address` is the server, URL, queue or recipient that got the message, if the adapter reports it.'
+        name:
+          type: string
+          description: '`name` is the final name at the destination, such as a file''s path.'
+        answer:
+          type: string
+          description: '`answer` is what the destination answered, such as a status, a queue ID or a stream sequence.'
+        parts:
+          items: {$ref: '#/components/schemas/Checksum'}
+          type: array
+          description: '`parts` describes the bytes that the adapter was given, after all steps: first the body, and then up to 31 attachments.'
+        response:
+          $ref: '#/components/schemas/Checksum'
+          description: '`response` describes the body of the response to a call.'
+        evidence:
+          type: string
+          description: '`evidence` is answered, probed or inferred.'
+        repeat:
+          type: boolean
+          description: '`repeat` means that the destination may also have the message from an earlier attempt.'
+      type: object
+      description: DeliveryReceipt records one delivery to a send port. A receipt from version 0.6.0 or earlier has only the time, node and name.
     DependencyStatus:
       properties:
         name:
@@ -4936,6 +5034,20 @@ components:
         state:
           type: string
           description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`.'
+        outcome:
+          type: string
+          description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`. It is omitted while the message is unfinished, or waits in a batch.'
+        ports:
+          items: {$ref: '#/components/schemas/PortOutcome'}
+          type: array
+          description: '`ports` has the outcome and the receipts at each send port, in name order.'
+        parts:
+          items: {$ref: '#/components/schemas/Checksum'}
+          type: array
+          description: '`parts` describes the content as it was received: first the body, and then up to 31 attachments.'
+        batch:
+          type: string
+          description: '`batch` is the `id` of the batch that this message delivers. A search for it finds the batch''s members.'
         node:
           type: string
           description: '`node` is delivering the message, or was the last to do so. It is empty if delivery has not started.'
@@ -5090,6 +5202,9 @@ components:
           items: {type: string}
           type: array
           description: '`warnings` describe the names in the filter that are not deployed, if no message matches.'
+        coverage:
+          $ref: '#/components/schemas/Coverage'
+          description: '`coverage` is set if the filter includes the history.'
       type: object
       required: [messages, truncated]
       description: MessageList is the response of GET /v1/messages.
@@ -5364,6 +5479,28 @@ components:
       type: object
       required: [node, channel]
       description: NotifyResult is the outcome of a test notification on one channel.
+    PortOutcome:
+      properties:
+        port: {type: string}
+        outcome:
+          type: string
+          description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`. It is omitted while the message waits for the port, or for its batch.'
+        detail:
+          type: string
+          description: '`detail` explains the outcome, for display.'
+        batch:
+          type: string
+          description: '`batch` is the ID of the batch to which the port added the message. The outcome is then that of the batch.'
+        batch_message:
+          type: string
+          description: '`batch_message` is the ID of the message that delivers the batch, once it has closed.'
+        receipts:
+          items: {$ref: '#/components/schemas/DeliveryReceipt'}
+          type: array
+          description: '`receipts` has one entry for each time that the port was sent the message, oldest first.'
+      type: object
+      required: [port]
+      description: PortOutcome is what became of a message at one send port.
     PortStatus:
       properties:
         name: {type: string}
@@ -5861,9 +5998,13 @@ components:
           type: integer
           format: int64
           description: '`failing_parts` counts the parts that still fail a step or match no route.'
+        warnings:
+          items: {type: string}
+          type: array
+          description: '`warnings` name the ports whose steps fail on the new content, drop it, or could not check it.'
         summary:
           type: string
-          description: '`summary` describes the result, for display.'
+          description: '`summary` describes the result without the warnings, for display.'
       type: object
       required: [original, original_sha256, sha256, summary]
       description: ReplaceReply describes a replacement.
@@ -5878,7 +6019,7 @@ components:
           description: '`part` selects the part to replace, as for a download. The other parts are copied.'
         dry_run:
           type: boolean
-          description: '`dry_run` runs the location''s steps and routes, and changes nothing.'
+          description: '`dry_run` runs the location''s steps, the routes and the ports'' steps, and changes nothing.'
       additionalProperties: false
       type: object
       required: [content]
@@ -5915,6 +6056,9 @@ components:
         derived:
           type: integer
           description: '`derived` counts the matching copies, responses and parts. They are in neither list, because resending their original creates them again.'
+        coverage:
+          $ref: '#/components/schemas/Coverage'
+          description: '`coverage` says whether further messages may match.'
       type: object
       required: [messages, skipped, derived]
       description: ResendPreview says which of the matching messages can be resent.

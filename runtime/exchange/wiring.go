@@ -111,7 +111,8 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 		Observers: delivery.Observers{
 			Location: l.Name, Record: l.record(), Quiet: l.Quiet, Log: log, Status: in, Traffic: cfg.Traffic, Tracer: cfg.Tracer,
 			NewID: cfg.NewID, AddHistory: cfg.Tell, Arrived: cfg.Arrived, Archive: cfg.Keep, HideCredentials: cfg.HideCredentials, Failpoint: cfg.Steps,
-			Loops: l.Loops,
+			ArchiveOutput: cfg.ArchiveOutput,
+			Loops:         l.Loops,
 		},
 		Spool: cfg.Spool, Scheduler: in, Source: in, EarlierSteps: cfg.EarlierSteps, Go: e.work, Succession: l.Succession,
 		Surrender: func(from ledger.Predecessor, key string, replica *pb.Fate) (*pb.Fate, func()) {

@@ -47,6 +47,7 @@ var (
 	_ api.MessageExporter     = (*backend)(nil)
 	_ api.Resender            = (*backend)(nil)
 	_ api.ContentStore        = (*backend)(nil)
+	_ api.OutputStore         = (*backend)(nil)
 	_ api.ConfigurationReader = (*backend)(nil)
 	_ api.ClusterSetter       = (*backend)(nil)
 	_ api.HostChecker         = (*backend)(nil)

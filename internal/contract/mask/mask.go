@@ -103,13 +103,18 @@ func (r *registry) add(e entry) {
 	}
 	r.makeRoomLocked(e.reference)
 	r.entries = append(r.entries, &e)
+	r.index(&e, e.forms())
+}
+
+// index adds patterns for an entry. The caller holds the lock, unless the registry is not shared yet.
+func (r *registry) index(e *entry, forms []string) {
 	if r.patterns == nil {
 		r.patterns = map[string][]pattern{}
 	}
-	for _, text := range e.forms() {
+	for _, text := range forms {
 		key := text[:minLength]
 		at, _ := slices.BinarySearchFunc(r.patterns[key], len(text), func(p pattern, n int) int { return cmp.Compare(n, len(p.text)) })
-		r.patterns[key] = slices.Insert(r.patterns[key], at, pattern{text, &e})
+		r.patterns[key] = slices.Insert(r.patterns[key], at, pattern{text, e})
 		r.first[text[0]] = true
 	}
 	r.used.Store(true)
@@ -141,14 +146,21 @@ func (r *registry) makeRoomLocked(reference string) {
 }
 
 func (r *registry) replace(text string, onlyCertain bool) string {
+	masked, _ := r.replaceBefore(text, len(text), onlyCertain)
+	return masked
+}
+
+// replaceBefore masks the values that start before end. It returns the result for text[:n], where n is
+// end or the end of the last value.
+func (r *registry) replaceBefore(text string, end int, onlyCertain bool) (masked string, n int) {
 	if !r.used.Load() {
-		return text
+		return text[:end], end
 	}
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var out strings.Builder
 	copied := 0
-	for i := 0; i+minLength <= len(text); i++ {
+	for i := 0; i < end && i+minLength <= len(text); i++ {
 		if !r.first[text[i]] {
 			continue
 		}
@@ -163,9 +175,10 @@ func (r *registry) replace(text string, onlyCertain bool) string {
 		}
 	}
 	if copied == 0 {
-		return text
+		return text[:end], end
 	}
-	return out.String() + text[copied:]
+	n = max(end, copied)
+	return out.String() + text[copied:n], n
 }
 
 // match returns how many bytes of text, from position at, belong to the pattern; 0 if none do.

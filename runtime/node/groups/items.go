@@ -4,15 +4,15 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"io"
-	"os"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/internal/outputs"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/planning"
@@ -28,6 +28,7 @@ func (g *group) newExchange() *exchange.Exchange {
 		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.recordStep, Keep: g.archive, Traffic: g.cfg.Traffic, Tracer: g.cfg.Tracer, Fenced: g.fenced,
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
 		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version, EarlierSteps: g.earlierSteps,
+		ArchiveOutput:     g.archiveOutput,
 		CheckKept:         g.cfg.Kept.CheckRoom,
 		IgnoresDeliveryID: g.ignoresDeliveryID,
 		HasOutageAlert:    g.hasOutageAlert,
@@ -113,14 +114,18 @@ func withoutContent(p *adapterpb.Part) *adapterpb.Part {
 }
 
 func (gs *Groups) archivePart(message string, i int, p *adapterpb.Part) error {
-	path, spooled := p.GetContent().(*adapterpb.Part_Spooled)
-	if !spooled {
-		return gs.cfg.History.Content(message, i, bytes.NewReader(p.GetInline()))
-	}
-	f, err := os.Open(path.Spooled)
+	content, err := outputs.Open(p)
 	if err != nil {
 		return err
 	}
-	defer f.Close()
-	return gs.cfg.History.Content(message, i, io.Reader(f))
+	defer content.Close()
+	return gs.cfg.History.Content(message, i, content)
+}
+
+// archiveOutput stores a copy of what a port was sent or has responded.
+func (gs *Groups) archiveOutput(ctx context.Context, o outputs.Output) error {
+	var d *config.Deployment
+	gs.cfg.Deployed.View(func(s *pb.State) { d = gs.cfg.Deployed.Of(s) })
+	a := outputs.Archive{Store: gs.cfg.History, Deployment: d, Resolve: gs.cfg.Launcher.ResolveReferences, HideCredentials: gs.cfg.HideCredentials}
+	return a.Add(ctx, o)
 }

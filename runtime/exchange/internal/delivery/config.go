@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
+	"github.com/fairlead-io/fairlead/runtime/internal/outputs"
 	"github.com/fairlead-io/fairlead/runtime/internal/tracing"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -141,6 +142,7 @@ type Observers struct {
 	AddHistory       func(Event)
 	Arrived          func(location, name string, properties map[string]string)
 	Archive          func(context.Context, *Message) error
+	ArchiveOutput    func(context.Context, outputs.Output) error
 	HideCredentials  func(map[string]string) map[string]string
 	Failpoint        func(Failpoint)
 	// Loops may be nil.

@@ -27,6 +27,7 @@ type Source interface {
 	api.DeploymentStore
 	api.MessageExporter
 	api.MuteLister
+	api.OutputStore
 	api.QueueManager
 	api.ReleasePreviewer
 	api.Replacer

@@ -84,7 +84,32 @@ func (f *Filter) Content(ctx context.Context, id string, part int) (*api.Content
 	if err != nil {
 		return nil, err
 	}
-	if err := f.audit.read(ctx, fmt.Sprintf("location %s, message %s, part %d", m.Location, m.ID, part)); err != nil {
+	return f.audited(ctx, content, fmt.Sprintf("location %s, message %s, part %d", m.Location, m.ID, part))
+}
+
+// Output implements api.OutputStore, with the same rights as Content.
+func (f *Filter) Output(ctx context.Context, id string, s api.OutputSelector) (*api.Content, error) {
+	m, err := f.Message(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	if !visible(ctx).Owns(s.Port) { // its location may have moved between applications
+		return nil, api.NotFound("send port %s not found in your applications", s.Port)
+	}
+	content, err := f.source.Output(ctx, id, s)
+	if err != nil {
+		return nil, err
+	}
+	what := fmt.Sprintf("part %d as sent to port %s", s.Part, s.Port)
+	if s.Response {
+		what = "response of port " + s.Port
+	}
+	return f.audited(ctx, content, fmt.Sprintf("location %s, message %s, %s", m.Location, m.ID, what))
+}
+
+// audited returns content once the read is recorded.
+func (f *Filter) audited(ctx context.Context, content *api.Content, object string) (*api.Content, error) {
+	if err := f.audit.read(ctx, object); err != nil {
 		_ = content.Body.Close()
 		return nil, err
 	}
