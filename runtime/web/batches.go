@@ -2,8 +2,6 @@ package web
 
 import (
 	"context"
-	"net/url"
-	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -43,13 +41,4 @@ func (r *request) batchesOf(p *api.PortStatus) *batchesView {
 	}
 	v.Omitted = found.Omitted + len(found.Batches) - len(v.Rows)
 	return v
-}
-
-// batchSearch returns the link to the message that delivers the batch that a step has joined, or "".
-func batchSearch(s api.Step) string {
-	id, joined := strings.CutPrefix(s.Written, batchconfig.WrittenPrefix)
-	if !joined {
-		return ""
-	}
-	return "/messages?" + url.Values{"text": {id}, "location": {s.Port + batchconfig.LocationSuffix}}.Encode()
 }

@@ -48,7 +48,7 @@ func TestMessageOffersOnlyWhatCanWork(t *testing.T) {
 				offered = append(offered, button)
 			}
 		}
-		if strings.Contains(body, "Show as text") {
+		if strings.Contains(body, "Show content") {
 			offered = append(offered, "read")
 		}
 		if got := strings.Join(offered, " "); got != test.want {

@@ -16,11 +16,13 @@ import (
 var functions = template.FuncMap{
 	"ago": ago, "join": strings.Join, "ids": ids, "path": pathOf, "capitalize": capitalize,
 	"state": health.OfState, "rate": humanize.Rate, "plural": humanize.Plural, "number": number, "backlog": humanize.Backlog, "size": size,
-	"text":        func(data []byte) string { return strings.ToValidUTF8(string(data), "\uFFFD") },
-	"batchSearch": batchSearch,
-	"apiPath":     apiPath,
-	"next":        func(i int) int { return i + 1 },
-	"last":        func(all []period) period { return all[len(all)-1] }, // never empty
+	"text":     func(data []byte) string { return strings.ToValidUTF8(string(data), "\uFFFD") },
+	"outcomes": health.OfPorts,
+	"step":     stepTitle,
+	"bytes":    exactSize,
+	"apiPath":  apiPath,
+	"next":     func(i int) int { return i + 1 },
+	"last":     func(all []period) period { return all[len(all)-1] }, // never empty
 }
 
 // number formats an integer with thousands separators.
@@ -39,6 +41,14 @@ func size(n any) string {
 		return ""
 	}
 	return humanize.Bytes(bytes)
+}
+
+// exactSize formats a number of bytes without rounding, so that it can be compared with a file.
+func exactSize(n int64) string {
+	if n == 1 {
+		return "1 byte"
+	}
+	return number(n) + " bytes"
 }
 
 // ago formats a time relative to now.

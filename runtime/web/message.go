@@ -28,8 +28,11 @@ type messageView struct {
 	NotReplaceable string
 	// Parent is the ID of a part's item, which takes the commands in its place.
 	Parent string
-	// Ports are those to which the user may send the message.
-	Ports []api.PortStatus
+	// Targets are the ports to which the user may send the message.
+	Targets []api.PortStatus
+
+	Inputs     []contentView
+	Deliveries []deliveryView
 }
 
 // Place returns where the content is, without the adapter's key for the item or advice for the CLI.
@@ -55,11 +58,14 @@ func messagePage(r *request) (string, any, error) {
 		return "", nil, err
 	}
 	v := &messageView{Message: m}
-	v.Ports = r.portsFor(*m)
+	v.Targets = r.portsFor(*m)
 	v.Parent, _ = pipeline.ParentOf(m.ID, m.Context)
-	if v.Parent == "" && r.isOperatorOf(r.health.HostOf("location", m.Location), m.Location) {
+	isOperator := r.isOperatorOf(r.health.HostOf("location", m.Location), m.Location)
+	if v.Parent == "" && isOperator {
 		r.offerCommands(v)
 	}
+	v.Inputs = inputsOf(m, v.CanRead)
+	v.Deliveries = deliveriesOf(m, isOperator)
 	return cmp.Or(m.Name, m.Subject, m.Key), v, nil
 }
 
@@ -95,6 +101,16 @@ func (r *request) offerReplace(v *messageView) {
 	_, supported := r.backend.(api.Replacer)
 	v.NotReplaceable = extra(r, func(b api.Replacer, ctx context.Context) (string, error) { return b.CheckReplace(ctx, v.ID) })
 	v.CanReplace = supported && v.NotReplaceable == ""
+}
+
+// stepTitles has the kinds of steps whose names mean little to users, or sound like an outcome.
+var stepTitles = map[string]string{
+	api.StepSettled: "Finished at the source", "counted": "Step ran", "processed": "Properties set", "asked": "Checked for an earlier send at",
+	"routed": "Routed to", "sent": "Sent to", "taken-again": "Picked up again",
+}
+
+func stepTitle(kind string) string {
+	return cmp.Or(stepTitles[kind], capitalize(strings.ReplaceAll(kind, "-", " ")))
 }
 
 // isReadableAtSource reports whether an undelivered message's location can read it on request.

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -9,7 +10,9 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // shownMessages is the maximum number of messages per page.
@@ -18,9 +21,10 @@ const shownMessages = 200
 // search holds the inputs and results of the message search form.
 type search struct {
 	Text, Sender, State, Location, Port, Notice, Since, Until string
-	History                                                   bool
+	// History includes finished messages. If the request does not say, the other inputs decide.
+	History, historyGiven bool
 
-	// Period is one of Periods. It implies History. Since and Until take precedence.
+	// Period is one of Periods. Since and Until take precedence.
 	Period  string
 	Periods []preset
 
@@ -34,8 +38,11 @@ type search struct {
 	Export string
 	// Truncated is true if more messages match than Pager counts.
 	Truncated bool
-	// Warnings explain the wrong names in a search without matches.
+	// Warnings name wrong inputs, and items that are not messages yet.
 	Warnings []string
+	Coverage *apitypes.Coverage
+	// WithHistory is the address of the same search with History.
+	WithHistory string
 	// Selectable has the IDs of the messages on the page that the user may resume or discard.
 	Selectable map[string]bool
 	// Resend is the filter as JSON, if the user may resend its matches.
@@ -81,7 +88,25 @@ func (s *search) filter(zone *time.Location) (f api.MessageFilter, err error) {
 	if err != nil {
 		return f, err
 	}
-	return m.Filter, nil
+	f = m.Filter
+	onlyFinished := s.State == api.MessageSettled || s.State == apitypes.MessageUnknown
+	if s.historyGiven && !s.History && f.History && !onlyFinished { // the API's text search always includes them
+		f.Where = cmp.Or(f.Where, "true") + ` && state != "settled" && state != "unknown"`
+	} else {
+		s.History = f.History
+	}
+	return f, nil
+}
+
+// ReasonOf returns what a row says about a message: with a port filter, its outcome at that port.
+func (s search) ReasonOf(m *api.Message, whole health.Reason) health.Reason {
+	for _, p := range health.OfPorts(m) {
+		if p.Port == s.Port && (p.Outcome != "" || p.Batch != "") {
+			whole.Level = p.Level
+			whole.State = p.Text
+		}
+	}
+	return whole
 }
 
 // quoted returns text as a CEL string literal, which has the same syntax as in JSON.
@@ -95,11 +120,12 @@ func messagesPage(r *request) (string, any, error) {
 	s := search{
 		Text: q.Get("text"), Sender: q.Get("sender"), State: q.Get("state"), Location: q.Get("location"), Port: q.Get("port"), Since: q.Get("since"), Until: q.Get("until"),
 		application: r.application(), Periods: periods,
-		History: q.Get("history") != "", States: api.MessageStates, Notice: q.Get("notice"), Notices: api.NoticeKinds,
+		History: slices.ContainsFunc(q["history"], func(v string) bool { return v != "" }), historyGiven: q.Has("history"),
+		WithHistory: r.link("history", "1", "page", ""), States: api.MessageStates, Notice: q.Get("notice"), Notices: api.NoticeKinds,
 	}
 	if s.Since == "" && s.Until == "" {
 		s.Period = q.Get("period")
-		s.History = s.History || s.Period != ""
+		s.History = s.History || s.Period != "" && !s.historyGiven
 	}
 	f, err := s.filter(r.zone)
 	if err != nil {
@@ -123,6 +149,7 @@ func messagesPage(r *request) (string, any, error) {
 	}
 	s.Truncated = list.Truncated
 	s.Warnings = list.Warnings
+	s.Coverage = list.Coverage
 	s.Messages, s.Pager = paginate(r, list.Messages, shownMessages)
 	mayOperate := func(m api.Message) bool { return r.mayOperate(r.health.HostOf("location", m.Location), m.Location) }
 	finished := only(only(list.Messages, isFinished), mayOperate)

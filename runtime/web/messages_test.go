@@ -51,7 +51,7 @@ func TestResumeIsNotOfferedForAMissingItem(t *testing.T) {
 		m.ReasonCode = reasons.OfSuspension(reasons.Reason{Text: c.reason}).Code
 		page := renderForTeam(t, "GET /messages/{id}", m)
 		for text, want := range map[string]bool{
-			">Resume<": c.resumable, ">Redirect<": c.resumable, ">Discard and delete<": true, ">Replace content<": true, "`": false,
+			">Resume<": c.resumable, ">Redirect<": c.resumable, ">Discard and delete<": true, ">Correct content<": true, "`": false,
 		} {
 			if got := strings.Contains(page, text); got != want {
 				t.Errorf("%+v: page has %s is %t", c, text, got)

@@ -27,8 +27,9 @@ func checkReplaceDialog(t *testing.T, b *chromium.Browser, c *cluster, node stri
 	const button = "document.querySelector('dialog .primary')"
 	before := len(c.given())
 	b.Open(node + "/messages/" + c.messages[7].ID)
+	b.Run("document.querySelector('#replace').click()")
+	b.Await("!document.querySelector('dialog fieldset').disabled")
 	b.Run(`{
-		document.querySelector('#replace').click();
 		const input = document.querySelector('dialog input');
 		const chosen = new DataTransfer();
 		chosen.items.add(new File([new Uint8Array([255, 13, 10, 0])], 'a.txt'));

@@ -26,6 +26,7 @@ function openResendDialog(filter, ports) {
   port.append(...ports.map((name) => new Option(name)));
   const [send, close] = dialog.querySelectorAll("button");
   const lists = dialog.querySelector(".lists");
+  const gaps = dialog.querySelector("[role=alert]");
   const show = (textContent, className = "") => Object.assign(dialog.querySelector("[role=status]"), { textContent, className });
   let latest = null; // the request of the preview that is shown or loading
   let running = false;
@@ -36,10 +37,13 @@ function openResendDialog(filter, ports) {
     latest = request;
     send.disabled = true;
     lists.replaceChildren();
+    gaps.hidden = true;
     show("Checking the messages…");
     try {
-      const { messages, skipped, derived } = await (await call(dialog.dataset.preview, request)).json();
+      const { messages, skipped, derived, coverage } = await (await call(dialog.dataset.preview, request)).json();
       if (request !== latest) return;
+      gaps.hidden = !coverage || coverage.complete;
+      gaps.textContent = `This selection may be incomplete: ${coverage?.gaps?.join("; ")}.`;
       const omitted = derived > 0 ? ` Copies, responses and parts are left out: ${derived}.` : "";
       show(`${plural(messages.length)} to resend, ${skipped.length} skipped.${omitted} Destinations receive the copies as new messages.`);
       lists.append(listOf("Skipped", skipped, messages.length === 0), listOf("To resend, in this order", messages, true));
@@ -98,4 +102,12 @@ document.addEventListener("click", ({ target }) => {
 document.addEventListener("change", ({ target }) => {
   const replaced = { period: ["since", "until"], since: ["period"], until: ["period"] }[target.name] ?? [];
   for (const name of replaced) target.form.elements[name].value = "";
+});
+
+// A new search is for finished messages too, unless the user then clears the box.
+const widened = new Set();
+document.addEventListener("input", ({ target }) => {
+  if (!target.closest("main") || !["text", "period", "notice", "outcome"].includes(target.name)) return;
+  if (!target.defaultValue && !widened.has(target)) document.querySelector("#finished").checked = true;
+  widened.add(target);
 });

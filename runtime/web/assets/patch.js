@@ -5,7 +5,7 @@
 function keyOf(node) {
   if (!(node instanceof Element)) return node.nodeName;
   const subject = node.matches("tr, li, .flows > *, .three > *") ? node.querySelector("[href], [data-post]") ?? node : node;
-  const identity = ["id", "name", "href", "data-post"].map((name) => subject.getAttribute(name));
+  const identity = ["id", "name", "href", "data-post", "data-content"].map((name) => subject.getAttribute(name));
   const value = node.matches("option, [type=checkbox]") ? node.value : node.matches("tr, section") ? node.querySelector("th, h2")?.firstChild?.textContent : "";
   return JSON.stringify([node.nodeName, node.matches("div, section, form") && node.classList[0], value, identity]);
 }
@@ -13,7 +13,7 @@ function keyOf(node) {
 function patchNode(node, fresh) {
   if (node.isEqualNode(fresh)) return;
   if (!(node instanceof Element)) return void (node.nodeValue = fresh.nodeValue);
-  if (node.matches("output, button:disabled, select:focus")) return; // a result, a running command, or an open menu
+  if (node.matches("output, .viewer, button:disabled, select:focus")) return; // a result, content, a running command, or an open menu
   for (const name of new Set([...node.getAttributeNames(), ...fresh.getAttributeNames()])) {
     if (name === "open") continue;
     if (fresh.hasAttribute(name)) node.setAttribute(name, fresh.getAttribute(name));

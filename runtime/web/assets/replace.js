@@ -1,63 +1,101 @@
-// The dialog that replaces a suspended message. It has no editor, because a text area changes line
-// endings and encodings.
+// The dialog that replaces a suspended message, with edited text or an uploaded file.
 import { call } from "./api.js";
+import { readContent } from "./content.js";
+import { editable, isASCII } from "./encoding.js";
 
-function base64Of(file) {
+const maxEdited = 1 << 20;
+
+function base64Of(blob) {
   return new Promise((resolve, reject) => {
     const reader = new FileReader();
     reader.onload = () => resolve(reader.result.split(";base64,")[1] ?? "");
     reader.onerror = () => reject(reader.error);
-    reader.readAsDataURL(file);
+    reader.readAsDataURL(blob);
   });
 }
 
 // The dialog is outside main, so that live updates cannot change what the user confirms.
-function openDialog({ path, limit }) {
+function openDialog({ path, limit, content: source }) {
   const dialog = document.importNode(document.querySelector("#replace-dialog").content.firstElementChild, true);
-  const input = dialog.querySelector("input");
-  const [send, close] = dialog.querySelectorAll("button");
-  const show = (textContent, className = "") => Object.assign(dialog.querySelector("[role=status]"), { textContent, className });
-  let content = null;
+  const fields = dialog.querySelector("fieldset");
+  const editor = dialog.querySelector("textarea");
+  const hint = dialog.querySelector(".hint");
+  const upload = dialog.querySelector("input");
+  const [check, send, close] = dialog.querySelectorAll("button");
+  let original = null; // the editable text
+  let checked = null; // the content whose preview is shown
+
+  function show(text, className = "", warnings = []) {
+    const line = (textContent, className) => Object.assign(document.createElement("p"), { textContent, className });
+    dialog.querySelector("[role=status]").replaceChildren(line(text, className), ...warnings.map((warning) => line("Warning: " + warning, "banner warning")));
+  }
+
+  function forgetPreview() {
+    upload.value = "";
+    Object.assign(send, { disabled: true, textContent: "Replace" });
+    show("");
+  }
 
   async function whileBusy(text, action) {
-    send.disabled = true;
-    input.disabled = true;
+    send.disabled = check.disabled = fields.disabled = true;
     show(text);
     try {
       await action();
     } catch (failure) {
-      show(failure.message, "critical");
-      input.value = "";
+      show(failure.message[0].toUpperCase() + failure.message.slice(1), "banner critical");
+      upload.value = "";
     }
-    input.disabled = false;
+    check.disabled = fields.disabled = false;
   }
 
-  async function check() {
-    const [file] = input.files;
-    if (!file) return show("");
-    if (file.size > limit) throw new Error(`${file.name} exceeds the limit of ${limit >> 20} MiB.`);
-    content = await base64Of(file);
-    const { summary } = await (await call(path, { content, dry_run: true })).json();
-    show(summary);
+  async function load() {
+    const { bytes, size } = await readContent(source, 0, maxEdited);
+    original = size <= maxEdited ? editable(bytes) : null;
+    if (!original) return show(`This content is ${size > maxEdited ? "too large to edit here" : "not text"}. Upload a corrected file.`);
+    editor.value = original.text;
+    editor.setSelectionRange(0, 0);
+    hint.textContent = `Saved like the original: ${original.description}.`;
+    editor.parentElement.hidden = check.hidden = false;
+    show("");
+  }
+
+  async function preview(blob, subject, cautions = []) {
+    if (blob.size > limit) throw new Error(`The content exceeds the limit of ${limit >> 20} MiB.`);
+    checked = await base64Of(blob);
+    const { summary, warnings = [] } = await (await call(path, { content: checked, dry_run: true })).json();
+    show(summary, "banner off", [...warnings, ...cautions]);
+    send.textContent = `Replace with ${subject}${warnings.length > 0 ? " anyway" : ""}`;
     send.disabled = false;
   }
 
+  function previewText() {
+    upload.value = "";
+    const unsure = original.guessed && !isASCII(editor.value);
+    const cautions = unsure ? ["the original is plain ASCII, so your other characters are saved as UTF-8. For another encoding, upload a file."] : [];
+    return preview(new Blob([original.bytesOf(editor.value)]), "this text", cautions);
+  }
+
   async function replace() {
-    const { id } = await (await call(path, { content })).json();
+    const { id } = await (await call(path, { content: checked })).json();
     location.assign("/messages/" + id);
   }
 
+  function dismiss(event) {
+    event.preventDefault();
+    if (!original || editor.value === original.text || confirm("Close the dialog and lose your edits?")) dialog.close();
+  }
+
+  editor.addEventListener("input", forgetPreview);
   // Choosing the same file again fires no change event, although it may have been edited.
-  input.addEventListener("click", () => {
-    input.value = "";
-    send.disabled = true;
-    show("");
-  });
-  input.addEventListener("change", () => whileBusy("Checking the content…", check));
+  upload.addEventListener("click", forgetPreview);
+  upload.addEventListener("change", () => upload.files[0] && whileBusy("Checking the file…", () => preview(upload.files[0], "this file")));
+  check.addEventListener("click", () => whileBusy("Checking the text…", previewText));
   send.addEventListener("click", () => whileBusy("Replacing the message…", replace));
-  close.addEventListener("click", () => dialog.close());
+  close.addEventListener("click", dismiss);
+  dialog.addEventListener("cancel", dismiss);
   dialog.addEventListener("close", () => dialog.remove());
   document.body.appendChild(dialog).showModal();
+  if (source) whileBusy("Loading the content…", load).then(() => editor.focus());
 }
 
 document.addEventListener("click", ({ target }) => {
