@@ -5013,6 +5013,17 @@ components:
       type: object
       required: [name, host, adapter, node, state, received, in_flight, in_doubt, suspended, last_item, last_error, settling, held, window, stopped, source, undelivered]
       description: LocationStatus describes a receive location.
+    Match:
+      properties:
+        field:
+          type: string
+          description: '`field` is name, id, key, from, subject, written, answer, sha256, error, or the name of a property.'
+        value:
+          type: string
+          description: '`value` is the field''s whole value, with credentials masked.'
+      type: object
+      required: [field, value]
+      description: Match is a field of a message in which a search found a word.
     Message:
       properties:
         id:
@@ -5048,6 +5059,10 @@ components:
         batch:
           type: string
           description: '`batch` is the `id` of the batch that this message delivers. A search for it finds the batch''s members.'
+        matched:
+          items: {$ref: '#/components/schemas/Match'}
+          type: array
+          description: '`matched` has the field in which each word of a search was found. It is set only in a list.'
         node:
           type: string
           description: '`node` is delivering the message, or was the last to do so. It is empty if delivery has not started.'
