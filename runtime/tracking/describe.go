@@ -18,15 +18,23 @@ func (s *Store) Describe(ctx context.Context, messages []string) (records []Reco
 		}
 		return false // the steps are not needed
 	}}
-	_, _, err = s.search(ctx, q, func(f *finder) error {
-		for _, id := range messages {
-			if _, err := f.gather([]byte(id)); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	_, _, err = s.search(ctx, q, func(f *finder) error { return f.gatherEach(messages) })
 	return records, err
+}
+
+// Records returns the record of each of the messages that is in the history.
+func (s *Store) Records(ctx context.Context, messages []string) ([]Record, error) {
+	records, _, err := s.search(ctx, Query{Limit: MaxLimit}, func(f *finder) error { return f.gatherEach(messages) })
+	return records, err
+}
+
+func (f *finder) gatherEach(messages []string) error {
+	for _, id := range messages {
+		if _, err := f.gather([]byte(id)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Description returns a record with only a message's name, size and properties, truncated and
@@ -35,7 +43,7 @@ func Description(message, name string, size int64, properties map[string]string)
 	st := Entry{Message: message, Name: truncate(name, maxKey), Size: size}
 	if len(properties) > 0 {
 		st.Context = map[string]string{}
-		eachStoredProperty(properties, func(key, value, mark string) { st.Context[key] = value + mark })
+		eachStoredProperty(properties, maxContext, func(key, value, mark string) { st.Context[key] = value + mark })
 	} else {
 		st.At = time.Now() // Merge prefers the earlier record, which should be one with properties
 	}

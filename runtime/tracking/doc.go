@@ -11,7 +11,7 @@
 // The history is for operators. The ledger is the source of truth for delivery, and only
 // their resend commands consult the history. Writes are therefore not fsynced. A crash loses at
 // most the last [flushInterval], and a power failure loses whatever the kernel had not yet
-// written. [Open] truncates or skips incomplete data and logs that it did.
+// written. [Open] truncates or skips incomplete data, and [Store.Coverage] reports the gap.
 //
 // If a message's group changes owners, its steps are spread over several nodes. Each node stores
 // its own, and [Merge] combines the results from several nodes. [Store.ReadBatch] and
@@ -22,6 +22,7 @@
 //	DIR/00000001.steps    segments: steps in the order in which they were noted
 //	DIR/00000001.v2.text  the searchable text of a closed segment
 //	DIR/00000002.steps
+//	DIR/coverage.json     what was removed or lost; see [Coverage]
 //	DIR/content/…         one file for each copied part
 //
 // Steps are appended to the newest segment. When a segment is full, it is closed with two sorted

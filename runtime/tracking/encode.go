@@ -2,6 +2,7 @@ package tracking
 
 import (
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"hash/crc32"
 	"math"
@@ -17,7 +18,7 @@ import (
 //	  message, location, key, kind, node, port, text, name
 //	                       for each its length as a varint, then its bytes
 //	  attempt, size        varints
-//	  context              the number of properties, then key and value of each
+//	  context              the number of properties, then key and value of each; see factsKey
 const frameHeader = 8
 
 // maxPayload exceeds the largest payload that the limits of a step allow. A greater length
@@ -45,11 +46,11 @@ func appendFrame(b []byte, st *Entry) []byte {
 	b = appendCut(b, st.Name, maxKey)
 	b = binary.AppendUvarint(b, uint64(max(st.Attempt, 0)))
 	b = binary.AppendUvarint(b, uint64(max(st.Size, 0)))
+	var context map[string]string
 	if st.Kind == Received || st.Kind == Processed {
-		b = appendContext(b, st.Context)
-	} else {
-		b = append(b, 0)
+		context = st.Context
 	}
+	b = appendContext(b, context, st.encode())
 	binary.LittleEndian.PutUint32(b[start:], uint32(len(b)-start-frameHeader))
 	return b
 }
@@ -61,22 +62,26 @@ func appendCut(b []byte, s string, limit int) []byte {
 	return append(b, mark...)
 }
 
-func appendContext(b []byte, context map[string]string) []byte {
-	if len(context) == 0 {
+func appendContext(b []byte, context map[string]string, facts []byte) []byte {
+	if len(context) == 0 && facts == nil {
 		return append(b, 0)
 	}
 	// The number of properties comes first but is only known at the end. Two bytes can hold
 	// every number that fits into maxContext, because a property takes at least two bytes.
 	at, n := len(b), 0
 	b = append(b, 0, 0)
-	eachStoredProperty(context, func(key, value, mark string) {
+	add := func(key, value, mark string) {
 		n++
 		b = binary.AppendUvarint(b, uint64(len(key)))
 		b = append(b, key...)
 		b = binary.AppendUvarint(b, uint64(len(value)+len(mark)))
 		b = append(b, value...)
 		b = append(b, mark...)
-	})
+	}
+	if facts != nil {
+		add(factsKey, string(facts), "")
+	}
+	eachStoredProperty(context, maxContext-(len(b)-at-2), add)
 	b[at], b[at+1] = byte(n)|0x80, byte(n>>7)
 	return b
 }
@@ -138,14 +143,16 @@ func decodeEntry(payload []byte) (Entry, error) {
 		Node: r.bytes(), Port: r.bytes(), Text: r.bytes(), Name: r.bytes(),
 		Attempt: int(min(r.number(), math.MaxInt32)), Size: int64(min(r.number(), math.MaxInt64)),
 	}
-	if n := r.number(); n > 0 && n <= uint64(len(r.rest)) {
-		st.Context = make(map[string]string, n)
-		for range n {
-			key := r.bytes()
-			st.Context[key] = r.bytes()
+	for n := r.number(); n > 0 && !r.bad; n-- {
+		key, value := r.bytes(), r.bytes()
+		if key == factsKey {
+			r.bad = r.bad || json.Unmarshal([]byte(value), &st.Facts) != nil
+			continue
 		}
-	} else if n > 0 {
-		r.bad = true
+		if st.Context == nil {
+			st.Context = make(map[string]string, min(n, uint64(len(r.rest))+1))
+		}
+		st.Context[key] = value
 	}
 	if r.bad || len(r.rest) > 0 {
 		return Entry{}, errDamaged

@@ -31,6 +31,7 @@ const (
 	Suspended = "suspended" // the message waits for an operator's decision; Text has the reason
 	Resumed   = "resumed"   // an operator has resumed the message
 	Discarded = "discarded" // an operator has discarded the message
+	Finished  = "finished"  // an item that stays at its source needs no further delivery, or Text counts finished parts
 	Settled   = "settled"   // the source has confirmed the item's settlement
 	Resent    = "resent"    // an operator has sent the content again; Text has the new message's ID
 	// ResendStarted is recorded before the copy is stored. Without a matching Resent, the outcome is unknown.
@@ -73,6 +74,8 @@ type Entry struct {
 	// property "(cut)" counts those that did not fit. If a property's name suggests a secret,
 	// its value is replaced by "(not kept)". Credentials in URLs and query strings are masked.
 	Context map[string]string `json:"context,omitempty"`
+	// Facts take their space from Context.
+	Facts
 }
 
 // Limits of a step's fields, in bytes.
@@ -111,17 +114,20 @@ func truncate(s string, limit int) string {
 	return kept + mark
 }
 
-// eachStoredProperty calls add for each property that fits, in key order, with its value
-// truncated and redacted.
-func eachStoredProperty(context map[string]string, add func(key, value, mark string)) {
+// eachStoredProperty calls add for each property that fits in room bytes, in key order, with its
+// value truncated and redacted.
+func eachStoredProperty(context map[string]string, room int, add func(key, value, mark string)) {
 	var few [typicalProperties]string
 	keys := few[:0]
 	for k := range context {
 		keys = append(keys, k)
 	}
 	slices.Sort(keys)
-	left, missing := maxContext-cutSpare, 0
+	left, missing := room-cutSpare, 0
 	for _, k := range keys {
+		if k == factsKey { // a sender must not be able to forge them
+			continue
+		}
 		value, mark := cut(credential.Names(nil).Property(k, mask.Data(context[k])), maxValue)
 		need := lengths + len(k) + len(value) + len(mark)
 		if need > left {

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // States of a message according to its history. The ledger has the current state.
@@ -94,14 +96,15 @@ func (r *Record) sum() {
 // after returns the state after a step. A terminal step wins regardless of its position, because
 // node clocks differ.
 func (r *Record) after(st *Entry) string {
-	if r.State == StateDiscarded || r.State == StateSettled && st.Kind != Discarded {
+	if r.State == StateDiscarded || st.discards() {
+		return StateDiscarded
+	}
+	if r.State == StateSettled {
 		return r.State
 	}
 	switch st.Kind {
 	case Settled:
 		return StateSettled
-	case Discarded:
-		return StateDiscarded
 	case Suspended:
 		return StateSuspended
 	case Resumed:
@@ -115,6 +118,14 @@ func (r *Record) after(st *Entry) string {
 		return cmp.Or(r.State, StateIntended)
 	}
 	return r.State
+}
+
+// discards reports whether the step is a discard, or the owner's record of one.
+func (st *Entry) discards() bool {
+	if st.Kind == Discarded || st.Kind == apitypes.StepReplaced {
+		return true
+	}
+	return st.Decision != nil && st.Decision.End == apitypes.OutcomeDiscarded
 }
 
 // deliveredEverywhere reports whether every port has acknowledged the message.
@@ -141,11 +152,12 @@ func Merge(lists ...[]Record) []Record {
 	byMessage := make(map[string]*Record)
 	for _, list := range lists {
 		for i := range list {
-			if have := byMessage[list[i].Message]; have != nil {
-				have.join(&list[i])
+			r := list[i]
+			r.Context = withoutFacts(r.Context)
+			if have := byMessage[r.Message]; have != nil {
+				have.join(&r)
 				continue
 			}
-			r := list[i]
 			r.Steps, r.Ports = slices.Clone(r.Steps), maps.Clone(r.Ports)
 			byMessage[r.Message] = &r
 		}
@@ -191,8 +203,11 @@ func withoutDuplicates(steps []Entry) []Entry {
 		if len(unique) > 0 && !unique[len(unique)-1].At.Equal(st.At) {
 			sameTime = len(unique)
 		}
-		if !slices.ContainsFunc(unique[sameTime:], func(other Entry) bool { return sameEntry(st, other) }) {
+		i := slices.IndexFunc(unique[sameTime:], func(other Entry) bool { return sameEntry(st, other) })
+		if i < 0 {
 			unique = append(unique, st)
+		} else if !st.isEmpty() { // a replica on an earlier version returns the step without them
+			unique[sameTime+i].Facts = st.Facts
 		}
 	}
 	return unique

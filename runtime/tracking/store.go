@@ -45,6 +45,7 @@ type Store struct {
 	nextID   uint64
 	writing  int64 // bytes that the writer is about to write
 	content  contents
+	coverage storedCoverage
 	calls    int           // running calls of Query, Content and OpenContent
 	closed   bool          // no new calls
 	idle     chan struct{} // closed when the store is closed and no calls are running
@@ -84,6 +85,7 @@ func Open(cfg Config) (*Store, error) {
 	if err := errors.Join(s.loadSegments(), s.loadIndexes(), s.loadContent()); err != nil {
 		return nil, fmt.Errorf("open the history: %w", errors.Join(err, s.closeFiles()))
 	}
+	s.loadCoverage()
 	s.clean()
 	notify(s.buf.full) // index the segments of earlier versions
 	go s.write()
@@ -173,8 +175,10 @@ type Stats struct {
 	Steps, Segments int
 	// Contents is the number of copied parts.
 	Contents int
-	// Oldest is the time of the oldest step; zero without steps.
-	Oldest time.Time
+	// Oldest and Newest are the times of those steps; zero without steps.
+	Oldest, Newest time.Time
+	// CutShort is the time up to which steps were removed for space, if they would not have expired yet.
+	CutShort time.Time
 	// Lost counts the steps since Open that could not be stored, because the disk was too
 	// slow, full or broken.
 	Lost uint64
@@ -189,16 +193,10 @@ func (s *Store) Stats() Stats {
 	defer s.mu.Unlock()
 	st.ContentBytes, st.Contents = s.content.bytes, len(s.content.copies)
 	st.Bytes, st.Segments = s.stepBytesLocked(), len(s.segments)
-	var oldest int64
-	for _, g := range s.segments {
-		if g.n > 0 && (st.Steps == 0 || g.oldest < oldest) {
-			oldest = g.oldest
-		}
-		st.Steps += g.n
+	if all := s.spanLocked(); all.n > 0 {
+		st.Steps, st.Oldest, st.Newest = all.n, time.Unix(0, all.oldest).UTC(), time.Unix(0, all.newest).UTC()
 	}
-	if st.Steps > 0 {
-		st.Oldest = time.Unix(0, oldest).UTC()
-	}
+	st.CutShort = s.cutShortLocked()
 	return st
 }
 

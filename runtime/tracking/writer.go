@@ -19,7 +19,7 @@ func (s *Store) write() {
 	defer due.Stop()
 	cleanup := time.NewTicker(cleanInterval)
 	defer cleanup.Stop()
-	w := writer{Store: s}
+	w := writer{Store: s, swapped: s.cfg.Now()}
 	for {
 		select {
 		case <-s.buf.first:
@@ -34,6 +34,7 @@ func (s *Store) write() {
 			continue
 		case <-s.ending:
 			w.flush()
+			s.noteClosed()
 			return
 		}
 		w.flush()
@@ -45,14 +46,18 @@ type writer struct {
 	*Store
 	spare               []byte
 	messages, locations []uint64
-	peakBytes           int64  // the largest size that the history has had
-	loggedLost          uint64 // lost steps that were logged
+	peakBytes           int64     // the largest size that the history has had
+	loggedLost          uint64    // lost steps that were logged
+	coveredLost         uint64    // lost steps that the coverage accounts for
+	swapped             time.Time // when the buffer was last emptied
 }
 
 // flush writes the noted steps and deletes expired data.
 func (w *writer) flush() {
 	w.applyRetention()
 	w.applyDiskBudget()
+	bufferedSince := w.swapped
+	w.swapped = w.cfg.Now()
 	frames, steps := w.buf.swap(w.spare)
 	w.spare = frames
 	for len(frames) > 0 {
@@ -69,6 +74,10 @@ func (w *writer) flush() {
 		notify(w.buf.full) // there may be more
 	}
 	lost := w.lost.Load()
+	if lost != w.coveredLost {
+		w.coveredLost = lost
+		w.noteLoss(bufferedSince)
+	}
 	if lost != w.loggedLost && w.warnings.warn("history entries were dropped: the disk is too slow or unwritable, or they had no message ID",
 		"dir", w.cfg.Dir, "steps_since_start", lost) {
 		w.loggedLost = lost
@@ -219,6 +228,7 @@ func (s *Store) stepBytesLocked() int64 {
 // by the last query that reads it.
 func (s *Store) dropOldestLocked() {
 	g := s.segments[0]
+	s.noteRemovedLocked(g)
 	s.segments = s.segments[1:]
 	if g.refs > 0 {
 		g.dropped = true
