@@ -7,10 +7,15 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
+	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
 // reasonRepeated explains why a suspended request or broker message was resumed.
@@ -24,6 +29,7 @@ type idleItems struct {
 	committer        *commit.Committer
 	propose          ProposeFunc
 	addHistory       func(Event) // nil without a history
+	ports            *ports.Set
 	removeOrphans    func(key string, was *pb.Fate)
 	log              *slog.Logger
 }
@@ -69,11 +75,11 @@ func (t *idleItems) apply(change *pb.FateChange) {
 	case change.GetSuspend() != nil:
 		t.addEvent(key, was, "suspended", change.GetSuspend().GetReason())
 	case change.GetSettled() != nil:
-		t.addEvent(key, was, "settled", "no longer at the source")
+		t.recordEnd(key, was, "no longer at the source", outcome.OfFate(was))
 	case change.GetForget() != nil && items.IsEarly(was):
-		t.addEvent(key, was, "settled", "not sent: the item was changed or removed at the source before its turn")
+		t.recordEnd(key, was, "not sent: the item was changed or removed at the source before its turn", outcome.Ending(was, apitypes.OutcomeReplaced))
 	case change.GetForget() != nil && items.IsOrphan(key, was):
-		t.addEvent(key, was, "settled", "returned to the broker; it has no message ID, so its redelivery is a new message")
+		t.recordEnd(key, was, "returned to the broker; it has no message ID, so its redelivery is a new message", outcome.Ending(was, apitypes.OutcomeReplaced))
 	}
 }
 
@@ -98,6 +104,20 @@ func (t *idleItems) resume(ctx context.Context, key string, f *pb.Fate, reason s
 
 func (t *idleItems) addEvent(key string, f *pb.Fate, kind, text string) {
 	if t.addHistory != nil && f.GetMessageId() != "" {
-		t.addHistory(Event{At: time.Now(), Message: f.GetMessageId(), Location: t.location, Key: key, Name: f.GetName(), Kind: kind, Text: text})
+		t.addHistory(t.event(key, f, kind, text))
 	}
+}
+
+// recordEnd records that a message has left its source, and how it has ended.
+func (t *idleItems) recordEnd(key string, f *pb.Fate, text string, end *tracking.Decision) {
+	if t.addHistory == nil || f.GetMessageId() == "" {
+		return
+	}
+	for _, e := range delivery.EndEvents(t.event(key, f, "settled", text), f, end, t.ports) {
+		t.addHistory(e)
+	}
+}
+
+func (t *idleItems) event(key string, f *pb.Fate, kind, text string) Event {
+	return Event{At: time.Now(), Message: f.GetMessageId(), Location: t.location, Key: key, Name: f.GetName(), Kind: kind, Text: text}
 }

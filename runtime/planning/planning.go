@@ -99,6 +99,8 @@ type Facts struct {
 	secrets map[string]uint64
 	ports   ledger.Ports
 	paths   localPaths
+	// deployedAt has the time of each retained deployment, by version.
+	deployedAt map[uint64]time.Time
 }
 
 // FactsOf reads the facts from the ledger's state.
@@ -106,6 +108,10 @@ func FactsOf(s *pb.State, group string) Facts {
 	f := Facts{
 		event: ledger.LastEvent(s), stopped: map[string]bool{}, holders: map[string]string{},
 		records: map[string]Record{}, secrets: map[string]uint64{}, ports: ledger.PortsOf(s), paths: localPathsOf(s),
+	}
+	f.deployedAt = map[uint64]time.Time{}
+	for _, d := range s.GetDeployments() {
+		f.deployedAt[d.GetVersion()] = time.UnixMilli(d.GetAtMs())
 	}
 	for name := range s.GetHosts() {
 		f.stopped[name] = HostStopped(s, name)
@@ -150,6 +156,8 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 	for name, p := range d.SendPorts {
 		policy := portPolicy(name, p, n.Stopped)
 		policy.Destination = destinations[name]
+		policy.Deployment = v.Number
+		policy.DeployedAt = f.deployedAt[v.Number]
 		policy.Counters = d.CountersOf(name)
 		policy.ResponseRoute = responseRoute(d, p)
 		policy.ResponseStepsID = v.ResponseStepsID(name)

@@ -2,7 +2,11 @@
 // adapter share.
 package batchconfig
 
-import "github.com/fairlead-io/fairlead/sdk"
+import (
+	"regexp"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
 
 const (
 	// Adapter is the adapter that gathers batches.
@@ -33,3 +37,8 @@ type Settings struct {
 	Namespace   string       `json:"namespace,omitempty" jsonschema_description:"Namespace of the XML envelope's element. The messages keep their own. Default: none."`
 	Store       string       `json:"store,omitempty" destination:"true" jsonschema_description:"Name under which the queue servers store the batches. When you rename the port, set this to its old name. Default: the port's name."`
 }
+
+var idPattern = regexp.MustCompile(`^\d{8}-\d{6}-[a-z0-9]{12}$`)
+
+// IsID reports whether text has the form of a batch's ID.
+func IsID(text string) bool { return idPattern.MatchString(text) }

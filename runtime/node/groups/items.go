@@ -74,7 +74,7 @@ func (gs *Groups) recordStep(h exchange.Event) {
 	}
 	gs.cfg.History.Note(tracking.Entry{
 		At: h.At, Message: h.Message, Location: h.Location, Key: h.Key, Kind: h.Kind, Node: gs.cfg.Node, Port: h.Port,
-		Attempt: h.Attempt, Size: h.Size, Text: h.Text, Name: h.Name, Context: h.Context,
+		Attempt: h.Attempt, Size: h.Size, Text: h.Text, Name: h.Name, Context: h.Context, Facts: h.Facts,
 	})
 }
 

@@ -90,7 +90,7 @@ func newDelivery(cfg *Config, job items.Job, h *halt, a *activity) *Delivery {
 	j := &d.journal
 	fate := &d.fate
 	d.journal = journal{to: &cfg.Observers, item: job.Item, sourceItem: job.Item, id: job.Fate.GetMessageId(), pickedUp: pickupTime(job.Fate)}
-	d.fate = itemFate{journal: j, store: &cfg.Fates, content: cfg.Store.Store, token: job.Token, committed: job.Fate, inDoubt: job.InDoubt}
+	d.fate = itemFate{journal: j, store: &cfg.Fates, content: cfg.Store.Store, ports: cfg.Ports.Set, token: job.Token, committed: job.Fate, inDoubt: job.InDoubt}
 	d.runner = stepRunner{journal: j, fate: fate, halt: h, spool: cfg.Spool}
 	d.steps = processing{cfg: cfg, runner: &d.runner}
 	d.choice = portChoice{router: cfg.Router}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -18,6 +19,7 @@ type itemFate struct {
 	journal *journal
 	store   *Fates
 	content items.Store
+	ports   *ports.Set
 	// token identifies the lock on the item at a shared location. unlocked means that its release
 	// has been requested.
 	token    uint64

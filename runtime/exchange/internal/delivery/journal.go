@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -22,7 +23,7 @@ type Event struct {
 	At                           time.Time
 	Message, Location, Key, Name string
 	// Kind is one of received, taken-again, counted, processed, split, routed (once per port), asked (a probe), sent,
-	// responded, replied, discarded (a refused request), dropped, failed, suspended, resumed or settled. The kinds possible-duplicate, delivery-inferred and
+	// responded, replied, discarded (a refused request), dropped, failed, suspended, resumed, finished or settled. The kinds possible-duplicate, delivery-inferred and
 	// file-replaced are recorded even for locations that keep no history.
 	Kind    string
 	Port    string
@@ -34,6 +35,7 @@ type Event struct {
 	Written string
 	// Context is set only for received and processed events, and must not be modified.
 	Context map[string]string
+	tracking.Facts
 }
 
 // journal identifies a message, and tells the observers what happens to it.
@@ -55,6 +57,8 @@ type journal struct {
 	// While postponing is set, the message may still be dropped and get another ID, so its events wait.
 	postponing bool
 	postponed  []Event
+	// tally is set for a part.
+	tally *partTally
 
 	mu       sync.Mutex
 	attempts []*pb.Attempt // recent failed attempts, oldest first
@@ -107,12 +111,16 @@ func (j *journal) hasHistory() bool {
 
 // addEvent adds an event to the message's history.
 func (j *journal) addEvent(h Event) {
-	switch {
-	case !j.hasHistory():
-	case j.postponing:
-		j.postponed = append(j.postponed, j.event(h))
-	default:
-		j.to.AddHistory(j.event(h))
+	if j.hasHistory() {
+		j.emit(j.event(h))
+	}
+}
+
+func (j *journal) emit(e Event) {
+	if j.postponing {
+		j.postponed = append(j.postponed, e)
+	} else {
+		j.to.AddHistory(e)
 	}
 }
 
@@ -172,11 +180,14 @@ const maxDroppedEvents = 20
 // recordDropped records the parts and properties that an adapter did not forward. port is empty if
 // the source dropped them.
 func (j *journal) recordDropped(port string, all []*adapterpb.Dropped) {
+	record := func(text string) { // the empty decision tells this from a filter
+		j.recordDecision(Event{Kind: "dropped", Port: port, Text: text}, tracking.Decision{})
+	}
 	for _, d := range all[:min(len(all), maxDroppedEvents)] {
-		j.addEvent(Event{Kind: "dropped", Port: port, Text: d.GetName() + ": " + d.GetReason()})
+		record(d.GetName() + ": " + d.GetReason())
 	}
 	if more := len(all) - maxDroppedEvents; more > 0 {
-		j.addEvent(Event{Kind: "dropped", Port: port, Text: fmt.Sprintf("%d more parts or properties", more)})
+		record(fmt.Sprintf("%d more parts or properties", more))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -246,6 +247,7 @@ func (d *Delivery) renewOvertakenID(ctx context.Context) error {
 			postponed = append(postponed, l)
 		}
 	}
+	was := d.fate.current()
 	if err := d.sends.forgetEarlyIntent(ctx); err != nil {
 		return err
 	}
@@ -253,7 +255,7 @@ func (d *Delivery) renewOvertakenID(ctx context.Context) error {
 		d.cfg.Ports.Leftovers.add(l)
 	}
 	id := d.journal.to.NewID()
-	d.journal.addEvent(Event{Kind: "settled", Text: "not sent: a newer item went first, so this item is now message " + id})
+	d.fate.recordAbandoned("settled", "not sent: a newer item went first, so this item is now message "+id, was, apitypes.OutcomeReplaced)
 	d.copy.setID(id)
 	return nil
 }

@@ -135,7 +135,7 @@ func (o *wholeItem) Describe(i *pb.Intend, m *Message) {
 // Settle records that the item has left its origin.
 func (o *wholeItem) Settle(ctx context.Context) error {
 	o.journal.at(AtSettled)
-	o.journal.addEvent(Event{Kind: "settled"})
+	o.fate.recordEnd("settled", "")
 	o.fate.commitSettled(ctx)
 	return nil
 }
@@ -185,6 +185,7 @@ func (o *storedItem) Read(ctx context.Context, _ func(*adapterpb.Content) bool) 
 // origin once all parts are finished.
 type part struct {
 	journal *journal
+	fate    *itemFate
 	entry   *partEntry
 	m       *Message
 }
@@ -200,7 +201,7 @@ func (o *part) Read(context.Context, func(*adapterpb.Content) bool) (*adapterpb.
 
 func (o *part) Settle(context.Context) error {
 	o.entry.finish()
-	o.journal.addEvent(Event{Kind: "settled"})
+	o.fate.recordEnd("settled", "")
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -65,7 +66,7 @@ func (o mutableItem) Settle(ctx context.Context) error {
 	if _, err := o.copy.discard(); err != nil {
 		return err
 	}
-	o.journal.addEvent(Event{Kind: "settled", Text: reply.GetError().GetText()})
+	o.fate.recordEnd("settled", reply.GetError().GetText())
 	o.release(ctx)
 	return nil
 }
@@ -157,7 +158,7 @@ func (d *Delivery) supersede(ctx context.Context) error {
 		return fmt.Errorf("forget the item's earlier version: %w", err)
 	}
 	id := d.journal.to.NewID()
-	d.journal.addEvent(Event{Kind: "settled", Text: "the item changed before every port had it; its current version is message " + id})
+	d.fate.recordAbandoned("settled", "the item changed before every port had it; its current version is message "+id, fate, apitypes.OutcomeReplaced)
 	d.copy.setID(id)
 	d.journal.fresh = true
 	d.journal.uncounted = true

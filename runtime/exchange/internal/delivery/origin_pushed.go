@@ -57,7 +57,7 @@ func (o *pushedItem) reportRepeat(ctx context.Context) error {
 		return o.noticeRepeat(ctx, "an identical message with the same ID counts as a repeat of this one and is not delivered; "+
 			"if it was a separate message, have it sent again with a new ID")
 	}
-	o.journal.addEvent(Event{Kind: "settled", Text: "the broker delivered the message again; it was acknowledged and not sent again"})
+	o.fate.recordEnd("settled", "the broker delivered the message again; it was acknowledged and not sent again")
 	return nil
 }
 
@@ -130,7 +130,7 @@ func (d *Delivery) forgetDiscarded(ctx context.Context) error {
 			return err
 		}
 	}
-	d.journal.addEvent(Event{Kind: "settled", Text: text})
+	d.fate.recordEnd("settled", text)
 	return d.fate.startOver(ctx)
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
 	"github.com/fairlead-io/fairlead/runtime/kept"
@@ -216,14 +217,15 @@ func (o *awaitedRequest) canRefuse() bool {
 
 // refuse forgets a request that no port has, and tells its sender.
 func (o *awaitedRequest) refuse(ctx context.Context, v adapterpb.Verdict, reason string) error {
-	if o.fate.current() != nil {
+	was := o.fate.current()
+	if was != nil {
 		if err := o.fate.commit(ctx, forgetChange()); err != nil {
 			return fmt.Errorf("forget the refused request: %w", err)
 		}
 	}
 	o.journal.log().Info("request refused", "reason", reason)
 	o.journal.countFailed()
-	o.journal.addEvent(Event{Kind: "discarded", Text: "the sender was told that the request failed: " + reason})
+	o.fate.recordAbandoned("discarded", "the sender was told that the request failed: "+reason, was, apitypes.OutcomeDiscarded)
 	o.answer(ctx, v, reason)
 	return nil
 }

@@ -23,8 +23,9 @@ type result struct {
 	// send has made the call, as one of sends.
 	sends *fanOut
 	send  *portSend
-	// journal and call are the result's own. call is nil for a plain response.
+	// journal, own and call are those of the result's delivery. call is nil for a plain response.
 	journal  *journal
+	own      *itemFate
 	call     *call
 	response *kept.Copy
 
@@ -78,7 +79,7 @@ func (o *result) Settle(ctx context.Context) error {
 	if err := o.finish(ctx); err != nil {
 		return err
 	}
-	o.journal.addEvent(Event{Kind: "settled"})
+	o.own.recordEnd("settled", "")
 	return nil
 }
 

@@ -14,10 +14,11 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/contract/settling"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -85,6 +86,7 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 		s.ports = d.choice.chosen
 	}
 	err := s.run(ctx)
+	d.journal.recordTally(&s.tally, committed, d.fate.current().GetParts())
 	switch operator := (*suspension)(nil); {
 	case d.fate.isDelivered():
 		d.journal.countCompleted()
@@ -158,9 +160,10 @@ func (d *Delivery) beginParts(ctx context.Context) error {
 		return d.intentFailed(err)
 	}
 	if parts.dropped != "" {
-		d.journal.addEvent(Event{Kind: "dropped", Text: parts.dropped})
+		d.journal.recordDecision(Event{Kind: "dropped", Text: parts.dropped}, tracking.Decision{End: apitypes.OutcomeFilteredOut})
 	} else if parts.count > 0 {
-		d.journal.addEvent(Event{Kind: "split", Text: fmt.Sprintf("into %d parts; the first is message %s", parts.count, pipeline.PartID(d.journal.id, 0))})
+		text := fmt.Sprintf("into %d parts; the first is message %s", parts.count, pipeline.PartID(d.journal.id, 0))
+		d.journal.recordDecision(Event{Kind: "split", Text: text}, tracking.Decision{Parts: parts.count})
 	}
 	return nil
 }
@@ -185,6 +188,7 @@ type partSender struct {
 
 	maxInFlight, maxFailed int
 	window                 partsInFlight
+	tally                  partTally
 
 	mu     sync.Mutex
 	failed int   // suspended parts
@@ -246,12 +250,13 @@ func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *D
 	d := newDelivery(s.cfg, items.Job{Candidate: items.Candidate{Item: item}, Fate: fate, InDoubt: fate != nil, Backlog: !s.cfg.Ordered}, s.halt, s.window.activity)
 	d.journal.descendFrom(s.item, o.Message.GetId())
 	d.journal.partOf = s.item.id
+	d.journal.tally = &s.tally
 	d.sends.settling = s.settling
 	d.sends.originals = items.OriginalsOfPart(s.originals, index)
 	entry := &partEntry{log: s.log, index: index}
 	d.fate.parent = s.log.item
 	d.fate.slot = entry
-	d.origin = &part{journal: &d.journal, entry: entry, m: o.Message}
+	d.origin = &part{journal: &d.journal, fate: &d.fate, entry: entry, m: o.Message}
 	d.m = o.Message
 	d.responses.lane = s.lane
 	d.choice.chosen = s.ports
@@ -300,12 +305,12 @@ func (d *Delivery) sendPart(ctx context.Context, o pipeline.Outcome) error {
 	}
 	if fate == nil {
 		d.journal.traceReceive(fate, d.m)
-		d.journal.addEvent(Event{Kind: "received", Size: ports.SizeOf(d.m), Context: d.m.GetContext(), Text: fmt.Sprintf("part %d of message %s", o.Index+1, d.journal.partOf)})
+		d.journal.recordReceived(d.m, fmt.Sprintf("part %d of message %s", o.Index+1, d.journal.partOf))
 	}
 	switch {
 	case d.fate.isDelivered():
 	case o.Dropped != "":
-		d.journal.addEvent(Event{Kind: "dropped", Text: o.Dropped})
+		d.journal.recordDecision(Event{Kind: "dropped", Text: o.Dropped}, tracking.Decision{End: apitypes.OutcomeFilteredOut})
 	default:
 		if o.Failure != nil && pendingFailure(fate) == nil {
 			if err := d.fail(ctx, failureOf(o.Failure)); err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/growing"
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
@@ -92,7 +93,7 @@ func (d *Delivery) accept(ctx context.Context, content *adapterpb.Content) error
 	d.copy.hold(ctx, content)
 	d.journal.to.Status.Note(d.journal.name(), nil)
 	if d.journal.hasHistory() {
-		d.journal.addEvent(Event{Kind: "received", Size: ports.SizeOf(d.m), Context: d.m.GetContext(), Text: d.journal.waited()})
+		d.journal.recordReceived(d.m, d.journal.waited())
 		d.journal.recordDropped("", content.GetDropped())
 	}
 	if d.cfg.ArchiveAll {
@@ -250,12 +251,14 @@ func (f *itemFate) handleGone(ctx context.Context, err error) error {
 	}
 	// No part of the item was ever sent to a port, so its fate can be forgotten.
 	f.journal.log().Warn("item vanished before it was read", "error", err)
-	if f.current() == nil {
+	was := f.current()
+	if was == nil {
 		return errEnded
 	}
 	if err := f.commit(ctx, forgetChange()); err != nil {
 		return err
 	}
+	f.recordAbandoned("finished", "the item has left its source, so it cannot be sent", was, apitypes.OutcomeDiscarded)
 	return errEnded
 }
 

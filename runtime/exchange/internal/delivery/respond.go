@@ -156,7 +156,7 @@ func (p *responses) asMessage(ctx context.Context, s *portSend, r *adapterpb.Res
 		}
 	}
 	policy := p.ports.Policy(s.port)
-	content := contentOfResponse(r)
+	content := s.contentOf(r)
 	var properties map[string]string
 	if p.isCall(s.port) {
 		properties = itemcontext.OfResponse(s.m.GetContext(), s.m.GetId(), s.port, fileNameOf(request))

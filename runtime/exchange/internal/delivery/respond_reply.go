@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/kept"
@@ -271,7 +272,7 @@ func (f *fanOut) commitRefusal(ctx context.Context, s *portSend) error {
 		return err
 	}
 	f.journal.countFailed()
-	f.journal.addEvent(Event{Kind: "discarded", Port: s.port, Text: "the sender was told that the request failed: " + s.refusal.Error()})
+	f.journal.recordPortOutcome("discarded", s.port, apitypes.OutcomeDiscarded, "the sender was told that the request failed: "+s.refusal.Error())
 	if f.responses.sender != nil {
 		return f.responses.answerSender(ctx, lastAnswer{adapterpb.Verdict_VERDICT_REJECTED, s.refusal.Error(), s.last.Response})
 	}

@@ -121,7 +121,7 @@ func (f *fanOut) continueChain(ctx context.Context, s *portSend) error {
 		if err := o.commit(ctx); err != nil {
 			return err
 		}
-		f.journal.addEvent(Event{Kind: "sent", Port: s.port, Text: "an earlier attempt arrived and was answered"})
+		s.recordAnswered()
 		f.responses.recordResponse(s.port)
 		s.countSent()
 	}
@@ -173,6 +173,7 @@ func (f *fanOut) resultDelivery(o *result) *Delivery {
 	d.sends.settling.Later = true
 	d.origin = o
 	o.journal = &d.journal
+	o.own = &d.fate
 	o.call = d.call
 	return d
 }

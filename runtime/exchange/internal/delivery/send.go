@@ -10,9 +10,11 @@ import (
 	"sync"
 
 	"github.com/fairlead-io/fairlead/internal/contract/settling"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
 // branch takes a message to one port, or to the ports that replace it.
@@ -216,7 +218,7 @@ func (f *fanOut) run(ctx context.Context, s *portSend) error {
 	inDoubt := s.doubt.open
 	if inDoubt && f.responses.hasResponse(s.port) {
 		s.state = answeredEarlier
-		f.journal.addEvent(Event{Kind: "sent", Port: s.port, Text: "an earlier attempt arrived and was answered"})
+		s.recordAnswered()
 		if f.responses.becomesItem(s.port) { // the failed owner's history may be lost
 			f.responses.recordResponse(s.port)
 		}
@@ -353,16 +355,22 @@ func (f *fanOut) redirect(ctx context.Context, from *portSend, r *pb.Redirect, g
 	before := f.fate.current()
 	to := r.GetTo()
 	role := "backup"
+	decision := tracking.Decision{Replaces: from.port, Ports: map[string]string{from.port: apitypes.OutcomeReplaced}}
 	sends = !slices.Contains(before.GetPending(), to) && !slices.Contains(before.GetDelivered(), to)
 	if r.GetFailure() != nil {
 		role = "failed_to"
+		decision.Ports[from.port] = apitypes.OutcomeDiscarded
+		decision.FailedTo = []string{to}
 		if !sends && before.FailureAt(to) == nil {
 			return false, given // the port gets the message without the error, so the failure would go unnoticed
 		}
 		f.journal.countFailed()
 	}
 	f.journal.log().Warn("sending message to the "+role+" port", "port", from.port, role, to, "reason", given.reason)
-	f.journal.addEvent(Event{Kind: "routed", Port: to, Text: role + " of " + from.port})
+	if from.mayHaveArrived() {
+		decision.Ports[from.port] = apitypes.OutcomeUnknown
+	}
+	f.journal.recordDecision(Event{Kind: "routed", Port: to, Text: role + " of " + from.port}, decision)
 	if from.mayHaveArrived() {
 		r.MaybeSent = before.GetRequest() != nil
 		if err := from.reportDuplicate(ctx, "an earlier attempt may have arrived; sending the message to "+role+" port "+to); err != nil {
@@ -396,6 +404,6 @@ func (f *fanOut) followRename(ctx context.Context, s *portSend, name string) err
 	if !slices.Contains(f.fate.current().GetPending(), name) {
 		return errEnded
 	}
-	f.journal.addEvent(Event{Kind: "routed", Port: name, Text: "new name of " + s.port})
+	f.journal.recordDecision(Event{Kind: "routed", Port: name, Text: "new name of " + s.port}, tracking.Decision{Replaces: s.port, Renamed: true})
 	return nil
 }

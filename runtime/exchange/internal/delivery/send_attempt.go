@@ -77,6 +77,15 @@ type portSend struct {
 
 	// last is the answer that confirmed the arrival.
 	last ports.Reply
+	// foundEarlier means that last is about an earlier attempt. repeated means that the message was written
+	// although the destination may have had it.
+	foundEarlier, repeated bool
+	// deployment has configured the latest write. It is 0 if that is not known.
+	deployment uint64
+	hashed     struct {
+		response *adapterpb.Response
+		body     *adapterpb.Part
+	}
 	// refusal is the destination's final negative answer, or nil.
 	refusal error
 }
@@ -102,6 +111,9 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 	s.doubt.lostID = inDoubt && s.receipt == "" && f.fate.hasLostID()
 	if inDoubt {
 		s.doubt.harm, s.doubt.rolledBack = f.restoreRisk(port)
+	}
+	if port := f.ports.Get(port); port != nil {
+		s.deployment = deploymentOf(port.Policy(), fate)
 	}
 	s.tried = s.tried || inDoubt
 	if s.tried && s.progress == pb.Progress_UNSENT {
@@ -172,13 +184,16 @@ func (s *portSend) sendDirectly(ctx context.Context) (err error) {
 // write passes the message to the port. It returns errTooLarge if the message is too large and
 // the port has a claim check.
 func (s *portSend) write(ctx context.Context, op ports.Op, staging *adapterpb.Staging) (ports.Reply, error) {
-	check := s.ports.Policy(s.port).ClaimCheck
+	policy := s.ports.Policy(s.port)
+	check := policy.ClaimCheck
 	if s.state == sendingClaim {
 		check = nil
 	}
 	if check != nil && s.needsClaim(check) {
 		return ports.Reply{}, errTooLarge
 	}
+	s.deployment = policy.Deployment
+	s.repeated = s.doubt.redelivered || s.doubt.repeat
 	r := s.request(op, staging)
 	reply, err := s.caller.call(ctx, r)
 	if r.WantsResponse {
@@ -270,8 +285,18 @@ func (s *portSend) recordOutput(ctx context.Context, state pb.Progress_State, re
 	return nil
 }
 
-// reportArrival reports an inferred delivery or an overwritten file.
+// foundBy notes the reply that shows that an earlier attempt has arrived.
+func (s *portSend) foundBy(reply ports.Reply) {
+	s.last = reply
+	s.foundEarlier = true
+}
+
+// reportArrival records the proof of a send that has ended well, and reports an inferred delivery or an
+// overwritten file.
 func (s *portSend) reportArrival(ctx context.Context) error {
+	if s.refusal == nil {
+		s.recordArrival()
+	}
 	if s.last.Inferred {
 		text := "delivery inferred from the marker: the message was published, and a consumer has already taken it"
 		if err := s.fate.report(ctx, "delivery-inferred", s.port, text); err != nil {

@@ -36,9 +36,11 @@ func (c *portCaller) call(ctx context.Context, r ports.Request) (ports.Reply, er
 	if loops != nil && reply.Written != "" {
 		loops.Wrote(c.journal.sourceItem.GetContext(), r.Port, reply.Written)
 	}
-	if reply.Written != "" && c.journal.hasHistory() {
+	if reply.Written+reply.Address+reply.Answer != "" && c.journal.hasHistory() {
 		if mask := echoMask(r.Message.GetContext(), c.journal.to.HideCredentials); mask != nil {
 			reply.Written = mask.Replace(reply.Written)
+			reply.Address = mask.Replace(reply.Address)
+			reply.Answer = mask.Replace(reply.Answer)
 		}
 	}
 	return reply, hideEchoed(err, r.Message.GetContext(), c.journal.to.HideCredentials)

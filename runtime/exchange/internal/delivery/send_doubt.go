@@ -77,7 +77,7 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 	}
 	arrived = reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED
 	if arrived {
-		s.last.Written = reply.Written
+		s.foundBy(reply)
 	}
 	safeToRepeat := s.doubt.isSafeToRepeat(reply.Arrival, probed.Lookup)
 	unseen := s.doubt.harmless && !arrived

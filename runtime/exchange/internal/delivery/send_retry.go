@@ -81,7 +81,6 @@ func (s *portSend) attempt(ctx context.Context, port *ports.Port) (again bool, _
 	if err == nil {
 		port.Breaker.Report(s.attempts, nil, time.Now())
 		port.Succeeded()
-		s.journal.addEvent(Event{Kind: "sent", Port: s.port, Written: s.last.Written, Attempt: s.attempts.Counted() + 1})
 		return false, nil
 	}
 	s.tried = true
@@ -145,7 +144,9 @@ func (s *portSend) giveUp(ctx context.Context, reason string) error {
 	needsProbe := unresolved && s.receipt == ""
 	if needsProbe && policy.HasFallback() {
 		reply, err := s.caller.call(ctx, ports.Request{Op: ports.OpProbe, Port: s.port, Message: s.output.asRecorded(s.m)})
-		arrived = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED
+		if arrived = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED; arrived {
+			s.foundBy(reply)
+		}
 		s.doubt.absent = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT
 	}
 	given := &suspension{port: s.port, reason: fmt.Sprintf("send port %q: %s", s.port, reason)}
@@ -156,7 +157,6 @@ func (s *portSend) giveUp(ctx context.Context, reason string) error {
 		// The response and the refusal belong to a later attempt.
 		s.last.Response = nil
 		s.refusal = nil
-		s.journal.addEvent(Event{Kind: "sent", Port: s.port, Written: s.last.Written, Text: "an attempt that appeared to fail did arrive"})
 		return nil
 	case s.mayHaveArrived() && policy.HasFallback() && s.doubt.suspends(policy):
 		given.reason += "; the message may have arrived, but the adapter cannot confirm it, and in_doubt is suspend"

@@ -100,6 +100,7 @@ func (s *portSend) publish(ctx context.Context) error {
 		return err
 	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED:
 		s.last = reply
+		s.foundEarlier = s.doubt.open
 		s.journal.at(AtSent)
 		return nil
 	}
@@ -150,7 +151,7 @@ func (s *portSend) abort(ctx context.Context) (arrived bool) {
 	case err != nil:
 		s.caller.removeLater(ctx, s.caller.abortRequest(s.port, s.receipt))
 	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED && s.doubt.open:
-		s.last = reply
+		s.foundBy(reply)
 		return true
 	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT:
 		s.doubt.open = false

@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -76,9 +77,15 @@ func (s *portSend) runSteps(ctx context.Context, runner *stepRunner, source *Mes
 		return s.stepsFailed(ctx, err)
 	case only.Dropped == "":
 		s.state = sendingMessage
-	case !s.abort(ctx):
+	case s.abort(ctx):
+		return s.reportArrival(ctx)
+	default:
 		s.state = dropped
-		s.journal.addEvent(Event{Kind: "dropped", Port: s.port, Text: only.Dropped})
+		result := apitypes.OutcomeFilteredOut
+		if s.mayHaveArrived() { // under earlier steps
+			result = apitypes.OutcomeUnknown
+		}
+		s.journal.recordPortOutcome("dropped", s.port, result, only.Dropped)
 	}
 	return nil
 }

@@ -27,8 +27,12 @@ func (d *Delivery) settle(ctx context.Context) error {
 		return nil
 	}
 	if !d.cfg.Source.IsRemovalDeferred(d.journal.key()) { // otherwise these steps are done
-		if err := d.sends.releaseAll(ctx); err != nil || d.journal.item.GetKept() {
+		if err := d.sends.releaseAll(ctx); err != nil {
 			return err
+		}
+		if d.journal.item.GetKept() {
+			d.fate.recordEnd("finished", "the item stays at its source")
+			return nil
 		}
 		if state == pb.Fate_DELIVERED && d.origin.Retains() {
 			if held, err := d.suspendIfChanged(ctx); held || err != nil {
@@ -134,7 +138,7 @@ func (d *Delivery) suspendIfChanged(ctx context.Context) (held bool, err error) 
 	text := "the item has changed under the same key since it was read for message " + d.journal.id +
 		", so a port may have only the earlier content; check the destinations, then resume this message to send the current content, or discard it to remove the item"
 	s := d.fate.suspension(because(reasons.Changed, text))
-	d.journal.addEvent(Event{Kind: "settled", Text: "the item at the source has changed, and is now another message"})
+	d.fate.recordEnd("settled", "the item at the source has changed, and is now another message")
 	d.copy.setID(d.journal.to.NewID())
 	return true, d.origin.Reject(ctx, rejection{Suspend: s, commit: func() error {
 		d.fate.record()

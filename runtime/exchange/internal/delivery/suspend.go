@@ -15,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -246,7 +247,7 @@ func (d *Delivery) fail(ctx context.Context, f *pb.MessageFailure) error {
 	f.Reason = shortened(f.GetReason())
 	d.steps.failure = f
 	d.journal.log().Warn("sending message to the failed_to port", "failed_to", f.GetPort(), "reason", text)
-	d.journal.addEvent(Event{Kind: "failed", Text: text})
+	d.journal.recordDecision(Event{Kind: "failed", Text: text}, tracking.Decision{FailedTo: []string{f.GetPort()}})
 	d.journal.countFailed()
 	return nil
 }

@@ -16,6 +16,9 @@ import (
 type Policy struct {
 	// Destination identifies where the port delivers.
 	Destination ledger.Destination
+	// Deployment is the version that has configured the port, at DeployedAt.
+	Deployment uint64    `json:"-"`
+	DeployedAt time.Time `json:"-"`
 	// Attempts is the number of retries. Interval is the delay before the first retry. Backoff
 	// multiplies the delay for each further retry, and Jitter (0 to 1) varies it by up to that
 	// fraction in either direction.

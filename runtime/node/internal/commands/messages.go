@@ -10,7 +10,9 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
@@ -132,11 +134,33 @@ func (rn *Runner) note(ctx context.Context, messages []api.Message, command *pb.
 		kind = tracking.Discarded
 	}
 	for _, m := range messages {
-		rn.cfg.History.Note(tracking.Entry{
+		step := tracking.Entry{
 			At: at, Message: m.ID, Location: m.Location, Key: m.Key, Kind: kind, Node: rn.cfg.Node,
 			Port: command.GetPort(), Text: "by " + cmp.Or(api.Caller(ctx), "an operator"),
-		})
+		}
+		if kind == tracking.Discarded {
+			rn.noteDiscard(step, rn.fateOf(&m))
+			continue
+		}
+		rn.cfg.History.Note(step)
 	}
+}
+
+// noteDiscard records a discard with the end of its message. No owner does that for an item that stays
+// at its source, or whose location is gone.
+func (rn *Runner) noteDiscard(step tracking.Entry, fate *pb.Fate) {
+	step.Decision = outcome.OfFate(fate)
+	if step.Decision == nil || fate.GetMessageId() != step.Message { // the owner was quicker
+		step.Decision = &tracking.Decision{End: apitypes.OutcomeDiscarded}
+		fate = nil
+	}
+	rn.cfg.History.Note(step)
+	outcome.Nested(fate, step.Message, step.Decision.End, func(id string, d *tracking.Decision) {
+		rn.cfg.History.Note(tracking.Entry{
+			At: step.At, Message: id, Location: step.Location, Kind: tracking.Discarded, Node: step.Node, Text: step.Text,
+			Facts: tracking.Facts{Decision: d},
+		})
+	})
 }
 
 // whyNotResumable returns why a message cannot be resumed, or "". port is the target of a redirect.

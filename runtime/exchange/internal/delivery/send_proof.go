@@ -1,0 +1,204 @@
+package delivery
+
+import (
+	"encoding/hex"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
+	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// The history is the proof of what was delivered: each arrival has an [apitypes.DeliveryReceipt], and each
+// decision about a message a [tracking.Decision]. Elsewhere in this package, a receipt is a staged file's ID.
+
+// recordArrival adds the proof of a send that has arrived to the history.
+func (s *portSend) recordArrival() {
+	if !s.journal.hasHistory() {
+		return
+	}
+	proof := &apitypes.DeliveryReceipt{
+		Deployment: s.deployment, Address: s.last.Address, Answer: s.last.Answer,
+		Parts: checksums(s.output.asRecorded(s.m)), Evidence: apitypes.EvidenceAnswered,
+	}
+	event := Event{Kind: tracking.Sent, Port: s.port, Written: s.last.Written, Facts: tracking.Facts{Receipt: proof}}
+	if s.attempts != nil {
+		event.Attempt = s.attempts.Counted() + 1
+	}
+	switch {
+	case s.last.Inferred:
+		proof.Evidence = apitypes.EvidenceInferred
+	case s.foundEarlier:
+		proof.Evidence = apitypes.EvidenceProbed
+	}
+	proof.Repeat = s.repeated
+	event.Confirms = s.foundEarlier || s.doubt.open && !s.repeated
+	if s.foundEarlier && s.last.Written == "" {
+		event.Text = "an earlier attempt arrived"
+	}
+	if r := s.last.Response; r != nil && r.GetLost() == "" {
+		proof.Response = new(checksumOf(s.contentOf(r).GetParts()[0]))
+	}
+	s.journal.addEvent(event)
+	if s.fate.current().FailureAt(s.port) == nil {
+		s.journal.tally.add(s.port, apitypes.OutcomeDelivered)
+	}
+}
+
+// recordAnswered is recordArrival for a call whose stored response proves that an earlier delivery made it.
+func (s *portSend) recordAnswered() {
+	proof := &apitypes.DeliveryReceipt{Deployment: s.deployment, Evidence: apitypes.EvidenceProbed}
+	if output := s.output.recorded; output != nil {
+		proof.Parts = []apitypes.Checksum{{Size: output.GetSize(), SHA256: hex.EncodeToString(output.GetSha256())}}
+	} else if s.stream == nil {
+		proof.Parts = checksums(s.m)
+	}
+	facts := tracking.Facts{Receipt: proof, Confirms: true}
+	s.journal.addEvent(Event{Kind: tracking.Sent, Port: s.port, Text: "an earlier attempt arrived and was answered", Facts: facts})
+	s.journal.tally.add(s.port, apitypes.OutcomeDelivered)
+}
+
+// contentOf returns a response as content, which the caller may modify. It hashes each response only once.
+func (s *portSend) contentOf(r *adapterpb.Response) *adapterpb.Content {
+	if s.hashed.response != r || s.hashed.body == nil {
+		s.hashed.response = r
+		s.hashed.body = contentOfResponse(r).GetParts()[0]
+	}
+	return &adapterpb.Content{Context: r.GetContext(), Parts: []*adapterpb.Part{s.hashed.body}}
+}
+
+func checksums(m *Message) (all []apitypes.Checksum) {
+	for _, p := range m.GetParts()[:min(len(m.GetParts()), tracking.MaxChecksums)] {
+		all = append(all, checksumOf(p))
+	}
+	return all
+}
+
+func checksumOf(p *adapterpb.Part) apitypes.Checksum {
+	return apitypes.Checksum{Size: p.GetSize(), SHA256: hex.EncodeToString(p.GetSha256())}
+}
+
+// recordReceived starts the history of a message whose content has been read.
+func (j *journal) recordReceived(m *Message, text string) {
+	if j.hasHistory() {
+		j.addEvent(Event{Kind: tracking.Received, Size: ports.SizeOf(m), Context: m.GetContext(), Text: text, Facts: tracking.Facts{Parts: checksums(m)}})
+	}
+}
+
+// recordDecision adds an event with a decision to the history, and counts it for the item of a part.
+func (j *journal) recordDecision(e Event, d tracking.Decision) {
+	e.Decision = &d
+	j.addEvent(e)
+	for port, outcome := range d.Ports {
+		j.tally.add(port, outcome)
+	}
+	if len(d.FailedTo) > 0 {
+		j.tally.addFailure()
+	}
+}
+
+// recordPortOutcome records that a port is done with the message without having it.
+func (j *journal) recordPortOutcome(kind, port, outcome, text string) {
+	j.recordDecision(Event{Kind: kind, Port: port, Text: text}, tracking.Decision{Ports: map[string]string{port: outcome}})
+}
+
+// recordEnd records the end of a message whose fate is delivered or discarded.
+func (f *itemFate) recordEnd(kind, text string) {
+	if f.journal.hasHistory() {
+		f.recordEndAs(kind, text, f.current(), outcome.OfFate(f.current()))
+	}
+}
+
+// recordAbandoned records the end of a message whose fate was forgotten.
+func (f *itemFate) recordAbandoned(kind, text string, was *pb.Fate, end string) {
+	f.recordEndAs(kind, text, was, outcome.Ending(was, end))
+}
+
+func (f *itemFate) recordEndAs(kind, text string, fate *pb.Fate, d *tracking.Decision) {
+	j := f.journal
+	if !j.hasHistory() {
+		return
+	}
+	for _, e := range EndEvents(j.event(Event{Kind: kind, Text: text}), fate, d, f.ports) {
+		j.emit(e)
+	}
+}
+
+// EndEvents returns e with the end of its message, and an event for each part or result that ends with it.
+// d may be nil.
+func EndEvents(e Event, fate *pb.Fate, d *tracking.Decision, deployed *ports.Set) []Event {
+	if d == nil {
+		d = &tracking.Decision{}
+	}
+	e.Decision = d
+	events := []Event{e}
+	outcome.Presume(d, fate, func(name string) time.Time {
+		if port := deployed.Get(name); port != nil && port.Policy().Steps == nil {
+			return port.Policy().DeployedAt
+		}
+		return time.Time{}
+	})
+	if d.Incomplete {
+		outcome.Nested(fate, e.Message, d.End, func(id string, d *tracking.Decision) {
+			text := "together with message " + e.Message
+			events = append(events, Event{At: e.At, Message: id, Location: e.Location, Kind: tracking.Finished, Text: text, Facts: tracking.Facts{Decision: d}})
+		})
+	}
+	return events
+}
+
+// deploymentOf returns the deployment that has configured every send of a message, or 0 if the port may
+// have changed since its intent.
+func deploymentOf(policy *ports.Policy, fate *pb.Fate) uint64 {
+	if policy.DeployedAt.IsZero() || !policy.DeployedAt.Before(time.UnixMilli(fate.GetIntendedAtMs())) {
+		return 0
+	}
+	return policy.Deployment
+}
+
+// partTally collects the outcomes of an item's parts during one pass. A nil tally ignores them. Safe for
+// concurrent use.
+type partTally struct {
+	mu       sync.Mutex
+	decision tracking.Decision
+}
+
+func (t *partTally) add(port, result string) {
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.decision.Ports == nil {
+		t.decision.Ports = map[string]string{}
+	}
+	t.decision.Ports[port] = outcome.Combine(t.decision.Ports[port], result)
+}
+
+// addFailure notes that a part goes to a failed_to port.
+func (t *partTally) addFailure() {
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.decision.Incomplete = true
+}
+
+// recordTally adds a finished pass to the item's history. before and after are its committed states.
+func (j *journal) recordTally(t *partTally, before, after *pb.Parts) {
+	d := t.decision
+	d.Parts = int(after.GetCount())
+	d.Counted = after.Finished()
+	if before.GetSerial() > 1 { // a correction's first pass also accounts for the parts that it skips
+		d.Counted = max(d.Counted-before.Finished(), 0)
+	}
+	if d.Counted > 0 || d.Ports != nil {
+		j.recordDecision(Event{Kind: tracking.Finished, Text: fmt.Sprintf("%d of %d parts", after.Finished(), d.Parts)}, d)
+	}
+}

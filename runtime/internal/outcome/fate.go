@@ -1,0 +1,118 @@
+package outcome
+
+import (
+	"slices"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+)
+
+// OfFate returns the end of a message whose fate is delivered or discarded. It returns nil for any other,
+// because a settled fate does not say which of the two it was.
+func OfFate(f *pb.Fate) *tracking.Decision {
+	switch state := f.GetState(); {
+	case state == pb.Fate_DELIVERED:
+		return Ending(f, delivered)
+	case state != pb.Fate_DISCARDED:
+		return nil
+	case f.GetCorrection().GetReplacedBy() != "":
+		return Ending(f, replaced)
+	case ledger.IsSkipped(f):
+		return &tracking.Decision{End: filtered}
+	case !f.GetRecall() && f.GetSuspensions() == 0: // released after a restore, on an operator's word
+		return Ending(f, unknown)
+	}
+	return Ending(f, discarded)
+}
+
+// Ending returns the decision that a message with this fate goes to no further port. f may be nil.
+func Ending(f *pb.Fate, end string) *tracking.Decision {
+	d := &tracking.Decision{End: end}
+	details := f.Details()
+	if parts := details.GetParts(); parts.IsSplit() {
+		d.Parts = int(parts.GetCount())
+		d.Left = d.Parts - parts.Finished()
+		d.Incomplete = d.Left > 0
+		for _, open := range parts.GetOpen() {
+			part := Ending(open.GetFate(), end)
+			for port, outcome := range part.Ports {
+				setPort(d, port, Combine(d.Ports[port], outcome))
+			}
+			d.Finished = slices.Compact(slices.Sorted(slices.Values(slices.Concat(d.Finished, part.Finished))))
+		}
+		return d
+	}
+	d.Finished = f.GetDelivered()
+	for _, failure := range details.GetFailures() {
+		d.FailedTo = append(d.FailedTo, failure.GetPort())
+	}
+	lacks := func(port, outcome string) {
+		switch p := f.ProgressAt(port); {
+		case slices.Contains(f.GetDelivered(), port), slices.Contains(details.GetCorrection().GetServed(), port):
+		case p.GetResult() != nil: // the port has answered, but its result is unfinished
+			d.Incomplete = true
+			setPort(d, port, delivered)
+		case p.IsUnsent():
+			setPort(d, port, outcome)
+		default:
+			setPort(d, port, unknown)
+		}
+	}
+	if end != delivered {
+		for _, port := range f.GetPending() {
+			lacks(port, end)
+		}
+		for _, p := range details.GetProgress() { // a discard has cleared the pending ports
+			lacks(p.GetPort(), end)
+		}
+	}
+	for _, port := range details.GetWaived() {
+		lacks(port, replaced)
+	}
+	return d
+}
+
+// Presume marks a finished port as delivered if it cannot have dropped the message, so that the outcome
+// does not depend on a receipt that a crash may have lost. steplessSince returns since when a port has had
+// no steps, or the zero time. d may be nil.
+func Presume(d *tracking.Decision, f *pb.Fate, steplessSince func(port string) time.Time) {
+	refused := f.GetRequest().GetReply().GetNegative() // that port counts as finished
+	if d == nil || d.Parts > 0 || refused {
+		return
+	}
+	for _, port := range d.Finished {
+		if since := steplessSince(port); !since.IsZero() && since.UnixMilli() < f.GetIntendedAtMs() {
+			setPort(d, port, delivered)
+		}
+	}
+}
+
+func setPort(d *tracking.Decision, port, outcome string) {
+	if d.Ports == nil {
+		d.Ports = map[string]string{}
+	}
+	d.Ports[port] = outcome
+}
+
+// Nested calls each with the ID and the end of every unfinished part and result inside a fate that ends.
+func Nested(f *pb.Fate, id, end string, each func(id string, d *tracking.Decision)) {
+	visit := func(id string, inner *pb.Fate) {
+		if inner.GetState() == pb.Fate_DELIVERED {
+			each(id, OfFate(inner))
+			return
+		}
+		each(id, Ending(inner, end))
+		Nested(inner, id, end, each)
+	}
+	for _, part := range f.GetParts().GetOpen() {
+		visit(pipeline.PartID(id, int(part.GetIndex())), part.GetFate())
+	}
+	for _, p := range f.GetProgress() {
+		if result := p.GetResult(); result != nil && !slices.Contains(f.GetDelivered(), p.GetPort()) {
+			visit(result.GetMessageId(), result.GetFate())
+		}
+	}
+}
