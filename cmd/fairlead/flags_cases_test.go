@@ -153,7 +153,12 @@ var flagCases = []flagCase{
 	{command: "deploy", args: "hosts.yaml --application=hr", effects: map[string]string{"--set=routes=[]": `application: hr\nroutes`}},
 	{command: "init", args: "new", effects: map[string]string{"--list": "RECIPE", "--recipe=route-by-name": "INVOIC"}},
 	{command: "route test", effects: map[string]string{"--message=" + suspendedID: suspendedID}},
-	{command: "message list", effects: effects(filterEffects, map[string]string{"--find=order": "text=order", "--search=order": "search=order", "--csv": "/v1/messages/export", "--state=settled": "state=settled", "--history": "history=", "--notice=file-replaced": "notice=file-replaced", "--limit=17": "limit=17"})},
+	{command: "message list", effects: effects(filterEffects, map[string]string{"--find=order": "text=order", "--search=order": "search=order", "--csv": "/v1/messages/export", "--outcome=filtered-out": "outcome=filtered", "--state=settled": "state=settled", "--history": "history=", "--notice=file-replaced": "notice=file-replaced", "--limit=17": "limit=17"})},
+	{command: "message list", args: "--history", effects: map[string]string{"--require-complete": "does not report what its history covers"}},
+	{command: "message export", effects: map[string]string{
+		"--application=app1": "application=app1", "--location=loc1": "location=loc1", "--port=port1": "port=port1",
+		"--since=2021-01-02T03:04:05Z": "since=2021", "--until=2021-01-02T03:04:05Z": "until=2021",
+	}},
 	{command: "message content", args: suspendedID, effects: map[string]string{"--part=3": "part=3", "--file=saved": "file saved\ncontent", "--port=erp": "port=erp"}},
 	{command: "message content", args: suspendedID + " --port=erp", effects: map[string]string{"--response": "response=true", "--receipt=2": "receipt=2"}},
 	{command: "message replace", args: suspendedID + " node.log --yes", effects: map[string]string{"--part=3": `"part":3`, "--dry-run": "dry_run"}},
@@ -161,6 +166,7 @@ var flagCases = []flagCase{
 	{command: "message resend", args: suspendedID, effects: map[string]string{"--to=port2": "port2"}},
 	{command: "message resend", args: "--all --yes", effects: effects(filterEffects, map[string]string{
 		"--state=discarded": "discarded", "--notice=file-replaced": "file-replaced", "--resent-before=2021-01-02": "2021-01-02", "--dry-run": "!if_resends",
+		"--outcome=unknown": `"outcome":"unknown"`, "--require-complete": "!if_resends",
 	})},
 	{command: "message resend", args: "--yes", effects: map[string]string{"--all": "if_resends"}},
 	{command: "message resend", args: "--all", effects: map[string]string{"--yes": "if_resends"}},

@@ -13,25 +13,29 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/internal/lib/errtext"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 func newMessageCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "message",
-		Short:   "Find, resume, resend, replace and discard messages",
+		Short:   "Find, export, resume, resend, replace and discard messages",
 		Example: "  fairlead message list --state suspended",
 	}
 	groupOnly(cmd)
 	cmd.AddCommand(
 		newMessageListCommand(c),
 		newMessageContentCommand(c),
+		newMessageExportCommand(c),
 		&cobra.Command{
 			Use:   "show ID",
-			Short: "Show a message's state, context and history",
-			Long: `Show a message's state, context, failed attempts and history, and where its content is stored.
+			Short: "Show a message's outcome, receipts, context and history",
+			Long: `Show a message's outcome and receipts at each port, its context, failed attempts and history, and
+where its content is stored.
 You can shorten the ID to a unique prefix of at least eight characters. Settled messages are
 available for as long as their history is kept.`,
 			Example:           "  fairlead message show 0199a0b0-0000-7000",
@@ -54,6 +58,7 @@ available for as long as their history is kept.`,
 func newMessageListCommand(c *cli) *cobra.Command {
 	var f api.MessageFilter
 	var asCSV bool
+	coverage := coverageCheck{c: c}
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List messages that are not settled yet",
@@ -84,14 +89,18 @@ since, pending, delivered and context.`,
 				return err
 			}
 			if asCSV {
-				return c.exportMessages(cmd, f)
+				return exportCSV(cmd, coverage, f, func(ctx context.Context, n *api.Client) (*api.Export, error) { return n.MessageExport(ctx, f) })
 			}
 			return callNode(c, cmd, readTimeout,
-				func(ctx context.Context, n *api.Client) ([]api.Message, error) { return c.listMessages(ctx, n, f) },
+				func(ctx context.Context, n *api.Client) ([]api.Message, error) {
+					return c.listMessages(ctx, n, f, coverage)
+				},
 				renderMessages)
 		},
 	}
 	c.filterFlags(cmd, &f)
+	coverage.addFlag(cmd)
+	outcomeFlag(cmd, &f)
 	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV, with all matches unless --limit is set")
 	cmd.Flags().StringVar(&f.State, "state", "", "only messages in this state: "+strings.Join(api.MessageStates, ", "))
 	cmd.Flags().StringVar(&f.Notice, "notice", "", "only messages with this notice, including settled ones: "+strings.Join(api.NoticeKinds, ", "))
@@ -117,6 +126,12 @@ func (c *cli) filterFlags(cmd *cobra.Command, f *api.MessageFilter) {
 	must(cmd.RegisterFlagCompletionFunc("port", c.completeFlag(portNames)))
 }
 
+func outcomeFlag(cmd *cobra.Command, f *api.MessageFilter) {
+	words := strings.Split(strings.ReplaceAll(strings.Join(apitypes.Outcomes, ","), " ", "-"), ",")
+	cmd.Flags().StringVar(&f.Outcome, "outcome", "", "only messages with this outcome, at --port if it is set: "+strings.Join(words, ", "))
+	must(cmd.RegisterFlagCompletionFunc("outcome", cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)))
+}
+
 // validateFilter validates a filter without contacting a node.
 func validateFilter(f api.MessageFilter) error {
 	if _, err := f.Matcher(); err != nil {
@@ -126,12 +141,18 @@ func validateFilter(f api.MessageFilter) error {
 }
 
 // listMessages returns the matching messages, and warns if the list is truncated.
-func (c *cli) listMessages(ctx context.Context, n *api.Client, f api.MessageFilter) ([]api.Message, error) {
+func (c *cli) listMessages(ctx context.Context, n *api.Client, f api.MessageFilter, coverage coverageCheck) ([]api.Message, error) {
 	found, err := n.Messages(ctx, f)
 	if err != nil {
 		return nil, err
 	}
 	c.warnAboutNames(found)
+	if err := coverage.check(f, found.Coverage); err != nil {
+		return nil, err
+	}
+	if found.Truncated && coverage.required {
+		return nil, fmt.Errorf("more than %d messages may match; narrow the search, or add --csv", len(found.Messages))
+	}
 	if found.Truncated {
 		c.warnf("warning: showing only the first %d matches; narrow the search with --location, --since or --where", len(found.Messages))
 	}
@@ -209,6 +230,10 @@ func renderMessages(p *page, messages []api.Message) {
 	if senders {
 		header = slices.Insert(header, senderColumn, "FROM", "SUBJECT")
 	}
+	outcomes := slices.ContainsFunc(messages, hasEnded)
+	if outcomes {
+		header = append(header, "OUTCOME")
+	}
 	rows := make([][]cell, 0, len(messages))
 	for _, m := range messages {
 		reason := health.ReasonOf(&m, time.Now())
@@ -218,6 +243,9 @@ func renderMessages(p *page, messages []api.Message) {
 			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, {withOrigin(&m, reason.Summary()), highlight}}
 		if senders {
 			row = slices.Insert(row, senderColumn, cell{p.fit(m.From, 32), bold}, cell{p.fit(m.Subject, 40), bold})
+		}
+		if outcomes {
+			row = append(row, outcomeCell(&m))
 		}
 		rows = append(rows, row)
 	}
@@ -258,6 +286,10 @@ func renderMessage(p *page, m *api.Message) {
 	p.linef(bold, "message %s of location %s", m.ID, m.Location)
 	reason := health.ReasonOf(m, time.Now())
 	p.linef(levelStyle(reason.Level), "%s%s", m.State, since)
+	if hasEnded(*m) {
+		outcome := outcomeCell(m)
+		p.linef(outcome.style, "outcome: %s", outcome.text)
+	}
 	for _, cause := range reason.Causes {
 		p.linef(levelStyle(cause.Level), "%s", cause.Detail)
 	}
@@ -272,7 +304,7 @@ func renderMessage(p *page, m *api.Message) {
 		facts = append(facts, fact{"replaced by", m.ReplacedBy})
 	}
 	p.facts(append(facts, []fact{
-		{"key", m.Key}, {"size", formatBytes(m.Size)}, {"node", m.Node},
+		{"key", m.Key}, {"size", formatBytes(m.Size)}, {"sha256", checksumsOf(m.Parts)}, {"node", m.Node},
 		{"received", localTime(m.Received)}, {"settled", localTime(m.Settled)},
 		{"pending", strings.Join(m.Pending, ", ")}, {"delivered", strings.Join(m.Delivered, ", ")},
 		{"content", m.Where},
@@ -293,6 +325,11 @@ func renderMessage(p *page, m *api.Message) {
 		p.linef(dim, "Redirect: fairlead message resume %s --to PORT", m.ID)
 		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
 	}
+	if m.Batch != "" {
+		p.linef(dim, "Members:  fairlead message list --find %s --port %s", m.Batch, strings.TrimSuffix(m.Location, batchconfig.LocationSuffix))
+	}
+	renderReceipts(p, m)
+
 	rows := make([][]cell, 0, len(m.Context))
 	for _, name := range slices.Sorted(maps.Keys(m.Context)) {
 		rows = append(rows, []cell{{name, bold}, {text: m.Context[name]}})

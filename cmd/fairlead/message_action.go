@@ -176,7 +176,7 @@ func (o *messageAction) selected(cmd *cobra.Command, client *api.Client, ids []s
 	ctx, cancel := o.c.withTimeout(cmd, readTimeout)
 	defer cancel()
 	if len(ids) == 0 {
-		return o.c.listMessages(ctx, client, o.filter)
+		return o.c.listMessages(ctx, client, o.filter, coverageCheck{c: o.c})
 	}
 	list := make([]api.Message, 0, len(ids))
 	for _, id := range ids {

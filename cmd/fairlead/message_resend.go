@@ -21,6 +21,7 @@ type resendCommand struct {
 	request       apitypes.ResendPreviewRequest
 	resentBefore  string
 	all, dry, yes bool
+	coverage      coverageCheck
 }
 
 // resendResult is the output of resend --all.
@@ -30,7 +31,7 @@ type resendResult struct {
 }
 
 func newResendCommand(c *cli) *cobra.Command {
-	o := &resendCommand{c: c}
+	o := &resendCommand{c: c, coverage: coverageCheck{c: c}}
 	cmd := &cobra.Command{
 		Use:   "resend [ID]",
 		Short: "Send settled messages again, as new messages",
@@ -51,7 +52,7 @@ can repeat an interrupted run. If any message is skipped, the exit status is 1.`
 			if err := o.parse(ids); err != nil {
 				return &usageError{err}
 			}
-			if err := rejectEmptyFilters(cmd, "find", "search", "application", "location", "port", "where", "state", "notice"); err != nil {
+			if err := rejectEmptyFilters(cmd, "find", "search", "application", "location", "port", "where", "state", "notice", "outcome"); err != nil {
 				return &usageError{err}
 			}
 			if o.all {
@@ -66,6 +67,8 @@ can repeat an interrupted run. If any message is skipped, the exit status is 1.`
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	c.filterFlags(cmd, &o.request.Filter)
+	o.coverage.addFlag(cmd)
+	outcomeFlag(cmd, &o.request.Filter)
 	flags := cmd.Flags()
 	flags.StringVar(&o.request.Filter.State, "state", "", "only messages in this state; discarded messages are otherwise skipped")
 	flags.StringVar(&o.request.Filter.Notice, "notice", "", "only messages with this notice")
@@ -112,6 +115,9 @@ func (o *resendCommand) runAll(cmd *cobra.Command) error {
 	preview, err := client.PreviewResend(ctx, o.request)
 	if err != nil {
 		return o.c.explainNoQuorum(cmd.Context(), client, err)
+	}
+	if err := o.coverage.check(api.MessageFilter{History: true}, preview.Coverage); err != nil {
+		return err
 	}
 	if len(preview.Messages) == 0 && len(preview.Skipped) == 0 {
 		o.c.explainNoMatches(ctx, client, o.request.Filter)

@@ -18,7 +18,7 @@ const (
 
 var messageRoutes = []*route{
 	listMessages, exportMessages, getMessage, getMessageContent, resumeMessages, resendMessage, discardMessages,
-	previewResend, replaceMessage, testRoute,
+	exportDeliveries, previewResend, replaceMessage, testRoute,
 }
 
 var listMessages = newRoute(routes.Route{
@@ -39,7 +39,7 @@ var listMessages = newRoute(routes.Route{
 	if err != nil {
 		return nil, err
 	}
-	result := MessageList{Messages: append([]Message{}, found.Messages...), Truncated: found.Truncated, Warnings: found.Warnings}
+	result := MessageList{Messages: append([]Message{}, found.Messages...), Truncated: found.Truncated, Warnings: found.Warnings, Coverage: found.Coverage}
 	for i := range result.Messages {
 		m := messageWithoutNulls(&result.Messages[i])
 		m.Summarize() // keeps long lists small
@@ -129,6 +129,9 @@ func commandFilter(f MessageFilter) (*MessageFilter, error) {
 	}
 	if f.Notice != "" {
 		return nil, BadRequest("notice: this filter is only for listing messages; to resume or discard them, pass their IDs")
+	}
+	if f.Outcome != "" {
+		return nil, BadRequest("outcome: a suspended message has none; leave it out")
 	}
 	if f.History {
 		return nil, BadRequest("history: settled messages cannot be resumed or discarded")

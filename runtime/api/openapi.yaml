@@ -1881,6 +1881,10 @@ paths:
           in: query
           description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`. `settled` and `unknown` imply `history`.'
           schema: {type: string}
+        - name: outcome
+          in: query
+          description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`, and implies `history`. Together with `port`, it is the outcome at that port.'
+          schema: {type: string}
         - name: application
           in: query
           description: '`application` is the name of an application, or several names separated by commas.'
@@ -1962,6 +1966,10 @@ paths:
           in: query
           description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`. `settled` and `unknown` imply `history`.'
           schema: {type: string}
+        - name: outcome
+          in: query
+          description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`, and implies `history`. Together with `port`, it is the outcome at that port.'
+          schema: {type: string}
         - name: application
           in: query
           description: '`application` is the name of an application, or several names separated by commas.'
@@ -2009,6 +2017,13 @@ paths:
       responses:
         "200":
           description: Success.
+          headers:
+            Fairlead-Complete:
+              description: Whether the history covers the whole selection.
+              schema: {type: boolean}
+            Fairlead-Coverage:
+              description: The `Coverage` as percent-encoded JSON, with at most ten gaps.
+              schema: {type: string}
           content:
             text/csv: {}
         "400": {$ref: '#/components/responses/BadRequest'}
@@ -2228,6 +2243,59 @@ paths:
         "422": {$ref: '#/components/responses/Invalid'}
         "503": {$ref: '#/components/responses/Unavailable'}
         "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/deliveries/export:
+    get:
+      operationId: exportDeliveries
+      tags: [Messages]
+      summary: Export deliveries with their receipts, as CSV that is safe to open in a spreadsheet.
+      description: It has a row for each receipt, and for each port that has none. If the export fails after it has started, the connection is aborted.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: application
+          in: query
+          description: '`application` is the name of an application, or several names separated by commas.'
+          schema: {type: string}
+        - name: location
+          in: query
+          description: '`location` is the receive location that the message came from.'
+          schema: {type: string}
+        - name: port
+          in: query
+          description: '`port` is the send port''s name at the time of the delivery.'
+          schema: {type: string}
+        - name: since
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time of the delivery.'
+          schema:
+            type: string
+            format: date-time
+        - name: until
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time of the delivery.'
+          schema:
+            type: string
+            format: date-time
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-Complete:
+              description: Whether the history covers the whole selection.
+              schema: {type: boolean}
+            Fairlead-Coverage:
+              description: The `Coverage` as percent-encoded JSON, with at most ten gaps.
+              schema: {type: string}
+          content:
+            text/csv: {}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Problem'}
   /v1/messages/resend-preview:
     post:
@@ -5090,6 +5158,9 @@ components:
         gone:
           type: boolean
           description: '`gone` is true if a suspended message''s item has left its source.'
+        split:
+          type: boolean
+          description: '`split` is true if the message''s parts were sent in its place. They have the receipts.'
         since:
           type: string
           format: date-time
@@ -5170,6 +5241,9 @@ components:
         state:
           type: string
           description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`. `settled` and `unknown` imply `history`.'
+        outcome:
+          type: string
+          description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`, and implies `history`. Together with `port`, it is the outcome at that port.'
         application:
           type: string
           description: '`application` is the name of an application, or several names separated by commas.'
@@ -6349,7 +6423,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is `received`, `taken-again`, `asked`, `split`, `routed`, `sent`, `responded`, `replied`, `dropped`, `failed`, `counted`, `processed`, `suspended`, `resumed`, `discarded`, `replaced`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`.'
+          description: '`kind` is `received`, `taken-again`, `asked`, `split`, `routed`, `sent`, `responded`, `replied`, `dropped`, `failed`, `counted`, `processed`, `suspended`, `resumed`, `discarded`, `replaced`, `finished`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`.'
         node:
           type: string
           description: '`node` is the node that performed the step.'

@@ -105,7 +105,8 @@ func (n *Node) openBackend(context.Context) error {
 			return n.adaptersOf(l.Host).SuspendedAt(l.Adapter, l.Endpoint, key)
 		},
 		Totals: n.traffic, LastReceived: n.traffic.LastReceived, QueueUsers: n.queues.Users,
-		InFlight: n.groups.Describe, HideCredentials: n.settings.HideCredentials, Replicas: n.replicas.Stores, Lifetime: n.ctx, Log: n.log,
+		InFlight: n.groups.Describe, HideCredentials: n.settings.HideCredentials, Replicas: n.replicas.Stores, ReplicaStats: n.replicas.Stats,
+		Lifetime: n.ctx, Log: n.log,
 	})
 	b.Runner = commands.New(commands.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Succession: n.succession, Groups: n.groups,

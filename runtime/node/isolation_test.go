@@ -242,7 +242,7 @@ func (c *teams) checkForeignRoutes(token string, other *team) {
 func (c *teams) checkForeignParameters(token string, other *team) {
 	for _, query := range []string{"history=1", "text=txt", "search=t*t", "location=" + other.name("in"), "port=" + other.name("out"), "id=" + other.message,
 		"where=true", "application=billing," + other.application, "application=,"} {
-		for _, path := range []string{"/v1/messages?", "/v1/messages/export?", "/messages?", "/routes?"} {
+		for _, path := range []string{"/v1/messages?", "/v1/messages/export?", "/v1/deliveries/export?", "/messages?", "/routes?"} {
 			c.probe(token, "GET "+path+query, "")
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // An item's key may contain a secret, such as the directory of its source. The ledger has to store
@@ -45,6 +46,15 @@ func (b *backend) ExportMessages(ctx context.Context, f api.MessageFilter, emit 
 	})
 }
 
+// ExportDeliveries implements api.DeliveryExporter.
+func (b *backend) ExportDeliveries(ctx context.Context, f apitypes.DeliveryFilter, emit func(*apitypes.Delivery) error) error {
+	return b.View.ExportDeliveries(ctx, f, func(d *apitypes.Delivery) error {
+		maskKey(d.Message)
+		maskPort(&d.Port)
+		return emit(d)
+	})
+}
+
 // prepareForDisplay adds the waits before it masks, because they are looked up by the real key.
 func (b *backend) prepareForDisplay(ctx context.Context, messages ...*api.Message) {
 	b.AddWaits(ctx, messages...)
@@ -65,10 +75,24 @@ func maskKey(m *api.Message) {
 	for i := range m.Waits {
 		m.Waits[i].Reason = hide(mask.Data(m.Waits[i].Reason))
 	}
+	for i := range m.Ports {
+		maskPort(&m.Ports[i])
+	}
 	for _, steps := range [][]api.Step{m.History, m.Journey} {
 		for i := range steps {
 			step := &steps[i]
 			step.Text, step.Written = hide(step.Text), hide(step.Written)
 		}
+	}
+}
+
+func maskPort(p *apitypes.PortOutcome) {
+	hide := func(text string) string { return credential.Declared().Text(mask.Data(text)) }
+	p.Detail = hide(p.Detail)
+	for i := range p.Receipts {
+		r := &p.Receipts[i]
+		r.Address = hide(r.Address)
+		r.Name = hide(r.Name)
+		r.Answer = hide(r.Answer)
 	}
 }

@@ -117,7 +117,11 @@ func (s *peerServer) History(ctx context.Context, r *peerpb.HistoryRequest) (*pe
 	if err != nil {
 		return nil, status.Error(codes.Internal, err.Error())
 	}
-	return &peerpb.HistoryReply{Json: data, Truncated: truncated}, nil
+	coverage, err := s.n.backend.CoverageHere()
+	if err != nil {
+		return nil, status.Error(codes.Internal, err.Error())
+	}
+	return &peerpb.HistoryReply{Json: data, Truncated: truncated, Coverage: coverage}, nil
 }
 
 // messagesServer runs other nodes' commands for the messages that this node is delivering.

@@ -37,7 +37,10 @@ func (n *Node) report() view.Report {
 	s.CAExpiring = s.Late && n.authorityEndsAt(*s.Expires)
 	s.ConnectErrors = n.connectErrors()
 	s.UsedTokens = n.backend.tokenUse.recent(time.Now())
-	s.HistorySince = n.replicas.Oldest()
+	s.HistorySince = map[string]time.Time{}
+	for origin, stats := range n.replicas.Stats() {
+		s.HistorySince[origin] = stats.Oldest
+	}
 	if stats := n.history.Stats(); stats.Steps > 0 {
 		s.HistorySince[n.name] = stats.Oldest
 	}

@@ -22,9 +22,10 @@ func linkCorrection(m *api.Message, fate *pb.Fate) {
 	}
 }
 
-// linkOriginal links a resent copy or a replacement to its original. It checks the key, because
+// linkOriginal links a resent copy or a replacement to its original, and a batch's message to the batch. It checks the key, because
 // other messages can inherit the properties.
 func linkOriginal(m *api.Message) {
+	m.Batch = batchOf(m)
 	if m.Context != nil && exchange.IsResend(m.Key, m.ID) {
 		m.ResendOf = m.Context[exchange.ResendOfProperty]
 		m.Replaces = m.Context[apitypes.ReplacesProperty]

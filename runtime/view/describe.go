@@ -26,7 +26,7 @@ const (
 
 // needsDescriptions reports whether a filter may use the fields that describe fills in.
 func needsDescriptions(f *api.MessageFilter) bool {
-	return f.HasText() || slices.ContainsFunc([]string{"name", "size", "context"}, func(v string) bool { return strings.Contains(f.Where, v) })
+	return f.HasText() || f.Outcome != "" || slices.ContainsFunc([]string{"name", "size", "context"}, func(v string) bool { return strings.Contains(f.Where, v) })
 }
 
 // describe adds the name, size and properties to messages that have only their key as a name.

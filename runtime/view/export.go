@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -69,6 +70,7 @@ func (e *export) fromLedger(ctx context.Context) error {
 	var batch []api.Message
 	flush := func() error {
 		err := e.v.describeIf(ctx, batch, func(m *api.Message) bool { return isUnnamed(m) || m.Received == nil && m.ID != "" })
+		x.addLedgerOutcomes(ctx, batch)
 		for i := 0; i < len(batch) && err == nil; i++ {
 			err = e.offer(&batch[i], true)
 		}
@@ -98,12 +100,9 @@ func (e *export) fromHistory(ctx context.Context) error {
 		return err
 	}
 	for q := queryOf(r); ; {
-		page, err := e.v.histories(ctx, r)
-		if err != nil {
+		page, err := e.v.wholeHistories(ctx, r)
+		if err = cmp.Or(err, page.unavailable()); err != nil {
 			return err
-		}
-		if page.missing != nil {
-			return api.Unavailable("cannot read the history of %v; try again when the node is up, or shown as dead", page.missing)
 		}
 		// Records at the horizon are left to the next page, unless it would be the same page.
 		next := page.Horizon.Add(time.Nanosecond)

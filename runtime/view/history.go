@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
@@ -32,6 +34,16 @@ type clusterPage struct {
 	tracking.Page
 	// missing has the errors of the other nodes that did not respond.
 	missing error
+	// nodes has the coverage of the nodes that did. It is nil for an earlier version.
+	nodes map[string]*nodeCoverage
+}
+
+// unavailable returns an error if a live node's history is missing from the page.
+func (p *clusterPage) unavailable() error {
+	if p.missing == nil {
+		return nil
+	}
+	return api.Unavailable("cannot read the history of %v; try again when the node is up, or shown as dead", p.missing)
 }
 
 // histories merges the histories of all live nodes, under the current names of their locations.
@@ -40,6 +52,7 @@ func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged 
 	q := queryOf(r)
 	var mu sync.Mutex
 	var pages []tracking.Page
+	merged.nodes = map[string]*nodeCoverage{}
 	var local sync.WaitGroup
 	var here tracking.Page
 	local.Go(func() {
@@ -49,7 +62,7 @@ func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged 
 	remote, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
 	v.forEachPeer(func(node string) {
-		records, truncated, err := v.historyOf(remote, node, r)
+		answer, err := v.historyOf(remote, node, r)
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil {
@@ -57,9 +70,11 @@ func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged 
 			merged.missing = errors.Join(merged.missing, fmt.Errorf("%s: %w", node, err))
 			return
 		}
-		pages = append(pages, q.Page(records, truncated))
+		pages = append(pages, q.Page(answer.records, answer.truncated))
+		merged.nodes[node] = answer.coverage
 	})
 	local.Wait()
+	merged.nodes[v.cfg.Node] = v.coverageHere()
 	merged.Page = tracking.MergePages(append(pages, here)...)
 	renames := v.renames()
 	for i := range merged.Records {
@@ -68,17 +83,96 @@ func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged 
 	return merged, err
 }
 
-func (v *View) historyOf(ctx context.Context, node string, r *peerpb.HistoryRequest) (records []tracking.Record, truncated bool, err error) {
+// historyAnswer is a decoded peerpb.HistoryReply.
+type historyAnswer struct {
+	records   []tracking.Record
+	truncated bool
+	coverage  *nodeCoverage
+}
+
+func (v *View) historyOf(ctx context.Context, node string, r *peerpb.HistoryRequest) (a historyAnswer, err error) {
 	client, err := v.cfg.Peer(node)
 	if err != nil {
-		return nil, false, err
+		return a, err
 	}
 	reply, err := client.History(ctx, r)
 	if err != nil {
-		return nil, false, err
+		return a, err
 	}
-	err = json.Unmarshal(reply.GetJson(), &records)
-	return records, reply.GetTruncated(), err
+	if data := reply.GetCoverage(); data != nil {
+		err = json.Unmarshal(data, &a.coverage)
+	} else if len(r.GetMessages()) > 0 { // an earlier version finds only one message at a time
+		for _, id := range r.GetMessages() {
+			one, err := v.historyOf(ctx, node, &peerpb.HistoryRequest{Message: id})
+			if err != nil {
+				return a, err
+			}
+			a.records = append(a.records, one.records...)
+		}
+		return a, nil
+	}
+	a.truncated = reply.GetTruncated()
+	return a, cmp.Or(err, json.Unmarshal(reply.GetJson(), &a.records))
+}
+
+// wholeHistories is like histories, but each record has all steps of its message. A search returns only
+// those of the nodes on which it matched.
+func (v *View) wholeHistories(ctx context.Context, r *peerpb.HistoryRequest) (clusterPage, error) {
+	page, err := v.histories(ctx, r)
+	if err == nil && r.GetMessage() == "" {
+		v.completePartial(ctx, page.Records)
+	}
+	return page, err
+}
+
+func (v *View) completePartial(ctx context.Context, records []tracking.Record) {
+	var partial []*tracking.Record
+	for i := range records {
+		if !isWhole(&records[i]) {
+			partial = append(partial, &records[i])
+		}
+	}
+	v.complete(ctx, partial)
+}
+
+// isWhole reports whether one delivery took a message from its arrival to its end, as it does most.
+func isWhole(r *tracking.Record) bool {
+	interrupted := hasStep(r, tracking.TakenAgain) || hasStep(r, tracking.Suspended)
+	ended := hasStep(r, tracking.Settled) || hasStep(r, tracking.Finished) && !hasStep(r, tracking.Split)
+	return hasStep(r, tracking.Received) && ended && !interrupted
+}
+
+// complete adds the steps that any node has to the records. Those that it cannot get leave outcomes unknown.
+func (v *View) complete(ctx context.Context, records []*tracking.Record) {
+	for some := range slices.Chunk(records, describeBatchSize) {
+		request := &peerpb.HistoryRequest{Limit: 1} // the limit is for older nodes
+		byID := map[string]*tracking.Record{}
+		for _, r := range some {
+			request.Messages = append(request.Messages, r.Message)
+			byID[r.Message] = r
+		}
+		within, cancel := context.WithTimeout(ctx, historyTimeout)
+		page, err := v.histories(within, request)
+		cancel()
+		for _, whole := range page.Records {
+			r := byID[whole.Message]
+			if r == nil {
+				continue
+			}
+			if len(r.Steps) > 0 {
+				location := whole.Location
+				whole = tracking.Merge([]tracking.Record{*r, whole})[0]
+				whole.Location = location
+			}
+			*r = whole
+		}
+		if err = cmp.Or(err, page.missing); err != nil {
+			v.cfg.Log.Debug("cannot fetch the whole history of messages", "error", err)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+	}
 }
 
 // HistoryHere answers a query from this node's own history and its replicas of other nodes'.
@@ -86,6 +180,13 @@ func (v *View) HistoryHere(ctx context.Context, r *peerpb.HistoryRequest) (recor
 	if len(r.GetDescribe()) > 0 {
 		records, err = v.describeHere(ctx, r.GetDescribe())
 		return records, false, err
+	}
+	if ids := r.GetMessages(); len(ids) > 0 {
+		page, err := v.eachStore(func(s *tracking.Store) (tracking.Page, error) {
+			records, err := s.Records(ctx, ids)
+			return tracking.Page{Records: records}, err
+		})
+		return page.Records, false, err
 	}
 	q := v.localQuery(r)
 	page, err := v.eachStore(func(s *tracking.Store) (tracking.Page, error) {

@@ -21,9 +21,10 @@ import (
 // items converts the ledger's items to messages for one request. There may be a million items,
 // so they are not examined under the ledger's lock, and data that they share is read once.
 type items struct {
-	v       *View
-	records map[string]*recordFacts
-	notices map[string][]*pb.RecordedNotice // by message ID
+	v          *View
+	records    map[string]*recordFacts
+	notices    map[string][]*pb.RecordedNotice // by message ID
+	deployment *config.Deployment              // may be nil
 }
 
 // recordFacts is the data that all items of a record share.
@@ -38,7 +39,9 @@ type recordFacts struct {
 }
 
 func (v *View) items() *items {
-	return &items{v: v, records: map[string]*recordFacts{}, notices: v.noticesByMessage()}
+	x := &items{v: v, records: map[string]*recordFacts{}, notices: v.noticesByMessage()}
+	v.cfg.Deployed.View(func(s *pb.State) { x.deployment = v.cfg.Deployed.Of(s) })
+	return x
 }
 
 func (x *items) record(key string) *recordFacts {

@@ -5,7 +5,9 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/lib/search"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -38,10 +40,11 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 			return nil, err
 		}
 	}
+	x.addLedgerOutcomes(ctx, s.found)
 	for i := range s.found {
 		summarize(&s.found[i])
 	}
-	list := &api.MessageList{Messages: s.found, Truncated: s.more}
+	list := &api.MessageList{Messages: s.found, Truncated: s.more, Coverage: s.coverage}
 	if len(s.found) == 0 {
 		list.Warnings = v.explainNames(ctx, filter)
 	}
@@ -62,6 +65,9 @@ func (x *items) selectFromLedger(ctx context.Context, s *selection, skip map[str
 			if err := x.v.describe(ctx, batch); err != nil {
 				return err
 			}
+		}
+		if filter.Outcome != "" {
+			x.addLedgerOutcomes(ctx, batch)
 		}
 		for i := range batch {
 			if ok, err := s.add(batch[i]); err != nil {
@@ -129,13 +135,13 @@ func (v *View) withHistory(ctx context.Context, matcher *api.MessageMatcher, x *
 	}
 	for limit := f.Limit + 1; ; limit *= historyGrowth {
 		r.Limit = int32(min(limit, tracking.MaxLimit))
-		page, err := v.histories(ctx, r)
+		page, err := v.wholeHistories(ctx, r)
 		if err != nil {
 			return nil, nil, err
 		}
 		noticed := slices.DeleteFunc(x.noticedOnly(page.Records), func(r tracking.Record) bool { return !selectsLocation(f.Location, nil, r.Location) })
 		records := slices.Concat(page.Records, noticed)
-		s, seen = &selection{matcher: matcher, newest: true, more: !page.Horizon.IsZero()}, map[string]bool{}
+		s, seen = &selection{matcher: matcher, newest: true, more: !page.Horizon.IsZero(), coverage: v.coverageOf(f, page.nodes)}, map[string]bool{}
 		certain := 0 // matches that no omitted record can precede
 		for i, m := range x.messagesOf(ctx, f, records) {
 			seen[m.ID] = true
@@ -159,22 +165,28 @@ func (v *View) withHistory(ctx context.Context, matcher *api.MessageMatcher, x *
 
 // messagesOf returns the message of each record, with its state in the ledger.
 func (x *items) messagesOf(ctx context.Context, f *api.MessageFilter, records []tracking.Record) []api.Message {
-	known := x.find(records)
+	return x.messagesWith(ctx, f, records, x.find(records))
+}
+
+// messagesWith is messagesOf with the ledger's items, by message ID.
+func (x *items) messagesWith(ctx context.Context, f *api.MessageFilter, records []tracking.Record, known map[string]ledger.Item) []api.Message {
 	all := make([]api.Message, len(records))
 	for i := range records {
 		m := x.fromHistory(&records[i])
-		switch item, ok := known[m.ID]; {
-		case !ok:
-		case !x.listsAsSettled(f, item):
+		if item, ok := known[m.ID]; ok && !x.listsAsSettled(f, item) {
 			m = x.message(item)
-		case m.State != api.MessageDiscarded:
-			m.State = api.MessageSettled
+		} else if ok {
+			m.Record = item.Record
+			if m.State != api.MessageDiscarded {
+				m.State = api.MessageSettled
+			}
 		}
 		x.enrich(&m, &records[i])
 		all[i] = m
 	}
 	x.describeParts(all, records)
 	x.resolveUnknown(ctx, all, records)
+	x.addOutcomes(ctx, all, records)
 	return all
 }
 
@@ -194,14 +206,17 @@ const messageIDLen = 36
 
 // fromHistory describes a message that has no fate in the ledger.
 func (x *items) fromHistory(r *tracking.Record) api.Message {
-	m := api.Message{ID: r.Message, Location: r.Location, Key: r.Key, State: outcomeOf(r), Since: r.Last.UTC(), Notices: x.noticesOf(r.Message)}
+	return api.Message{ID: r.Message, Location: r.Location, Key: r.Key, State: stateOf(r), Since: lastChange(r), Notices: x.noticesOf(r.Message)}
+}
+
+// lastChange returns the time of a message's last step. Resending does not change the original.
+func lastChange(r *tracking.Record) time.Time {
 	for _, st := range slices.Backward(r.Steps) {
-		if !isResendStep(st.Kind) { // resending does not change the original
-			m.Since = st.At.UTC()
-			break
+		if !isResendStep(st.Kind) {
+			return st.At.UTC()
 		}
 	}
-	return m
+	return r.Last.UTC()
 }
 
 // enrich adds the details from a message's history.
@@ -217,6 +232,9 @@ func (x *items) enrich(m *api.Message, r *tracking.Record) {
 		case tracking.Received:
 			if m.Received == nil {
 				m.Received = &at
+			}
+			if st.Parts != nil { // a row can be edited before it is sent
+				m.Parts = st.Parts
 			}
 		case tracking.Settled:
 			m.Settled = &at
@@ -269,19 +287,21 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	}
 	item, known := x.withID(id, records)
 	if !known && len(records) == 0 {
-		return nil, api.NotFound("message %s not found in the ledger or in the history of any reachable node", id)
+		lacks := ""
+		if c := v.coverageOf(&api.MessageFilter{Application: strings.Join(api.ApplicationsWith(ctx, appname.View).Names, ",")}, page.nodes); !c.Complete {
+			lacks = "; " + c.Summary()
+		}
+		return nil, api.NotFound("message %s not found in the ledger or in the history of any reachable node%s", id, lacks)
 	}
-	var m api.Message
-	if known {
-		m = x.message(item)
-	} else {
-		m = x.fromHistory(&records[0])
-	}
-	one := []api.Message{m}
-	if len(records) > 0 {
-		x.enrich(&one[0], &records[0])
-		x.describeParts(one, records[:1])
-		x.resolveUnknown(ctx, one, records[:1])
+	var one []api.Message
+	switch {
+	case len(records) == 0:
+		one = []api.Message{x.message(item)}
+		x.addOutcomes(ctx, one, []tracking.Record{{}})
+	case known:
+		one = x.messagesWith(ctx, &api.MessageFilter{}, records[:1], map[string]ledger.Item{id: item})
+	default:
+		one = x.messagesWith(ctx, &api.MessageFilter{}, records[:1], nil)
 	}
 	if err := v.describe(ctx, one); err != nil {
 		return nil, err

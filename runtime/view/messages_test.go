@@ -70,13 +70,14 @@ func TestMessageIsSettledOnlyOnEvidence(t *testing.T) {
 			{"crashed", time.Hour, "received", "unknown"},
 			{"half", time.Hour, "received, routed a, routed b, sent a", "unknown"},
 			{"failover", time.Hour, "received, routed a", "settled"},
-			{"kept", time.Hour, "received, routed a, failed a, routed b backup, sent b", "settled"},
+			{"kept", time.Hour, "received, routed a, failed a, routed b backup_of_a, sent b", "settled"},
 			{"filtered", time.Hour, "received, dropped", "settled"},
 			{"discarded", time.Hour, "received, discarded, settled", "discarded"},
 		} {
 			for step := range strings.SplitSeq(test.steps, ",") {
 				e := tracking.Entry{At: time.Now().Add(-test.age), Message: test.id, Key: test.id, Name: test.id + ".csv", Location: "in", Node: "a"}
 				fmt.Sscan(step, &e.Kind, &e.Port, &e.Text)
+				e.Text = strings.ReplaceAll(e.Text, "_", " ")
 				v.cfg.History.Note(e)
 			}
 			shown, err := v.Message(t.Context(), test.id)

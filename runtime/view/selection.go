@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // selection collects the oldest or newest messages that match a filter, up to its limit. It
@@ -14,7 +15,9 @@ type selection struct {
 	matcher *api.MessageMatcher
 	newest  bool
 	found   []api.Message
-	more    bool // true if more messages matched than the limit
+	// coverage is set if the selection includes the history.
+	coverage *apitypes.Coverage
+	more     bool // true if more messages matched than the limit
 }
 
 // outside reports whether a Unix time in milliseconds is outside the filter's time range.

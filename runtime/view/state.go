@@ -6,8 +6,8 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
-	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
 // A message that the ledger lacks need not be finished. It may still be in its steps, its location
@@ -20,8 +20,8 @@ const activePeriod = 10 * time.Second
 const reasonUnknown = "its history has no outcome, for example because a node stopped. An undelivered item is received again " +
 	"as a new message, so search for its name, or check the destination"
 
-// outcomeOf returns the state that the history proves for a message that the ledger lacks.
-func outcomeOf(r *tracking.Record) string {
+// stateOf returns the state that the history proves for a message that the ledger lacks.
+func stateOf(r *tracking.Record) string {
 	switch {
 	case r.State == tracking.StateDiscarded:
 		return api.MessageDiscarded
@@ -29,26 +29,10 @@ func outcomeOf(r *tracking.Record) string {
 		return api.MessageSettled
 	case len(r.Steps) == 0: // known from a notice, so the ledger has had the message and released it
 		return api.MessageSettled
-	case reachedEveryPort(r): // an item that stays at its source has no settled step
+	case outcome.Of(r.Steps, nil).HasEnded(): // an item that stays at its source has no settled step
 		return api.MessageSettled
 	}
 	return apitypes.MessageUnknown
-}
-
-// reachedEveryPort reports whether each of a message's ports, or its substitute, is done with it.
-func reachedEveryPort(r *tracking.Record) bool {
-	routed := map[string]bool{}
-	done := map[string]bool{}
-	for _, step := range r.Steps {
-		switch {
-		case step.Port == "":
-		case step.Kind == tracking.Routed && step.Text == "": // a substitute's text names the port that it replaces
-			routed[step.Port] = true
-		case step.Kind == tracking.Sent, step.Kind == tracking.Dropped:
-			done[step.Port] = true
-		}
-	}
-	return len(routed) > 0 && len(done) >= len(routed)
 }
 
 // endedInSteps reports whether the location's steps split or dropped a message. Both are recorded
@@ -78,29 +62,13 @@ func (x *items) resolveUnknown(ctx context.Context, messages []api.Message, reco
 		return
 	}
 	x.v.eachInFlight(ctx, unknown, func(m *api.Message, _ []apitypes.Wait) { m.State = api.MessageInFlight })
-	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
-	defer cancel()
 	for _, m := range unknown {
 		switch {
 		case m.State == api.MessageInFlight:
 		case endedInSteps(recordOf[m.ID]):
 			m.State = api.MessageSettled
-		case ctx.Err() == nil:
-			x.reread(ctx, m)
-		}
-		if m.State == apitypes.MessageUnknown {
+		default:
 			m.Reason = reasonUnknown
 		}
 	}
-}
-
-// reread rebuilds a message from its whole history. A search returns only the steps of the nodes on
-// which it matched, and another node may have finished the message.
-func (x *items) reread(ctx context.Context, m *api.Message) {
-	page, err := x.v.histories(ctx, &peerpb.HistoryRequest{Message: m.ID})
-	if err != nil || len(page.Records) == 0 {
-		return
-	}
-	*m = x.fromHistory(&page.Records[0])
-	x.enrich(m, &page.Records[0])
 }

@@ -33,6 +33,8 @@ type Config struct {
 	History *tracking.Store
 	// Replicas, if not nil, returns this node's copies of other nodes' histories.
 	Replicas func() []*tracking.Store
+	// ReplicaStats, if not nil, describes those that are not empty, by the node that wrote them.
+	ReplicaStats func() map[string]tracking.Stats
 	// LastReceived, if not nil, returns when each location last picked up a message.
 	LastReceived func() map[string]time.Time
 	// Totals, if not nil, replaces the message counts that nodes report.

@@ -68,6 +68,8 @@ type MessageFilter struct {
 	Search string `json:"search,omitempty"`
 	// State is one of MessageStates. MessageSettled and MessageUnknown imply History.
 	State string `json:"state,omitempty"`
+	// Outcome is one of Outcomes, and implies History. Together with Port, it is the outcome at that port.
+	Outcome string `json:"outcome,omitempty"`
 	// Application is the name of an application, or several names separated by commas.
 	Application string `json:"application,omitempty"`
 	// Location is the receive location's current name.
@@ -115,6 +117,10 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	if f.State != "" && !slices.Contains(MessageStates, f.State) {
 		return nil, BadRequest("unknown state %q; use one of %s", f.State, strings.Join(MessageStates, ", "))
 	}
+	f.Outcome = strings.ReplaceAll(f.Outcome, "-", " ") // spares a shell's quotes
+	if f.Outcome != "" && !slices.Contains(Outcomes, f.Outcome) {
+		return nil, BadRequest("unknown outcome %q; use one of %s", f.Outcome, strings.Join(Outcomes, ", "))
+	}
 	if f.Notice != "" && !slices.Contains(NoticeKinds, f.Notice) {
 		return nil, BadRequest("unknown notice %q; use one of %s", f.Notice, strings.Join(NoticeKinds, ", "))
 	}
@@ -136,7 +142,7 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	if f.Limit == 0 {
 		f.Limit = defaultMessages
 	}
-	searches := f.Notice != "" || f.HasText()
+	searches := f.Notice != "" || f.Outcome != "" || f.HasText()
 	if searches || isHistoryState(f.State) {
 		f.History = true
 	}
@@ -176,7 +182,8 @@ func (m *MessageMatcher) matchesState(msg *Message) bool {
 	}
 	inState := f.State == "" || f.State == msg.State
 	hasNotice := f.Notice == "" || msg.hasNotice(f.Notice, f.Port)
-	return inState && hasNotice
+	hasOutcome := f.Outcome == "" || f.Outcome == msg.OutcomeAt(f.Port)
+	return inState && hasNotice && hasOutcome
 }
 
 func (m *MessageMatcher) matchesEndpoints(msg *Message) bool {
@@ -232,7 +239,7 @@ func (m *MessageMatcher) evalWhere(msg *Message) (bool, error) {
 
 // involves reports whether the message has anything to do with the port.
 func (m *Message) involves(port string) bool {
-	if slices.Contains(m.Pending, port) || slices.Contains(m.Delivered, port) {
+	if slices.Contains(m.Pending, port) || slices.Contains(m.Delivered, port) || m.OutcomeAt(port) != "" {
 		return true
 	}
 	attempted := slices.ContainsFunc(m.Attempts, func(a Attempt) bool { return a.Port == port })

@@ -53,6 +53,8 @@ type Message struct {
 	ReasonSubject string `json:"reason_subject,omitempty"`
 	// Gone is true if a suspended message's item has left its source.
 	Gone bool `json:"gone,omitempty"`
+	// Split is true if the message's parts were sent in its place. They have the receipts.
+	Split bool `json:"split,omitempty"`
 	// OpenPart is true for an unfinished part of an item. It is internal to the node.
 	OpenPart bool `json:"-"`
 	// Since is when the message entered its current state or, if that is unknown, the time of

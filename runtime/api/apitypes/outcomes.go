@@ -1,6 +1,10 @@
 package apitypes
 
-import "time"
+import (
+	"cmp"
+	"strings"
+	"time"
+)
 
 // Outcomes of a message, and of a message at one port.
 const (
@@ -38,6 +42,36 @@ type PortOutcome struct {
 	BatchMessage string `json:"batch_message,omitempty"`
 	// Receipts has one entry for each time that the port was sent the message, oldest first.
 	Receipts []DeliveryReceipt `json:"receipts,omitempty"`
+}
+
+// Status returns the outcome, or what the message is waiting for at this port.
+func (p *PortOutcome) Status() string {
+	if p.Outcome == "" && p.Batch != "" {
+		return "in batch"
+	}
+	return cmp.Or(p.Outcome, "pending")
+}
+
+// PortSummary returns the status at each port, such as "crm: discarded, erp: delivered".
+func (m *Message) PortSummary() string {
+	all := make([]string, len(m.Ports))
+	for i := range m.Ports {
+		all[i] = m.Ports[i].Port + ": " + m.Ports[i].Status()
+	}
+	return strings.Join(all, ", ")
+}
+
+// OutcomeAt returns the message's outcome at a port, or its own if port is "".
+func (m *Message) OutcomeAt(port string) string {
+	if port == "" {
+		return m.Outcome
+	}
+	for i := range m.Ports {
+		if m.Ports[i].Port == port {
+			return m.Ports[i].Outcome
+		}
+	}
+	return ""
 }
 
 // Values of DeliveryReceipt.Evidence.

@@ -102,15 +102,15 @@ func (s *Set) Stores() (stores []*tracking.Store) {
 	return stores
 }
 
-// Oldest returns the time of the oldest entry in each replica that has any, by origin.
-func (s *Set) Oldest() map[string]time.Time {
-	oldest := map[string]time.Time{}
+// Stats describes each replica that has any steps, by origin.
+func (s *Set) Stats() map[string]tracking.Stats {
+	all := map[string]tracking.Stats{}
 	for origin, r := range s.all() {
 		if stats := r.store.Stats(); stats.Steps > 0 {
-			oldest[origin] = stats.Oldest
+			all[origin] = stats
 		}
 	}
-	return oldest
+	return all
 }
 
 // SetRetention changes the limits of every replica; see [tracking.Store.SetRetention].

@@ -41,6 +41,10 @@ func (f *Finder) PreviewResend(ctx context.Context, r apitypes.ResendPreviewRequ
 	if err := f.cfg.View.EachMessage(ctx, r.Filter, selected.add); err != nil {
 		return nil, err
 	}
+	coverage, err := f.cfg.View.Coverage(ctx, r.Filter)
+	if err != nil {
+		return nil, err
+	}
 	all := make([]candidate, 0, len(selected.byItem))
 	for _, id := range selected.byItem {
 		c, err := f.inspect(ctx, id, r)
@@ -52,7 +56,7 @@ func (f *Finder) PreviewResend(ctx context.Context, r apitypes.ResendPreviewRequ
 		}
 	}
 	slices.SortFunc(all, func(a, b candidate) int { return cmp.Or(a.delivered.Compare(b.delivered), cmp.Compare(a.ID, b.ID)) })
-	preview := &apitypes.ResendPreview{Messages: []apitypes.ResendCandidate{}, Skipped: []apitypes.ResendCandidate{}, Derived: selected.derived}
+	preview := &apitypes.ResendPreview{Messages: []apitypes.ResendCandidate{}, Skipped: []apitypes.ResendCandidate{}, Derived: selected.derived, Coverage: coverage}
 	for _, c := range all {
 		if c.Reason == "" {
 			preview.Messages = append(preview.Messages, c.ResendCandidate)
@@ -142,7 +146,7 @@ func (f *Finder) obstacle(ctx context.Context, m *api.Message, r apitypes.Resend
 	}
 	discarded := m.State == api.MessageDiscarded ||
 		slices.ContainsFunc(m.History, func(s api.Step) bool { return s.Kind == tracking.Discarded })
-	if discarded && r.Filter.State != api.MessageDiscarded {
+	if discarded && r.Filter.State != api.MessageDiscarded && r.Filter.Outcome != apitypes.OutcomeDiscarded {
 		return "discarded or refused; to resend it, select the state discarded"
 	}
 	manifest, err := f.copyOf(ctx, &peerpb.ContentRequest{Message: m.ID, Part: tracking.ManifestPart})

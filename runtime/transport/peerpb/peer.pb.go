@@ -751,7 +751,11 @@ type HistoryRequest struct {
 	// Only messages of these applications. Older nodes ignore it, so the caller filters too.
 	Applications []string `protobuf:"bytes,30,rep,name=applications,proto3" json:"applications,omitempty"`
 	// See tracking.Query. Older nodes ignore it, so the caller also sets text, and filters too.
-	Search        string `protobuf:"bytes,31,opt,name=search,proto3" json:"search,omitempty"`
+	Search string `protobuf:"bytes,31,opt,name=search,proto3" json:"search,omitempty"`
+	// Asks for the whole records of these messages. Older nodes ignore it.
+	Messages []string `protobuf:"bytes,32,rep,name=messages,proto3" json:"messages,omitempty"`
+	// Only messages with one of these keys. Older nodes ignore it, so the caller filters too.
+	Keys          []string `protobuf:"bytes,33,rep,name=keys,proto3" json:"keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -863,6 +867,20 @@ func (x *HistoryRequest) GetSearch() string {
 	return ""
 }
 
+func (x *HistoryRequest) GetMessages() []string {
+	if x != nil {
+		return x.Messages
+	}
+	return nil
+}
+
+func (x *HistoryRequest) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
 type MessageRef struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -926,8 +944,10 @@ func (x *MessageRef) GetKey() string {
 type HistoryReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Records, as JSON.
-	Json          []byte `protobuf:"bytes,1,opt,name=json,proto3" json:"json,omitempty"`
-	Truncated     bool   `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	Json      []byte `protobuf:"bytes,1,opt,name=json,proto3" json:"json,omitempty"`
+	Truncated bool   `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	// What the node's history covers, as JSON. Older nodes omit it.
+	Coverage      []byte `protobuf:"bytes,3,opt,name=coverage,proto3" json:"coverage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -974,6 +994,13 @@ func (x *HistoryReply) GetTruncated() bool {
 		return x.Truncated
 	}
 	return false
+}
+
+func (x *HistoryReply) GetCoverage() []byte {
+	if x != nil {
+		return x.Coverage
+	}
+	return nil
 }
 
 type ContentRequest struct {
@@ -2306,7 +2333,7 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\tPollReply\x12\x14\n" +
 	"\x05asked\x18\x01 \x01(\bR\x05asked\x12\x18\n" +
 	"\apreview\x18\x02 \x01(\fR\apreview\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xd8\x02\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\x88\x03\n" +
 	"\x0eHistoryRequest\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x19\n" +
@@ -2319,15 +2346,18 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\n" +
 	"by_arrival\x18\t \x01(\bR\tbyArrival\x12\"\n" +
 	"\fapplications\x18\x1e \x03(\tR\fapplications\x12\x16\n" +
-	"\x06search\x18\x1f \x01(\tR\x06search\"J\n" +
+	"\x06search\x18\x1f \x01(\tR\x06search\x12\x1a\n" +
+	"\bmessages\x18  \x03(\tR\bmessages\x12\x12\n" +
+	"\x04keys\x18! \x03(\tR\x04keys\"J\n" +
 	"\n" +
 	"MessageRef\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x10\n" +
-	"\x03key\x18\x03 \x01(\tR\x03key\"@\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key\"\\\n" +
 	"\fHistoryReply\x12\x12\n" +
 	"\x04json\x18\x01 \x01(\fR\x04json\x12\x1c\n" +
-	"\ttruncated\x18\x02 \x01(\bR\ttruncated\"\xb8\x01\n" +
+	"\ttruncated\x18\x02 \x01(\bR\ttruncated\x12\x1a\n" +
+	"\bcoverage\x18\x03 \x01(\fR\bcoverage\"\xb8\x01\n" +
 	"\x0eContentRequest\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x10\n" +

@@ -24,6 +24,8 @@ type Source interface {
 	api.ContentStore
 	api.CopyChecker
 	api.CounterReader
+	api.CoverageReporter
+	api.DeliveryExporter
 	api.DeploymentStore
 	api.MessageExporter
 	api.MuteLister

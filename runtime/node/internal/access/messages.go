@@ -35,15 +35,20 @@ func (f *Filter) Messages(ctx context.Context, filter api.MessageFilter) (*api.M
 	}
 	own := visible(ctx)
 	for i := range list.Messages {
-		hideForeignWaits(own, &list.Messages[i])
+		hideForeignPorts(own, &list.Messages[i])
 	}
 	return list, nil
 }
 
-// hideForeignWaits removes the state and errors of other applications' ports. A message may still
+// hideForeignPorts removes the state, errors and receipts of other applications' ports. A message may still
 // be pending at one after its location has moved between applications.
-func hideForeignWaits(own api.ApplicationSet, m *api.Message) {
+func hideForeignPorts(own api.ApplicationSet, m *api.Message) {
 	m.Waits = slices.DeleteFunc(m.Waits, func(w apitypes.Wait) bool { return !own.Owns(w.Port) })
+	for i := range m.Ports {
+		if !own.Owns(m.Ports[i].Port) {
+			m.Ports[i].Receipts = nil
+		}
+	}
 }
 
 // ExportMessages implements api.MessageExporter.
@@ -52,6 +57,30 @@ func (f *Filter) ExportMessages(ctx context.Context, filter api.MessageFilter, e
 		return err
 	}
 	return f.source.ExportMessages(ctx, filter, emit)
+}
+
+// ExportDeliveries implements api.DeliveryExporter.
+func (f *Filter) ExportDeliveries(ctx context.Context, filter apitypes.DeliveryFilter, emit func(*apitypes.Delivery) error) error {
+	messages := filter.Messages()
+	if err := narrow(ctx, appname.View, &messages); err != nil {
+		return err
+	}
+	filter.Application = messages.Application
+	own := visible(ctx)
+	return f.source.ExportDeliveries(ctx, filter, func(d *apitypes.Delivery) error {
+		if d.Receipt != nil && !own.Owns(d.Port.Port) {
+			d.Receipt = nil
+		}
+		return emit(d)
+	})
+}
+
+// Coverage implements api.CoverageReporter.
+func (f *Filter) Coverage(ctx context.Context, filter api.MessageFilter) (*apitypes.Coverage, error) {
+	if err := narrow(ctx, appname.View, &filter); err != nil {
+		return nil, err
+	}
+	return f.source.Coverage(ctx, filter)
 }
 
 // Message implements api.Exchange.
@@ -64,7 +93,7 @@ func (f *Filter) Message(ctx context.Context, id string) (*api.Message, error) {
 	if !own.Owns(m.Location) {
 		return nil, api.NotFound("message %s not found in your applications", id)
 	}
-	hideForeignWaits(own, m)
+	hideForeignPorts(own, m)
 	return m, nil
 }
 

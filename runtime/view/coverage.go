@@ -1,0 +1,206 @@
+package view
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
+)
+
+// nodeCoverage is what one node's histories cover.
+type nodeCoverage struct {
+	Own tracking.Coverage `json:"own"`
+	// Replicas has the period of each replica, by the node that wrote it.
+	Replicas map[string]period `json:"replicas,omitempty"`
+}
+
+// period includes From and excludes To. A zero time means no bound.
+type period struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+}
+
+func (p period) overlaps(other period) bool {
+	return (p.To.IsZero() || other.From.Before(p.To)) && other.To.After(p.From)
+}
+
+func (p period) isWithin(other period) bool {
+	return !p.To.IsZero() && !p.To.After(other.To) && !p.From.Before(other.From)
+}
+
+func (v *View) coverageHere() *nodeCoverage {
+	c := &nodeCoverage{Own: v.cfg.History.Coverage(), Replicas: map[string]period{}}
+	if v.cfg.ReplicaStats != nil {
+		for origin, stats := range v.cfg.ReplicaStats() {
+			c.Replicas[origin] = period{stats.Oldest, stats.Newest}
+		}
+	}
+	return c
+}
+
+// CoverageHere returns peerpb.HistoryReply.Coverage for this node.
+func (v *View) CoverageHere() ([]byte, error) { return json.Marshal(v.coverageHere()) }
+
+// Coverage implements api.CoverageReporter.
+func (v *View) Coverage(ctx context.Context, f api.MessageFilter) (*apitypes.Coverage, error) {
+	page, err := v.histories(ctx, &peerpb.HistoryRequest{Message: "none"})
+	if err != nil {
+		return nil, err
+	}
+	return v.coverageOf(&f, page.nodes), nil
+}
+
+// coverageOf returns what an answer to a filter lacks. nodes has the nodes that have responded, with nil for
+// one that reports no coverage.
+func (v *View) coverageOf(f *api.MessageFilter, nodes map[string]*nodeCoverage) *apitypes.Coverage {
+	if slices.Contains([]string{api.MessageSuspended, api.MessageHeld, api.MessageInDoubt}, f.State) {
+		return &apitypes.Coverage{Complete: true} // the ledger has all of these
+	}
+	c := &apitypes.Coverage{}
+	asked := period{f.Since, f.Until}
+	gap := func(format string, args ...any) { c.Gaps = append(c.Gaps, fmt.Sprintf(format, args...)) }
+	facts := v.historyFacts(f)
+
+	if start := startOf(nodes, facts); !start.IsZero() {
+		c.Since = new(start.UTC())
+		if asked.From.Before(start) {
+			gap("the history begins at %s, so earlier messages are missing", formatTime(start))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(nodes)) {
+		if nodes[name] == nil {
+			gap("node %s runs an earlier version, which does not report where its history begins", name)
+			continue
+		}
+		for _, g := range nodes[name].Own.Gaps {
+			switch {
+			case !asked.overlaps(period{g.From, g.To}):
+			case g.Crash:
+				gap("node %s crashed between %s and %s, so the messages of its last second may be missing", name, formatTime(g.From), formatTime(g.To))
+			default:
+				gap("node %s could not write its history between %s and %s", name, formatTime(g.From), formatTime(g.To))
+			}
+		}
+	}
+	for _, name := range facts.members {
+		if _, responded := nodes[name]; responded {
+			continue
+		}
+		switch replica := newestReplica(nodes, name); {
+		case replica.To.IsZero():
+			gap("node %s is not responding, and no other node has its history", name)
+		case asked.isWithin(replica):
+			continue
+		default:
+			gap("node %s is not responding, and its history is known only from %s to %s", name, formatTime(replica.From), formatTime(replica.To))
+		}
+		c.MissingNodes = append(c.MissingNodes, name)
+	}
+	if len(facts.untracked) > 0 {
+		gap("these locations have track: none, and keep no history: %s", strings.Join(facts.untracked, ", "))
+	}
+	c.Complete = len(c.Gaps) == 0
+	return c
+}
+
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// historyFacts is what the ledger says about the history that there should be.
+type historyFacts struct {
+	// members are the nodes that may have a history, in name order.
+	members []string
+	// untracked are the filter's locations that keep no history.
+	untracked []string
+	// deployed is the time of the oldest known deployment. restored means that the cluster had a life before that.
+	deployed time.Time
+	restored bool
+}
+
+func (v *View) historyFacts(f *api.MessageFilter) (facts historyFacts) {
+	witnesses := map[string]bool{}
+	for _, m := range v.cfg.Members() {
+		witnesses[m.Name] = m.Role == "witness"
+	}
+	var applications []string
+	if f.Application != "" {
+		applications = strings.Split(f.Application, ",")
+	}
+	v.cfg.Deployed.View(func(s *pb.State) {
+		for name, node := range s.GetNodes() {
+			if node.GetRegistered() != 0 && node.GetOrder() != pb.SetNode_REMOVE && !witnesses[name] {
+				facts.members = append(facts.members, name)
+			}
+		}
+		for _, r := range s.GetRecords() {
+			facts.restored = facts.restored || r.GetRestoredMs() != 0
+		}
+		if all := s.GetDeployments(); len(all) > 0 {
+			facts.deployed = time.UnixMilli(all[0].GetAtMs())
+		}
+		d := v.cfg.Deployed.Of(s)
+		if d == nil {
+			return
+		}
+		reach := sync.OnceValue(d.Reach)
+		for name, l := range d.ReceiveLocations {
+			if l.Track != config.TrackNone || !selectsLocation(f.Location, applications, name) {
+				continue
+			}
+			if f.Port == "" || slices.Contains(reach()(name), f.Port) {
+				facts.untracked = append(facts.untracked, name)
+			}
+		}
+	})
+	slices.Sort(facts.members)
+	slices.Sort(facts.untracked)
+	return facts
+}
+
+// startOf returns the time from which every responding node has its history, or zero if they have all of it.
+func startOf(nodes map[string]*nodeCoverage, facts historyFacts) (start time.Time) {
+	first := time.Now() // when the earliest history began
+	for _, n := range nodes {
+		if n == nil {
+			first = time.Time{}
+			continue
+		}
+		if n.Own.Removed.After(start) {
+			start = n.Own.Removed
+		}
+		if n.Own.Created.Before(first) {
+			first = n.Own.Created
+		}
+		for _, replica := range n.Replicas {
+			if replica.From.Before(first) {
+				first = replica.From
+			}
+		}
+	}
+	// A backup has no history, and neither has a new disk.
+	olderThanHistory := facts.restored || !facts.deployed.IsZero() && facts.deployed.Before(first)
+	if olderThanHistory && first.After(start) {
+		return first
+	}
+	return start
+}
+
+// newestReplica returns the period of the most recent replica of a node's history, or the zero period.
+func newestReplica(nodes map[string]*nodeCoverage, origin string) (newest period) {
+	for _, n := range nodes {
+		if n != nil && n.Replicas[origin].To.After(newest.To) {
+			newest = n.Replicas[origin]
+		}
+	}
+	return newest
+}

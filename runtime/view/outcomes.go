@@ -1,0 +1,173 @@
+package view
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
+)
+
+// Every view gets a message's outcome from addOutcomes, which needs the message's whole record.
+
+func hasEnded(m *api.Message) bool {
+	return slices.Contains([]string{api.MessageSettled, api.MessageDelivered, api.MessageDiscarded, apitypes.MessageUnknown}, m.State)
+}
+
+// addOutcomes sets the outcome of each message, and of its ports, from the record at the same index.
+func (x *items) addOutcomes(ctx context.Context, messages []api.Message, records []tracking.Record) {
+	known := make([]*outcome.Message, len(messages))
+	for i := range messages {
+		m := &messages[i]
+		known[i] = outcome.Of(records[i].Steps, x.endInLedger(m))
+		known[i].Await(m.Pending)
+		m.Ports = known[i].Ports(hasEnded(m))
+		m.Split = known[i].IsSplit()
+	}
+	x.followBatches(ctx, messages)
+	for i := range messages {
+		if m := &messages[i]; hasEnded(m) {
+			m.Outcome = known[i].Summary(m.Ports)
+		}
+	}
+}
+
+// addLedgerOutcomes is addOutcomes for those of the messages that were built from the ledger alone.
+func (x *items) addLedgerOutcomes(ctx context.Context, messages []api.Message) {
+	var indexes []int
+	var some []api.Message
+	var records []tracking.Record
+	var begun []*tracking.Record // other messages have no port with an outcome
+	for i := range messages {
+		if m := &messages[i]; m.Ports == nil && m.Outcome == "" {
+			indexes = append(indexes, i)
+			some = append(some, *m)
+			records = append(records, tracking.Record{Message: m.ID})
+		}
+	}
+	for i := range some {
+		if m := &some[i]; m.ID != "" && (hasEnded(m) || len(m.Delivered) > 0) {
+			begun = append(begun, &records[i])
+		}
+	}
+	x.v.complete(ctx, begun)
+	x.addOutcomes(ctx, some, records)
+	for n, i := range indexes {
+		messages[i] = some[n]
+	}
+}
+
+// endInLedger returns the end that a message's fate implies, or nil.
+func (x *items) endInLedger(m *api.Message) (end *tracking.Decision) {
+	if m.Record == "" || !hasEnded(m) {
+		return nil
+	}
+	x.v.cfg.Deployed.View(func(s *pb.State) {
+		f := s.GetLocations()[m.Record].GetFates()[m.Key]
+		if f.GetMessageId() != m.ID {
+			return
+		}
+		end = outcome.OfFate(f)
+		outcome.Presume(end, f, func(name string) (stepless time.Time) {
+			if port, deployed := x.port(name); deployed && len(port.Steps) == 0 {
+				return deployedAt(s, appname.Of(name))
+			}
+			return time.Time{}
+		})
+	})
+	return end
+}
+
+func (x *items) port(name string) (port config.SendPort, deployed bool) {
+	if x.deployment != nil {
+		port, deployed = x.deployment.SendPorts[name]
+	}
+	return port, deployed
+}
+
+// deployedAt returns the time of an application's latest deployment, or the zero time.
+func deployedAt(s *pb.State, application string) time.Time {
+	for _, d := range slices.Backward(s.GetDeployments()) {
+		if cmp.Or(d.GetApplication(), appname.Default) == application {
+			return time.UnixMilli(d.GetAtMs())
+		}
+	}
+	return time.Time{}
+}
+
+// followBatches gives each port that has added its message to a batch the outcome of that batch.
+func (x *items) followBatches(ctx context.Context, messages []api.Message) {
+	members := map[string][]*apitypes.PortOutcome{} // by port
+	for i := range messages {
+		for j := range messages[i].Ports {
+			p := &messages[i].Ports[j]
+			if p.Batch != "" {
+				members[p.Port] = append(members[p.Port], p)
+				continue
+			}
+			if port, _ := x.port(p.Port); port.Batch.Store != "" && p.Outcome == apitypes.OutcomeDelivered && len(p.Receipts) == 0 {
+				p.Outcome = apitypes.OutcomeUnknown
+				p.Detail = "it was added to a batch, but its history does not say to which"
+			}
+		}
+	}
+	for port, all := range members {
+		carriers := x.carriersOf(ctx, port, all)
+		for _, p := range all {
+			carrier := carriers[p.Batch]
+			p.BatchMessage = carrier.ID
+			p.Outcome = carrier.Outcome
+			p.Detail = "with batch " + p.Batch
+			if p.Outcome == "" {
+				p.Detail = "in batch " + p.Batch + ", which has no recorded delivery yet"
+			}
+		}
+	}
+}
+
+// carriersOf returns the messages that deliver the batches of a port's members, by batch ID.
+func (x *items) carriersOf(ctx context.Context, port string, members []*apitypes.PortOutcome) map[string]api.Message {
+	const clockSkew = time.Minute
+	batches := map[string]bool{}
+	since := time.Now()
+	for _, p := range members {
+		batches[p.Batch] = true
+		if at := p.Receipts[0].At; at.Before(since) {
+			since = at
+		}
+	}
+	page, err := x.v.wholeHistories(ctx, &peerpb.HistoryRequest{
+		Location: port + batchconfig.LocationSuffix, Keys: slices.Collect(maps.Keys(batches)),
+		SinceNs: since.Add(-clockSkew).UnixNano(), Limit: tracking.MaxLimit,
+	})
+	if err != nil {
+		x.v.cfg.Log.Debug("cannot search for the deliveries of batches", "port", port, "error", err)
+	}
+	records := slices.DeleteFunc(page.Records, func(r tracking.Record) bool { return !batches[r.Key] })
+	carriers := map[string]api.Message{}
+	for _, m := range slices.Backward(x.messagesOf(ctx, &api.MessageFilter{}, records)) {
+		if carriers[m.Key].Outcome != apitypes.OutcomeDelivered { // a batch can be picked up more than once
+			carriers[m.Key] = m
+		}
+	}
+	return carriers
+}
+
+// batchOf returns the ID of the batch that a message delivers, or "".
+func batchOf(m *api.Message) string {
+	if strings.HasSuffix(m.Location, batchconfig.LocationSuffix) && batchconfig.IsID(m.Key) {
+		return m.Key
+	}
+	return ""
+}
