@@ -106,6 +106,7 @@ func newWorld(t *testing.T, items ...string) *world {
 	}
 	w.apply(&pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: ledger.MachineVersion}}})
 	w.apply(&pb.Command{Kind: &pb.Command_Deploy{Deploy: &pb.Deploy{Version: 1, Groups: []string{"g"}}}})
+	t.Cleanup(w.checkOutcomes)
 	return w
 }
 

@@ -32,6 +32,8 @@ type Decision struct {
 	// Replaces is the port whose place the step's port takes. Renamed means that they are the same port.
 	Replaces string `json:"replaces,omitempty"`
 	Renamed  bool   `json:"renamed,omitempty"`
+	// Withdrawn lists the ports that the message was routed to in advance, before its routes changed.
+	Withdrawn []string `json:"withdrawn,omitempty"`
 	// Incomplete means that a part or a result of the message has not reached its ports, and never will.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Parts is the number of parts of a split message. Ports then accounts for the Counted parts that

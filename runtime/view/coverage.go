@@ -67,11 +67,12 @@ func (v *View) coverageOf(f *api.MessageFilter, nodes map[string]*nodeCoverage) 
 	if slices.Contains([]string{api.MessageSuspended, api.MessageHeld, api.MessageInDoubt}, f.State) {
 		return &apitypes.Coverage{Complete: true} // the ledger has all of these
 	}
-	c := &apitypes.Coverage{}
-	asked := period{f.Since, f.Until}
-	gap := func(format string, args ...any) { c.Gaps = append(c.Gaps, fmt.Sprintf(format, args...)) }
-	facts := v.historyFacts(f)
+	return coverageIn(period{f.Since, f.Until}, nodes, v.historyFacts(f))
+}
 
+func coverageIn(asked period, nodes map[string]*nodeCoverage, facts historyFacts) *apitypes.Coverage {
+	c := &apitypes.Coverage{}
+	gap := func(format string, args ...any) { c.Gaps = append(c.Gaps, fmt.Sprintf(format, args...)) }
 	if start := startOf(nodes, facts); !start.IsZero() {
 		c.Since = new(start.UTC())
 		if asked.From.Before(start) {

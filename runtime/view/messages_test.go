@@ -21,14 +21,14 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
-func check(t *testing.T, err error) {
+func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func openHistory(t *testing.T) *tracking.Store {
+func openHistory(t testing.TB) *tracking.Store {
 	s, err := tracking.Open(tracking.Config{Dir: t.TempDir()})
 	check(t, err)
 	t.Cleanup(func() { check(t, s.Close(context.Background())) })
@@ -36,7 +36,7 @@ func openHistory(t *testing.T) *tracking.Store {
 }
 
 // viewOfHistory returns a view with an empty ledger, whose node is delivering the item "slow".
-func viewOfHistory(t *testing.T, replica *tracking.Store) *View {
+func viewOfHistory(t testing.TB, replica *tracking.Store) *View {
 	store := raft.NewInmemStore()
 	_, transport := raft.NewInmemTransport("a")
 	l, err := ledger.Open(ledger.Config{

@@ -49,9 +49,25 @@ func Ending(f *pb.Fate, end string) *tracking.Decision {
 	for _, failure := range details.GetFailures() {
 		d.FailedTo = append(d.FailedTo, failure.GetPort())
 	}
-	lacks := func(port, outcome string) {
+	if end == delivered {
+		return d
+	}
+	ports := slices.Clone(f.GetPending())
+	for _, p := range details.GetProgress() { // a discard has cleared the pending ports
+		ports = append(ports, p.GetPort())
+	}
+	left := Leaving(f, ports, end)
+	d.Ports, d.Incomplete = left.Ports, left.Incomplete
+	return d
+}
+
+// Leaving returns the decision that a message no longer goes to some ports. Those that certainly lack it
+// get the given outcome.
+func Leaving(f *pb.Fate, ports []string, outcome string) *tracking.Decision {
+	d := &tracking.Decision{}
+	for _, port := range ports {
 		switch p := f.ProgressAt(port); {
-		case slices.Contains(f.GetDelivered(), port), slices.Contains(details.GetCorrection().GetServed(), port):
+		case slices.Contains(f.GetDelivered(), port):
 		case p.GetResult() != nil: // the port has answered, but its result is unfinished
 			d.Incomplete = true
 			setPort(d, port, delivered)
@@ -61,18 +77,19 @@ func Ending(f *pb.Fate, end string) *tracking.Decision {
 			setPort(d, port, unknown)
 		}
 	}
-	if end != delivered {
-		for _, port := range f.GetPending() {
-			lacks(port, end)
-		}
-		for _, p := range details.GetProgress() { // a discard has cleared the pending ports
-			lacks(p.GetPort(), end)
-		}
-	}
-	for _, port := range details.GetWaived() {
-		lacks(port, replaced)
-	}
 	return d
+}
+
+// Redirected returns the ports whose place an operator has given to another.
+func Redirected(f *pb.Fate) []string {
+	waived := f.GetWaived()
+	if len(waived) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(waived), func(port string) bool {
+		failed := slices.ContainsFunc(f.GetFailures(), func(m *pb.MessageFailure) bool { return m.GetFrom() == port })
+		return failed || slices.Contains(f.GetCorrection().GetServed(), port) || slices.Contains(f.GetPending(), port)
+	})
 }
 
 // Presume marks a finished port as delivered if it cannot have dropped the message, so that the outcome

@@ -13,6 +13,9 @@ func (m *Message) implied(step *tracking.Entry) *tracking.Decision {
 	d := &tracking.Decision{}
 	switch step.Kind {
 	case tracking.Routed:
+		if m.kinds[tracking.Failed] { // a step of the location has failed
+			d.FailedTo = []string{step.Port}
+		}
 		if role, port, ok := strings.Cut(step.Text, " of "); ok {
 			d.Replaces = port
 			switch role {

@@ -46,6 +46,8 @@ type port struct {
 	// replaces is the port whose place this one took.
 	replaces          string
 	failedTo, awaited bool
+	// suspended means that the message was suspended after it was routed here.
+	suspended bool
 }
 
 // Of collects the decisions in a message's steps, which are sorted by time. current is the decision that
@@ -87,6 +89,10 @@ func (m *Message) addStep(step *tracking.Entry) {
 		} else if m.port(step.Port).replaces = d.Replaces; d.Replaces != "" {
 			detail = "the message went to port " + step.Port + " instead"
 		}
+	case tracking.Suspended:
+		for _, p := range m.ports {
+			p.suspended = true
+		}
 	case tracking.Settled, tracking.Finished:
 		detail = ""
 	}
@@ -126,6 +132,9 @@ func (m *Message) decide(d *tracking.Decision, detail string) {
 		if p.Outcome != outcome {
 			p.Outcome, p.Detail = outcome, detail
 		}
+	}
+	for _, name := range d.Withdrawn {
+		delete(m.ports, name)
 	}
 	for _, name := range d.FailedTo {
 		m.port(name).failedTo = true
@@ -204,6 +213,9 @@ func (m *Message) Ports(ended bool) []apitypes.PortOutcome {
 	var all []apitypes.PortOutcome
 	for _, name := range slices.Sorted(maps.Keys(m.ports)) {
 		p := m.ports[name]
+		if m.isFormer(p) {
+			continue
+		}
 		shown := p.PortOutcome
 		shown.Outcome = m.outcomeAt(p, ended)
 		if shown.Outcome != p.Outcome {
@@ -215,13 +227,16 @@ func (m *Message) Ports(ended bool) []apitypes.PortOutcome {
 		if p.failedTo && shown.Outcome == delivered {
 			shown.Detail = "as a failed message"
 		}
-		returned := p.replaces != "" && m.ports[p.replaces] != nil && len(m.ports[p.replaces].Receipts) > 0
-		if returned && !p.awaited && !m.finished[name] && len(p.Receipts) == 0 && p.Outcome == "" {
-			continue // the port that it stood in for took the message after all
-		}
 		all = append(all, shown)
 	}
 	return all
+}
+
+// isFormer reports whether a port stopped being one of the message's own while the message was suspended.
+// The ledger does that without a step: it follows a renamed port, and returns from a backup to its primary.
+func (m *Message) isFormer(p *port) bool {
+	undecided := p.Outcome == "" && len(p.Receipts) == 0
+	return undecided && p.suspended && m.end == delivered && m.finished != nil && !m.finished[p.Port]
 }
 
 func (m *Message) outcomeAt(p *port, ended bool) string {
@@ -236,8 +251,6 @@ func (m *Message) outcomeAt(p *port, ended bool) string {
 		return replaced
 	case p.Outcome != "", !ended:
 		return p.Outcome
-	case m.end == delivered && m.finished != nil && !m.finished[p.Port]:
-		return replaced // a deployment gave the message other ports
 	}
 	return unknown
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
 // route determines the message's ports and commits them with the message ID, before anything is
@@ -126,7 +127,11 @@ func (f *fanOut) withdrawEarlyIntent(ctx context.Context, choice *portChoice, m 
 	if slices.Equal(intended, slices.Sorted(slices.Values(now))) {
 		return nil
 	}
-	return f.forgetEarlyIntent(ctx)
+	if err := f.forgetEarlyIntent(ctx); err != nil {
+		return err
+	}
+	f.journal.recordDecision(Event{Kind: "taken-again", Text: "its routes have changed"}, tracking.Decision{Withdrawn: fate.GetPending()})
+	return nil
 }
 
 func (f *fanOut) forgetEarlyIntent(ctx context.Context) error {

@@ -42,6 +42,7 @@ func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
 	} else {
 		d.journal.reportArrival(&d.fate, d.m)
 	}
+	d.journal.recordRedirect(fate)
 	d.responses.relayRefusal(ctx)
 	d.sends.begin(d.steps.source, d.choice.routed && !d.fate.isInDoubt())
 

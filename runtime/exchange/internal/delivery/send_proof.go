@@ -3,6 +3,7 @@ package delivery
 import (
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -105,6 +106,26 @@ func (j *journal) recordDecision(e Event, d tracking.Decision) {
 // recordPortOutcome records that a port is done with the message without having it.
 func (j *journal) recordPortOutcome(kind, port, outcome, text string) {
 	j.recordDecision(Event{Kind: kind, Port: port, Text: text}, tracking.Decision{Ports: map[string]string{port: outcome}})
+}
+
+// recordRedirect records the ports whose place an operator has given to another. The fate forgets whether
+// they may have the message once that port has it.
+func (j *journal) recordRedirect(fate *pb.Fate) {
+	if left := outcome.Redirected(fate); len(left) > 0 && len(fate.GetPending()) > 0 {
+		to := fate.GetPending()[0]
+		e := Event{Kind: tracking.Routed, Port: to, Text: "redirected to " + to + " by an operator"}
+		j.recordDecision(e, *outcome.Leaving(fate, left, apitypes.OutcomeReplaced))
+	}
+}
+
+// recordRemovedPorts records the pending ports that a suspension replaces with those of the current deployment.
+func (j *journal) recordRemovedPorts(was *pb.Fate, current []string) {
+	for _, port := range was.GetPending() {
+		if len(current) > 0 && !slices.Contains(current, port) {
+			e := Event{Kind: tracking.Dropped, Port: port, Text: "the port is no longer deployed"}
+			j.recordDecision(e, *outcome.Leaving(was, []string{port}, apitypes.OutcomeReplaced))
+		}
+	}
 }
 
 // recordEnd records the end of a message whose fate is delivered or discarded.

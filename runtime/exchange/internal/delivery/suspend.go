@@ -133,9 +133,11 @@ func (d *Delivery) commitSuspension(ctx context.Context, s *pb.Suspend) error {
 			changes = append(changes, d.fate.progress(port, pb.Progress_UNSENT, ""))
 		}
 	}
+	was := d.fate.current()
 	if err := d.fate.commit(ctx, changes...); err != nil {
 		return fmt.Errorf("suspend: %w", err)
 	}
+	d.journal.recordRemovedPorts(was, s.Missing)
 	d.journal.reportArrival(&d.fate, d.m)
 	return nil
 }

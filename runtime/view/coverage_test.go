@@ -1,0 +1,54 @@
+package view
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+)
+
+func TestCoverage(t *testing.T) {
+	day := func(n int) time.Time { return time.Date(2026, 3, n, 0, 0, 0, 0, time.UTC) }
+	own := func(c tracking.Coverage) *nodeCoverage { return &nodeCoverage{Own: c} }
+	whole := own(tracking.Coverage{Created: day(1)})
+	trimmed := own(tracking.Coverage{Created: day(1), Removed: day(10)})
+	crashed := own(tracking.Coverage{Created: day(1), Gaps: []tracking.Gap{{From: day(4), To: day(5), Crash: true}}})
+	withReplica := &nodeCoverage{Own: whole.Own, Replicas: map[string]period{"b": {day(2), day(20)}}}
+	cluster := historyFacts{members: []string{"a", "b"}, deployed: day(2)}
+	restored := cluster
+	restored.restored = true
+	untracked := cluster
+	untracked.untracked = []string{"in"}
+	type nodes = map[string]*nodeCoverage
+	for name, test := range map[string]struct {
+		nodes    nodes
+		facts    historyFacts
+		asked    period
+		complete bool
+		since    time.Time
+		missing  []string
+	}{
+		"nothing was ever removed":    {nodes: nodes{"a": whole, "b": whole}, facts: cluster, complete: true},
+		"a node joined later":         {nodes: nodes{"a": whole, "b": own(tracking.Coverage{Created: day(9)})}, facts: cluster, complete: true},
+		"before one node's start":     {nodes: nodes{"a": whole, "b": trimmed}, facts: cluster, asked: period{From: day(9)}, since: day(10)},
+		"after it":                    {nodes: nodes{"a": whole, "b": trimmed}, facts: cluster, asked: period{From: day(10)}, since: day(10), complete: true},
+		"a restored cluster":          {nodes: nodes{"a": whole, "b": whole}, facts: restored, since: day(1)},
+		"over a crash":                {nodes: nodes{"a": whole, "b": crashed}, facts: cluster, asked: period{day(3), day(6)}},
+		"after a crash":               {nodes: nodes{"a": whole, "b": crashed}, facts: cluster, asked: period{From: day(6)}, complete: true},
+		"a node is down":              {nodes: nodes{"a": whole}, facts: cluster, missing: []string{"b"}},
+		"its replica has the period":  {nodes: nodes{"a": withReplica}, facts: cluster, asked: period{day(3), day(6)}, complete: true},
+		"its replica ends too early":  {nodes: nodes{"a": withReplica}, facts: cluster, asked: period{From: day(3)}, missing: []string{"b"}},
+		"a node of an older version":  {nodes: nodes{"a": whole, "b": nil}, facts: cluster},
+		"a location keeps no history": {nodes: nodes{"a": whole, "b": whole}, facts: untracked},
+	} {
+		got := coverageIn(test.asked, test.nodes, test.facts)
+		if got.Complete != test.complete || got.Complete != (len(got.Gaps) == 0) || !slices.Equal(got.MissingNodes, test.missing) {
+			t.Errorf("%s: got %+v", name, got)
+		}
+		if want := api.Time(test.since); (got.Since == nil) != (want == nil) || want != nil && !got.Since.Equal(*want) {
+			t.Errorf("%s: begins at %v, want %v", name, got.Since, want)
+		}
+	}
+}
