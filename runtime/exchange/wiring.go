@@ -91,6 +91,10 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItems, log *slog.Logger) *delivery.Config {
 	cfg := &e.cfg
 	others := &e.receivers
+	archiveOutput := cfg.ArchiveOutput
+	if !l.Keep {
+		archiveOutput = nil
+	}
 	return &delivery.Config{
 		Settings: delivery.Settings{
 			Steps: l.Steps, StepsID: l.StepsID, SkipBadParts: l.SkipBadParts, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom, SettleAfter: l.SettleAfter,
@@ -112,7 +116,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 		Observers: delivery.Observers{
 			Location: l.Name, Record: l.record(), Quiet: l.Quiet, Log: log, Status: in, Traffic: cfg.Traffic, Tracer: cfg.Tracer,
 			NewID: cfg.NewID, AddHistory: cfg.Tell, Arrived: cfg.Arrived, Archive: cfg.Keep, HideCredentials: cfg.HideCredentials, Failpoint: cfg.Steps,
-			ArchiveOutput: cfg.ArchiveOutput,
+			ArchiveOutput: archiveOutput,
 			Loops:         l.Loops,
 		},
 		Spool: cfg.Spool, Scheduler: in, Source: in, EarlierSteps: cfg.EarlierSteps, Go: e.work, Succession: l.Succession,

@@ -142,7 +142,7 @@ type Observers struct {
 	AddHistory       func(Event)
 	Arrived          func(location, name string, properties map[string]string)
 	Archive          func(context.Context, *Message) error
-	ArchiveOutput    func(context.Context, outputs.Output) error
+	ArchiveOutput    func(context.Context, outputs.Output) error // nil without ArchiveAll
 	HideCredentials  func(map[string]string) map[string]string
 	Failpoint        func(Failpoint)
 	// Loops may be nil.

@@ -62,6 +62,7 @@ type journal struct {
 
 	mu       sync.Mutex
 	attempts []*pb.Attempt // recent failed attempts, oldest first
+	archived [][]byte      // the checksums of the parts that archiveContent has stored
 }
 
 func (j *journal) key() string       { return j.item.GetKey() }
@@ -196,7 +197,9 @@ func (j *journal) archiveContent(ctx context.Context, m *Message) {
 	if m == nil || j.to.Archive == nil {
 		return
 	}
-	if err := j.to.Archive(ctx, m); err != nil && ctx.Err() == nil {
+	if err := j.to.Archive(ctx, m); err == nil {
+		j.noteArchived(m)
+	} else if ctx.Err() == nil {
 		j.log().Warn("cannot archive message content", "error", err)
 	}
 }

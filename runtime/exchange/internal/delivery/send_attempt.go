@@ -54,6 +54,7 @@ type portSend struct {
 	steps       ports.Pipeline
 	room        *spool.Reservation
 	output      sentOutput
+	archived    *Message // the m that archiveOutput has seen
 
 	// tracked means that the ledger records this send's progress, receipt and marker.
 	tracked  bool
@@ -295,6 +296,7 @@ func (s *portSend) foundBy(reply ports.Reply) {
 // overwritten file.
 func (s *portSend) reportArrival(ctx context.Context) error {
 	if s.refusal == nil {
+		s.archiveResponse(ctx)
 		s.recordArrival()
 	}
 	if s.last.Inferred {

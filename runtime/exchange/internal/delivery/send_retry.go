@@ -76,6 +76,7 @@ func (s *portSend) attempt(ctx context.Context, port *ports.Port) (again bool, _
 		defer slow.Stop()
 	}
 	early := s.stream != nil
+	s.archiveOutput(ctx)
 	err := s.try(ctx)
 	err = cmp.Or(s.awaitContent(ctx), err)
 	if err == nil {
