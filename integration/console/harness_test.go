@@ -135,7 +135,7 @@ func (u user) inspect(name string) {
 	if faults := u.Run(chromium.MarkupFaults); faults != "" {
 		u.t.Errorf("%s: %v", name, faults)
 	}
-	for i, width := range []int{360, 800, 1440} {
+	for i, width := range []int{390, 800, 1440} {
 		for j, theme := range []string{"light", "dark"} {
 			if i != j && *screenshots == "" {
 				continue

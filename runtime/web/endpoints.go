@@ -38,6 +38,7 @@ type endpointView[T any] struct {
 	Alerts []alert
 	Flows  []template.HTML
 	Charts trafficView
+	Export exportForm
 	// Properties are the adapter's, and Settings are the others.
 	Properties, Settings []setting
 	Processing           processingView
@@ -66,6 +67,7 @@ func locationPage(r *request) (string, any, error) {
 		row: r.locationRow(l), Alerts: r.alerts(r.health.Alerts("location", l.Name)),
 		Flows:  r.diagram(flowgraph.Filter{Focus: flowgraph.Location + "/" + l.Name}),
 		Charts: r.charts(api.TrafficReader.LocationTraffic, l.Name, l.Host),
+		Export: r.exportFormOf("location", l.Name),
 	}}
 	v.Properties, v.Settings = settingsOf(deployed.Endpoint), settingsOf(deployed, "description", "endpoint", "steps")
 	v.Processing = processingOf(deployed.Steps, deployed.FailedTo)
@@ -94,6 +96,7 @@ func portPage(r *request) (string, any, error) {
 		row: r.portRow(p), Alerts: r.alerts(r.health.Alerts("port", p.Name)),
 		Flows:      r.diagram(flowgraph.Filter{Focus: flowgraph.Port + "/" + p.Name}),
 		Charts:     r.charts(api.TrafficReader.PortTraffic, p.Name, p.Host),
+		Export:     r.exportFormOf("port", p.Name),
 		Properties: settingsOf(deployed.Endpoint), Settings: settingsOf(deployed, "description", "endpoint", "steps", "response_steps", "batch"),
 		Batches: r.batchesOf(p), BatchPort: r.deployment().BatchPortOf(p.Name, false),
 		Counters:   r.counters(deployed.Counters),

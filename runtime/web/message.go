@@ -49,6 +49,11 @@ func (v *messageView) isGone() bool {
 	return v.Gone && !(reasons.Reason{Code: v.ReasonCode}).IsOnlyMissing()
 }
 
+// IsSplit reports whether the message's parts were sent in its place.
+func (v *messageView) IsSplit() bool {
+	return slices.ContainsFunc(v.History, func(s api.Step) bool { return s.Kind == apitypes.StepSplit })
+}
+
 // MaxReplacement returns the size limit of an upload.
 func (*messageView) MaxReplacement() int { return apitypes.MaxReplacement }
 
@@ -105,12 +110,19 @@ func (r *request) offerReplace(v *messageView) {
 
 // stepTitles has the kinds of steps whose names mean little to users, or sound like an outcome.
 var stepTitles = map[string]string{
-	api.StepSettled: "Finished at the source", "counted": "Step ran", "processed": "Properties set", "asked": "Checked for an earlier send at",
-	"routed": "Routed to", "sent": "Sent to", "taken-again": "Picked up again",
+	apitypes.StepSettled: "Finished at the source", apitypes.StepCounted: "Step ran", apitypes.StepProcessed: "Properties set",
+	apitypes.StepAsked: "Checked for an earlier send", apitypes.StepTakenAgain: "Picked up again", apitypes.StepResponded: "Response",
 }
 
-func stepTitle(kind string) string {
-	return cmp.Or(stepTitles[kind], capitalize(strings.ReplaceAll(kind, "-", " ")))
+var stepPrepositions = map[string]string{apitypes.StepRouted: "to", apitypes.StepSent: "to", apitypes.StepResponded: "from"}
+
+// stepTitle returns the words before the step's port.
+func stepTitle(s api.Step) string {
+	title := cmp.Or(stepTitles[s.Kind], capitalize(strings.ReplaceAll(s.Kind, "-", " ")))
+	if s.Port == "" {
+		return title
+	}
+	return title + " " + cmp.Or(stepPrepositions[s.Kind], "at")
 }
 
 // isReadableAtSource reports whether an undelivered message's location can read it on request.

@@ -20,7 +20,7 @@ const shownMessages = 200
 
 // search holds the inputs and results of the message search form.
 type search struct {
-	Text, Sender, State, Location, Port, Notice, Since, Until string
+	Text, Sender, State, Outcome, Location, Port, Notice, Since, Until string
 	// History includes finished messages. If the request does not say, the other inputs decide.
 	History, historyGiven bool
 
@@ -32,6 +32,7 @@ type search struct {
 
 	Messages []api.Message
 	States   []string
+	Outcomes []string
 	Notices  []string
 	Pager    pager
 	// Export is the URL of all matching messages as CSV.
@@ -69,7 +70,7 @@ func timeIn(text string, zone *time.Location) (time.Time, error) {
 
 // filter builds a filter from the form. Its inputs are literal text, not CEL.
 func (s *search) filter(zone *time.Location) (f api.MessageFilter, err error) {
-	f = api.MessageFilter{Application: s.application, Search: strings.TrimSpace(s.Text), State: s.State, Location: s.Location, Port: s.Port, Notice: s.Notice, History: s.History}
+	f = api.MessageFilter{Application: s.application, Search: strings.TrimSpace(s.Text), State: s.State, Outcome: s.Outcome, Location: s.Location, Port: s.Port, Notice: s.Notice, History: s.History}
 	if f.Since, err = timeIn(s.Since, zone); err != nil {
 		return f, err
 	}
@@ -89,7 +90,7 @@ func (s *search) filter(zone *time.Location) (f api.MessageFilter, err error) {
 		return f, err
 	}
 	f = m.Filter
-	onlyFinished := s.State == api.MessageSettled || s.State == apitypes.MessageUnknown
+	onlyFinished := s.Outcome != "" || s.State == api.MessageSettled || s.State == apitypes.MessageUnknown
 	if s.historyGiven && !s.History && f.History && !onlyFinished { // the API's text search always includes them
 		f.Where = cmp.Or(f.Where, "true") + ` && state != "settled" && state != "unknown"`
 	} else {
@@ -119,7 +120,7 @@ func messagesPage(r *request) (string, any, error) {
 	q := r.query
 	s := search{
 		Text: q.Get("text"), Sender: q.Get("sender"), State: q.Get("state"), Location: q.Get("location"), Port: q.Get("port"), Since: q.Get("since"), Until: q.Get("until"),
-		application: r.application(), Periods: periods,
+		application: r.application(), Periods: periods, Outcome: q.Get("outcome"), Outcomes: apitypes.Outcomes,
 		History: slices.ContainsFunc(q["history"], func(v string) bool { return v != "" }), historyGiven: q.Has("history"),
 		WithHistory: r.link("history", "1", "page", ""), States: api.MessageStates, Notice: q.Get("notice"), Notices: api.NoticeKinds,
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"html"
 	"net/http"
+	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -57,6 +59,8 @@ func TestOutcomesAndReceiptsAreShown(t *testing.T) {
 		{"audit", "/messages/m1", []string{"2b2b", "!/content?"}},
 		{"audit", "/messages?text=4711", []string{`badge warning">partly delivered`, "!badge ok", "custom.order: <mark>4711", "Node node-b is down.", "checked> Include finished"}},
 		{"audit", "/messages?history=1&port=warehouse", []string{`badge ok">delivered`}},
+		{"audit", "/messages?outcome=discarded&history=", []string{"No messages match"}},
+		{"audit", "/messages?outcome=discarded&history=&port=archive", []string{`badge off">discarded`, "checked> Include finished"}},
 		{"audit", "/messages?text=4711&history=", []string{"No messages match", "!checked> Include finished", "3 items wait", "Node node-b is down."}},
 	} {
 		w := browse(t, h, c.token, c.page)
@@ -68,5 +72,24 @@ func TestOutcomesAndReceiptsAreShown(t *testing.T) {
 				t.Errorf("%s for %s: want %q", c.page, c.token, text)
 			}
 		}
+	}
+}
+
+func TestDeliveryExportCoversWholeDaysInTheUsersZone(t *testing.T) {
+	if body := get(t, &node{}, "/ports/erp").Body.String(); !strings.Contains(body, `action="/deliveries"><input type="hidden" name="port" value="erp">`) {
+		t.Errorf("the port's page lacks the form: %s", body)
+	}
+	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/deliveries?port=erp&first=2026-03-01&last=2026-03-31", nil)
+	r.AddCookie(&http.Cookie{Name: zoneCookie, Value: "Europe/Berlin"})
+	to, err := url.Parse(serve(t, &node{}, r).Header().Get("Location"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := func(name string) string {
+		parsed, _ := time.Parse(time.RFC3339, to.Query().Get(name))
+		return parsed.UTC().Format(time.DateTime)
+	}
+	if to.Path != apiPath("exportDeliveries") || to.Query().Get("port") != "erp" || at("since") != "2026-02-28 23:00:00" || at("until") != "2026-03-31 22:00:00" {
+		t.Errorf("the form leads to %s", to)
 	}
 }

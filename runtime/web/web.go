@@ -60,6 +60,7 @@ var allPages = []page{
 	{"GET /alerts", "alerts", "/alerts", alertsPage},
 	{"GET /messages", "messages", "/messages", messagesPage},
 	{"GET /messages/{id}", "message", "/messages", messagePage},
+	{"GET /deliveries", "problem", "/messages", deliveriesPage},
 	{"GET /locations", "locations", "/locations", locationsPage},
 	{"GET /locations/{name}", "location", "/locations", locationPage},
 	{"GET /ports", "ports", "/ports", portsPage},
@@ -162,6 +163,9 @@ type problem struct {
 	Text   string
 }
 
+// redirect is the content of a page that only leads to another address on this node.
+type redirect string
+
 // serve renders a page, or an error page.
 func (p *pages) serve(w http.ResponseWriter, httpRequest *http.Request, page page) {
 	r, err := p.newRequest(httpRequest)
@@ -172,6 +176,10 @@ func (p *pages) serve(w http.ResponseWriter, httpRequest *http.Request, page pag
 	}
 	if err == nil {
 		v.Title, v.Page, err = page.content(r)
+	}
+	if to, ok := v.Page.(redirect); ok {
+		http.Redirect(w, httpRequest, string(to), http.StatusSeeOther)
+		return
 	}
 	if err == nil {
 		p.write(w, page.template, http.StatusOK, v)
