@@ -2266,7 +2266,7 @@ paths:
           schema: {type: string}
         - name: port
           in: query
-          description: '`port` is the send port''s name at the time of the delivery.'
+          description: '`port` is a send port. It also selects the deliveries under that port''s earlier names.'
           schema: {type: string}
         - name: since
           in: query

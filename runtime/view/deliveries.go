@@ -7,8 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
@@ -21,6 +24,7 @@ func (v *View) ExportDeliveries(ctx context.Context, f apitypes.DeliveryFilter, 
 	filter := f.Messages()
 	request := requestOf(&filter)
 	request.Limit = exportPage
+	ports := v.namesOfPort(f.Port)
 	whole := period{From: time.Unix(0, request.GetSinceNs()), To: time.Now()}
 	if !f.Until.IsZero() && f.Until.Before(whole.To) {
 		whole.To = f.Until
@@ -39,6 +43,9 @@ func (v *View) ExportDeliveries(ctx context.Context, f apitypes.DeliveryFilter, 
 		}
 		v.completePartial(ctx, page.Records)
 		for _, d := range v.deliveriesIn(ctx, window, &filter, page.Records) {
+			if f.Port != "" && !slices.Contains(ports, d.Port.Port) {
+				continue
+			}
 			if err := emit(&d); err != nil {
 				return err
 			}
@@ -46,6 +53,15 @@ func (v *View) ExportDeliveries(ctx context.Context, f apitypes.DeliveryFilter, 
 		window = nextWindow(window, len(page.Records), whole.From)
 	}
 	return ctx.Err()
+}
+
+// namesOfPort returns a port's name, and those of the removed ports of its application that had its destination.
+func (v *View) namesOfPort(port string) (names []string) {
+	v.cfg.Ledger.View(func(s *pb.State) {
+		names = ledger.PortsOf(s).DestinationsWhere(func(name string) bool { return name == port })[port].Renamed
+	})
+	names = slices.DeleteFunc(names, func(name string) bool { return appname.Of(name) != appname.Of(port) })
+	return append(names, port)
 }
 
 // narrowed returns the later part of a window that has too many records. some are the latest of them.
@@ -97,8 +113,7 @@ func (v *View) deliveriesIn(ctx context.Context, window period, f *api.MessageFi
 		}
 		summarize(m)
 		for _, d := range deliveriesOf(m, lastChange(&records[i])) {
-			inWindow := !d.At.Before(window.From) && d.At.Before(window.To)
-			if inWindow && (f.Port == "" || d.Port.Port == f.Port) {
+			if !d.At.Before(window.From) && d.At.Before(window.To) {
 				all = append(all, d)
 			}
 		}

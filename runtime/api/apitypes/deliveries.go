@@ -8,7 +8,7 @@ type DeliveryFilter struct {
 	Application string `json:"application,omitempty"`
 	// Location is the receive location that the message came from.
 	Location string `json:"location,omitempty"`
-	// Port is the send port's name at the time of the delivery.
+	// Port is a send port. It also selects the deliveries under that port's earlier names.
 	Port string `json:"port,omitempty"`
 	// Since (inclusive) and Until (exclusive) limit the time of the delivery.
 	Since time.Time `json:"since,omitzero"`
