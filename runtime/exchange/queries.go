@@ -8,6 +8,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
+	"github.com/fairlead-io/fairlead/runtime/internal/stored"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -26,6 +28,25 @@ func (e *Exchange) Receiving(location string) bool {
 func (e *Exchange) Describe(location, key string) (m apitypes.Message, ok bool) {
 	e.update(location, func(in *intake.Machine) { m, ok = in.Describe(key) })
 	return m, ok
+}
+
+// Stored returns the messages in the store of each location. Those in flight or suspended may be among them.
+func (e *Exchange) Stored() (all []stored.Location) {
+	for name, r := range e.receivers.all() {
+		l := stored.Location{Name: name, Loaded: r.kept.store.Unavailable() == ""}
+		for _, s := range r.kept.store.Items() {
+			isMessage := !items.IsReply(s.Item) && !responsekey.Is(s.Item.GetKey())
+			hadFate := s.Known || items.IsCorrection(s.Item)
+			if isMessage && !hadFate {
+				l.Messages = append(l.Messages, apitypes.Message{
+					ID: s.Message, Location: name, Key: s.Item.GetKey(), Name: items.Name(s.Item), Size: max(s.Item.GetSize(), 0),
+					Since: s.At.UTC(), Context: WithoutMarkers(s.Item.GetContext()),
+				})
+			}
+		}
+		all = append(all, l)
+	}
+	return all
 }
 
 // Waiting returns the oldest entries that have waited at a location's source since before the given

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/internal/stored"
 )
 
 // Describe returns the state of an item that this node is delivering.
@@ -16,6 +17,14 @@ func (gs *Groups) Describe(location, key string) (m api.Message, ok bool) {
 		}
 	}
 	return m, ok
+}
+
+// Stored returns the messages in the stores of the locations that run on this node.
+func (gs *Groups) Stored() (all []stored.Location) {
+	for _, e := range gs.exchanges() {
+		all = append(all, e.Stored()...)
+	}
+	return all
 }
 
 // Suspend suspends a message that this node is delivering.

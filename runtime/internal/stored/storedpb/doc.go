@@ -1,0 +1,2 @@
+// Package storedpb is the generated code of stored.proto.
+package storedpb
