@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/internal/replicas"
@@ -45,9 +46,23 @@ func historyAge(h config.HistorySection, s *pb.State) time.Duration {
 	return cmp.Or(time.Duration(h.MaxAge), time.Duration(days)*24*time.Hour, tracking.DefaultMaxAge)
 }
 
-func (n *Node) setRetention(h config.HistorySection) {
-	var age time.Duration
+func (n *Node) maxAge(h config.HistorySection) (age time.Duration) {
 	n.ledger.View(func(s *pb.State) { age = historyAge(h, s) })
+	return age
+}
+
+// shortHistory returns nil unless the size limit cuts the history's period short.
+func (n *Node) shortHistory() *alerts.ShortHistory {
+	h, stats := n.settings.Current().History, n.history.Stats()
+	limit := cmp.Or(h.MaxBytes, tracking.DefaultMaxBytes)
+	if stats.CutShort.IsZero() {
+		return nil
+	}
+	return &alerts.ShortHistory{Node: n.name, Since: stats.CutShort, Reach: time.Since(stats.CutShort), MaxAge: n.maxAge(h), MaxBytes: limit}
+}
+
+func (n *Node) setRetention(h config.HistorySection) {
+	age := n.maxAge(h)
 	if err := errors.Join(n.history.SetRetention(h.MaxBytes, age), n.replicas.SetRetention(h.MaxBytes, age)); err != nil {
 		n.log.Error("cannot apply the history settings", "error", err)
 	}

@@ -44,6 +44,7 @@ func (n *Node) report() view.Report {
 	if stats := n.history.Stats(); stats.Steps > 0 {
 		s.HistorySince[n.name] = stats.Oldest
 	}
+	s.ShortHistory = n.shortHistory()
 	n.groups.Report(&s)
 	return s
 }

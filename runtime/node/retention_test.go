@@ -1,9 +1,12 @@
 package node
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -41,4 +44,27 @@ func TestNewClusterKeepsHistoryFor90Days(t *testing.T) {
 	if records, _, err := n.history.Query(t.Context(), tracking.Query{}); err != nil || len(records) != 1 || records[0].Message != "kept" {
 		t.Errorf("got %+v, %v; want only the message from 89 days ago", records, err)
 	}
+}
+
+func TestStatusNotesWhenTheSizeLimitCutsTheHistoryShort(t *testing.T) {
+	t.Parallel()
+	n := startNodes(t, longLease)[0]
+	setLimit := func(limit string) {
+		t.Helper()
+		if _, err := n.backend.EditSettings(t.Context(), api.SettingsEdit{Set: map[string]string{"history.max_bytes": limit}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	hasNote := func() bool {
+		s, err := n.backend.Status(t.Context())
+		return err == nil && slices.ContainsFunc(alerts.Informational(s.Attention), func(a api.Attention) bool { return a.Type == "history-short" })
+	}
+	recordMessages(t, n.history, 0, 5000)
+	if hasNote() {
+		t.Error("the status has the note before anything was removed")
+	}
+	setLimit("1MiB")
+	until(t, "the status has the note", hasNote)
+	setLimit("2MiB")
+	until(t, "the note clears", func() bool { return !hasNote() })
 }

@@ -38,8 +38,8 @@ type storedCoverage struct {
 	Coverage
 	// LastRemoved is the ID of the newest segment that Removed accounts for.
 	LastRemoved uint64 `json:"last_removed,omitempty"`
-	// ForSpace means that this segment had not expired.
-	ForSpace bool `json:"for_space,omitempty"`
+	// Limit is the size limit for which that segment was removed, or 0 if it had expired.
+	Limit int64 `json:"limit,omitempty"`
 	// Opened is when the store was opened. Close clears it, so a later process can detect a crash.
 	Opened time.Time `json:"opened,omitzero"`
 }
@@ -114,13 +114,16 @@ func (s *Store) noteRemovedLocked(g *segment) {
 	newest := time.Unix(0, g.newest)
 	c.Removed = later(c.Removed, newest.Add(time.Nanosecond))
 	c.LastRemoved = g.id
-	c.ForSpace = s.cfg.Now().Sub(newest) < s.cfg.MaxAge
+	c.Limit = 0
+	if s.cfg.Now().Sub(newest) < s.cfg.MaxAge {
+		c.Limit = s.maxBytes
+	}
 	s.saveCoverageLocked()
 }
 
 // cutShortLocked returns [Stats.CutShort].
 func (s *Store) cutShortLocked() time.Time {
-	if c := &s.coverage; c.ForSpace && s.cfg.Now().Sub(c.Removed) < s.cfg.MaxAge {
+	if c := &s.coverage; s.cfg.MaxBytes <= c.Limit && s.cfg.Now().Sub(c.Removed) < s.cfg.MaxAge {
 		return c.Removed
 	}
 	return time.Time{}

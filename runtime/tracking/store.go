@@ -177,7 +177,8 @@ type Stats struct {
 	Contents int
 	// Oldest and Newest are the times of those steps; zero without steps.
 	Oldest, Newest time.Time
-	// CutShort is the time up to which steps were removed for space, if they would not have expired yet.
+	// CutShort is the time up to which steps were removed for space, unless they would have expired by now
+	// or the limit has been raised.
 	CutShort time.Time
 	// Lost counts the steps since Open that could not be stored, because the disk was too
 	// slow, full or broken.

@@ -49,6 +49,8 @@ type Report struct {
 	// HistorySince has the time of the oldest entry in each message history on the node, by the node
 	// that wrote it. It is nil for older versions.
 	HistorySince map[string]time.Time
+	// ShortHistory is set if the size limit cuts the period of the node's own history short.
+	ShortHistory *alerts.ShortHistory `json:",omitempty"`
 	// Credentials are compared between nodes during a rotation.
 	Credentials Credentials
 	// Kept counts, by record, the items stored on this node that the ledger does not know about.

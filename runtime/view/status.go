@@ -68,6 +68,9 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 	facts.Recording = recording
 	for _, report := range reports {
 		facts.Duplicates = append(facts.Duplicates, report.Duplicates...)
+		if h := report.ShortHistory; h != nil {
+			facts.ShortHistories = append(facts.ShortHistories, *h)
+		}
 	}
 	var cluster placement.Cluster
 	v.cfg.Deployed.View(func(state *pb.State) {

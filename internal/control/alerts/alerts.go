@@ -40,6 +40,8 @@ type Facts struct {
 	Suspended map[string][]Failure
 	// Duplicates may list a node more than once.
 	Duplicates []DuplicateNode
+	// ShortHistories has an entry for each node whose history is cut short.
+	ShortHistories []ShortHistory
 	// Removed is the set of nodes that an operator has removed.
 	Removed map[string]bool
 	// Overloaded is the set of nodes that are quarantined only because of their load.
@@ -134,6 +136,7 @@ func (l *list) collect() {
 	}
 	l.absentNodes()
 	l.expiringTokens()
+	l.shortHistory()
 	l.notifyFailures()
 	l.missingAdapters()
 	l.hosts()

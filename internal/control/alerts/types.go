@@ -133,6 +133,7 @@ var (
 
 	// No action is needed.
 	typeDeliveryInferred = define("delivery-inferred", Info, Type{Expires: true, mutedBy: nothing, Messages: WithNotice})
+	typeHistoryShort     = define("history-short", Info, Type{})
 )
 
 var types = map[string]Type{}
