@@ -155,6 +155,8 @@ var flagCases = []flagCase{
 	{command: "route test", effects: map[string]string{"--message=" + suspendedID: suspendedID}},
 	{command: "message list", effects: effects(filterEffects, map[string]string{"--find=order": "text=order", "--search=order": "search=order", "--csv": "/v1/messages/export", "--outcome=filtered-out": "outcome=filtered", "--state=settled": "state=settled", "--history": "history=", "--notice=file-replaced": "notice=file-replaced", "--limit=17": "limit=17"})},
 	{command: "message list", args: "--history", effects: map[string]string{"--require-complete": "does not report what its history covers"}},
+	{command: "message find", args: "node.log", effects: effects(filterEffects, map[string]string{"--find=order": "text=order", "--search=order": "search=order", "--limit=17": "limit=17"})},
+	{command: "message find", effects: map[string]string{"--sha256=" + strings.Repeat("ab", 32): "sha256=abab"}},
 	{command: "message export", effects: map[string]string{
 		"--application=app1": "application=app1", "--location=loc1": "location=loc1", "--port=port1": "port=port1",
 		"--since=2021-01-02T03:04:05Z": "since=2021", "--until=2021-01-02T03:04:05Z": "until=2021",

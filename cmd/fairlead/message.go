@@ -29,6 +29,7 @@ func newMessageCommand(c *cli) *cobra.Command {
 	groupOnly(cmd)
 	cmd.AddCommand(
 		newMessageListCommand(c),
+		newMessageFindCommand(c),
 		newMessageContentCommand(c),
 		newMessageExportCommand(c),
 		&cobra.Command{
@@ -66,7 +67,8 @@ func newMessageListCommand(c *cli) *cobra.Command {
 --history or --state settled to see settled messages whose history is still kept.
 
 --search finds messages in every state by their name, ID, sender, other properties and errors,
-ignoring case. Every word must occur, and * and ? are wildcards. --find matches one literal string
+ignoring case. Every word must occur, and * and ? are wildcards. An ID matches from its start, with
+at least eight characters, and keys and times only as a whole. --find matches one literal string
 and ignores errors, which is safer in scripts.
 
 --csv writes all matches as a file that is safe to open in a spreadsheet.
@@ -142,6 +144,15 @@ func validateFilter(f api.MessageFilter) error {
 
 // listMessages returns the matching messages, and warns if the list is truncated.
 func (c *cli) listMessages(ctx context.Context, n *api.Client, f api.MessageFilter, coverage coverageCheck) ([]api.Message, error) {
+	found, err := c.searchMessages(ctx, n, f, coverage)
+	if err != nil {
+		return nil, err
+	}
+	return found.Messages, nil
+}
+
+// searchMessages is listMessages with the whole answer.
+func (c *cli) searchMessages(ctx context.Context, n *api.Client, f api.MessageFilter, coverage coverageCheck) (*api.MessageList, error) {
 	found, err := n.Messages(ctx, f)
 	if err != nil {
 		return nil, err
@@ -156,7 +167,7 @@ func (c *cli) listMessages(ctx context.Context, n *api.Client, f api.MessageFilt
 	if found.Truncated {
 		c.warnf("warning: showing only the first %d matches; narrow the search with --location, --since or --where", len(found.Messages))
 	}
-	return found.Messages, nil
+	return found, nil
 }
 
 // timeFlag is a time flag that also accepts a duration, meaning that long ago.
@@ -234,6 +245,10 @@ func renderMessages(p *page, messages []api.Message) {
 	if outcomes {
 		header = append(header, "OUTCOME")
 	}
+	searched := slices.ContainsFunc(messages, func(m api.Message) bool { return len(m.Matched) > 0 })
+	if searched {
+		header = append(header, "MATCHED")
+	}
 	rows := make([][]cell, 0, len(messages))
 	for _, m := range messages {
 		reason := health.ReasonOf(&m, time.Now())
@@ -247,9 +262,25 @@ func renderMessages(p *page, messages []api.Message) {
 		if outcomes {
 			row = append(row, outcomeCell(&m))
 		}
+		if searched {
+			row = append(row, cell{p.fit(describeMatches(m.Matched), 48), bold})
+		}
 		rows = append(rows, row)
 	}
 	p.table(header, rows)
+}
+
+// describeMatches names the matched fields, with the values that the row does not show anyway.
+func describeMatches(matches []apitypes.Match) string {
+	var texts []string
+	for _, m := range matches {
+		if slices.Contains([]string{"id", "name", "key", "from", "subject"}, m.Field) {
+			texts = append(texts, m.Field)
+		} else {
+			texts = append(texts, m.Field+"="+m.Value)
+		}
+	}
+	return strings.Join(texts, ", ")
 }
 
 // withOrigin labels the reason of a replacement or a resent copy, which has its original's name.
@@ -320,6 +351,7 @@ func renderMessage(p *page, m *api.Message) {
 			p.linef(dim, "Correct:  fairlead message replace %s FILE", m.ID)
 		}
 		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
+	case m.ReasonCode == reasons.Turn: // no command applies before its delivery starts
 	case m.State == api.MessageInFlight, m.State == api.MessageInDoubt:
 		p.linef(dim, "Retry:    fairlead message resume %s", m.ID)
 		p.linef(dim, "Redirect: fairlead message resume %s --to PORT", m.ID)

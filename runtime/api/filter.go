@@ -16,7 +16,7 @@ const (
 // queryOf encodes the filter as URL query parameters.
 func queryOf(f MessageFilter) url.Values {
 	q := url.Values{}
-	for name, v := range map[string]string{"text": f.Text, "search": f.Search, "state": f.State, "outcome": f.Outcome, "application": f.Application, "location": f.Location, "port": f.Port, "notice": f.Notice, "id": f.ID, "where": f.Where} {
+	for name, v := range map[string]string{"text": f.Text, "search": f.Search, "state": f.State, "outcome": f.Outcome, "application": f.Application, "location": f.Location, "port": f.Port, "notice": f.Notice, "id": f.ID, "where": f.Where, "sha256": f.SHA256} {
 		if v != "" {
 			q.Set(name, v)
 		}
@@ -45,6 +45,8 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 			f.Text = v
 		case "search":
 			f.Search = v
+		case "sha256":
+			f.SHA256 = v
 		case "state":
 			f.State = v
 		case "outcome":
@@ -74,7 +76,7 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 				err = BadRequest("invalid history=%q: must be 1 or 0", v)
 			}
 		default:
-			err = BadRequest("unknown parameter %q; use one of text, state, location, port, notice, id, where, since, until, limit, history, application, search, outcome", name)
+			err = BadRequest("unknown parameter %q; use one of text, state, location, port, notice, id, where, since, until, limit, history, application, search, outcome, sha256", name)
 		}
 		if err != nil {
 			return f, err

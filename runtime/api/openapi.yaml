@@ -1871,11 +1871,15 @@ paths:
       parameters:
         - name: text
           in: query
-          description: '`text` selects the messages whose `id`, name, key or the value of a property, such as the sender, contains it, ignoring case. It implies `history`, and is limited to 1024 bytes.'
+          description: '`text` selects the messages whose name, sender, subject, properties, written names or destinations'' answers contain it, ignoring case. An `id` matches from its start, with at least 8 characters. Keys, times, checksums and other generated values match only as a whole. It implies `history`, and is limited to 1024 bytes.'
           schema: {type: string}
         - name: search
           in: query
           description: '`search` selects the messages that contain each of its words in the fields of `text` or in an error. In a word, * stands for any text and ? for one character. A phrase in double quotes is literal. It implies `history`, and is limited to 1024 bytes.'
+          schema: {type: string}
+        - name: sha256
+          in: query
+          description: '`sha256`, in hexadecimal, selects the messages that had a body or an attachment with this checksum, as they were received or as a port sent them. It implies `history`.'
           schema: {type: string}
         - name: state
           in: query
@@ -1956,11 +1960,15 @@ paths:
       parameters:
         - name: text
           in: query
-          description: '`text` selects the messages whose `id`, name, key or the value of a property, such as the sender, contains it, ignoring case. It implies `history`, and is limited to 1024 bytes.'
+          description: '`text` selects the messages whose name, sender, subject, properties, written names or destinations'' answers contain it, ignoring case. An `id` matches from its start, with at least 8 characters. Keys, times, checksums and other generated values match only as a whole. It implies `history`, and is limited to 1024 bytes.'
           schema: {type: string}
         - name: search
           in: query
           description: '`search` selects the messages that contain each of its words in the fields of `text` or in an error. In a word, * stands for any text and ? for one character. A phrase in double quotes is literal. It implies `history`, and is limited to 1024 bytes.'
+          schema: {type: string}
+        - name: sha256
+          in: query
+          description: '`sha256`, in hexadecimal, selects the messages that had a body or an attachment with this checksum, as they were received or as a port sent them. It implies `history`.'
           schema: {type: string}
         - name: state
           in: query
@@ -5234,10 +5242,13 @@ components:
       properties:
         text:
           type: string
-          description: '`text` selects the messages whose `id`, name, key or the value of a property, such as the sender, contains it, ignoring case. It implies `history`, and is limited to 1024 bytes.'
+          description: '`text` selects the messages whose name, sender, subject, properties, written names or destinations'' answers contain it, ignoring case. An `id` matches from its start, with at least 8 characters. Keys, times, checksums and other generated values match only as a whole. It implies `history`, and is limited to 1024 bytes.'
         search:
           type: string
           description: '`search` selects the messages that contain each of its words in the fields of `text` or in an error. In a word, * stands for any text and ? for one character. A phrase in double quotes is literal. It implies `history`, and is limited to 1024 bytes.'
+        sha256:
+          type: string
+          description: '`sha256`, in hexadecimal, selects the messages that had a body or an attachment with this checksum, as they were received or as a port sent them. It implies `history`.'
         state:
           type: string
           description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`. `settled` and `unknown` imply `history`.'
@@ -5290,7 +5301,7 @@ components:
         warnings:
           items: {type: string}
           type: array
-          description: '`warnings` describe the names in the filter that are not deployed, if no message matches.'
+          description: '`warnings` explain an empty list: names in the filter that are not deployed, and items that it does not cover.'
         coverage:
           $ref: '#/components/schemas/Coverage'
           description: '`coverage` is set if the filter includes the history.'

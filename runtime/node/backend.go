@@ -13,6 +13,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/internal/stored"
+	"github.com/fairlead-io/fairlead/runtime/internal/stored/storedpb"
 	"github.com/fairlead-io/fairlead/runtime/internal/traffic"
 	"github.com/fairlead-io/fairlead/runtime/node/admission"
 	"github.com/fairlead-io/fairlead/runtime/node/cluster"
@@ -71,6 +73,7 @@ type backend struct {
 	node          *Node
 	configuration configurationCache
 	tokenUse      tokenUse
+	stored        *stored.Lister
 }
 
 // filteredBackend serves the API. The filter's methods shadow those of the backend, which is
@@ -95,11 +98,12 @@ func (n *Node) openBackend(context.Context) error {
 		PrepareAdapters: n.distributor.Prepare, AdapterPush: n.cfg.File.Node.AdapterPush, Batches: n.queues,
 		NoNotifications: n.cfg.NoApplicationNotifications,
 	})
+	b.stored = &stored.Lister{Node: n.name, Locations: n.groups.Stored, HideCredentials: n.settings.HideCredentials}
 	b.View = view.New(view.Config{
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Deployed: n.deployed, History: n.history,
 		Members: n.membership.Members, Quorum: n.cluster.Quorum, Peer: n.peers.Client, Report: n.report, Placement: n.succession.Cluster,
 		Findings: b.Findings, FindingOwners: b.FindingOwners,
-		Dial: n.connTo, MissingAdapters: n.distributor.Missing, Rehearsal: n.rehearsal,
+		Dial: n.connTo, Stored: b.stored, MissingAdapters: n.distributor.Missing, Rehearsal: n.rehearsal,
 		Replaces: func(p config.SendPort) bool { return n.adaptersOf(p.Host).Replaces(p) },
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
 			return n.adaptersOf(l.Host).SuspendedAt(l.Adapter, l.Endpoint, key)
@@ -161,6 +165,7 @@ func (n *Node) openAPI(context.Context) error {
 	peerpb.RegisterDraftsServer(n.transport.Server(), &draftsServer{n: n})
 	peerpb.RegisterVaultServer(n.transport.Server(), vault.SecretServer{Vault: n.vault})
 	keptdumppb.RegisterKeptContentServer(n.transport.Server(), keptdump.Server{Store: n.kept})
+	storedpb.RegisterStoredMessagesServer(n.transport.Server(), n.backend.stored)
 	peerpb.RegisterTrafficServer(n.transport.Server(), traffic.Server{Store: n.traffic})
 	peerpb.RegisterAdaptersServer(n.transport.Server(), distribution.Server{Distributor: n.distributor})
 	n.transport.Serve()

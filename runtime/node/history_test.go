@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
@@ -75,5 +76,24 @@ func TestSearchExportAndRetention(t *testing.T) {
 	until(t, "the history shrinks", func() bool { return n.history.Stats().Bytes <= 1<<20 })
 	if got := time.Duration(n.settings.Current().History.MaxAge); got != 720*time.Hour {
 		t.Errorf("history.max_age is %v", got)
+	}
+}
+
+func TestSearchByChecksumReportsMessagesWithoutOne(t *testing.T) {
+	t.Parallel()
+	nodes := startNodes(t, longLease, longLease)
+	sum, id := strings.Repeat("ab", 32), uuid.Must(uuid.NewV7()).String()
+	recordMessages(t, nodes[1].history, 0, 3)
+	since := time.Now()
+	nodes[1].history.Note(tracking.Entry{Message: id, Location: "invoices", Kind: tracking.Received, Facts: tracking.Facts{Parts: []apitypes.Checksum{{SHA256: sum}}}})
+	until(t, "the other node answers", func() bool {
+		list, err := nodes[0].backend.Messages(t.Context(), api.MessageFilter{ID: id[:5], History: true})
+		return err == nil && len(list.Messages) == 4
+	})
+	for from, lacks := range map[time.Time]bool{{}: true, since: false} {
+		list, err := nodes[0].backend.Messages(t.Context(), api.MessageFilter{SHA256: sum, Since: from})
+		if err != nil || len(list.Messages) != 1 || list.Messages[0].ID != id || strings.Contains(list.Coverage.Summary(), "no recorded checksum") != lacks {
+			t.Errorf("since %v: got %+v, %v", from, list, err)
+		}
 	}
 }

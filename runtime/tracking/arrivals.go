@@ -25,14 +25,14 @@ func (f *finder) listArrivals(ctx context.Context) error {
 		}
 	}
 	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(f.parts[b].newest, f.parts[a].newest) })
-	text, err := f.indexText(ctx, order)
+	needles, err := f.needles(ctx, order)
 	if err != nil {
 		return err
 	}
 	seen := map[string]bool{}
 	var pending []arrival // earliest first
 	for n, i := range order {
-		found, err := f.arrivalsIn(i, text)
+		found, err := f.arrivalsIn(i, needles)
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
@@ -58,13 +58,16 @@ func (f *finder) listArrivals(ctx context.Context) error {
 	return nil
 }
 
-// arrivalsIn returns the arrivals in one part that match the query and contain the folded text.
-func (f *finder) arrivalsIn(i int, text []byte) (found []arrival, err error) {
+// arrivalsIn returns the arrivals in one part that match the query and have one of the needles.
+func (f *finder) arrivalsIn(i int, needles []string) (found []arrival, err error) {
 	p := &f.parts[i]
 	if f.index, err = p.loadIndex(f.index); err != nil {
 		return nil, fmt.Errorf("read %s: %w", p.path, err)
 	}
-	offsets := matchingOffsets(f.index, text)
+	var offsets []int64
+	for _, needle := range needles {
+		offsets = matchingOffsets(offsets, f.index, []byte(needle))
+	}
 	slices.Sort(offsets)
 	offsets = slices.Compact(offsets)
 	if len(offsets) >= fullReadThreshold {
@@ -78,7 +81,7 @@ func (f *finder) arrivalsIn(i int, text []byte) (found []arrival, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if h, err := decodeHead(payload); err == nil && f.wanted(h) && (len(text) > 0 || isArrival(payload)) {
+		if h, err := decodeHead(payload); err == nil && f.wanted(h) && (needles[0] != "" || introduces(string(kindOf(payload)))) {
 			found = append(found, arrival{h.at, string(h.message)})
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/search"
@@ -40,7 +41,7 @@ type finder struct {
 }
 
 func newFinder(s *Store, q Query, parts []part) *finder {
-	f := &finder{s: s, q: q, words: search.Parse(q.Search), parts: parts, until: math.MaxInt64}
+	f := &finder{s: s, q: q, words: q.words(), parts: parts, until: math.MaxInt64}
 	f.since = s.cfg.Now().Add(-s.maxAge()).UnixNano()
 	if !q.Since.IsZero() {
 		f.since = max(f.since, nanoseconds(q.Since))
@@ -283,7 +284,10 @@ func (f *finder) readAt(p *part, offset, bytes int64) ([]byte, error) {
 
 // take adds the record if it matches the query, and reports whether the result is full.
 func (f *finder) take(r Record, bytes int) (full bool) {
-	if !f.words.IsEmpty() && !f.words.Matches(r.searchFields()) {
+	if !strings.HasPrefix(r.Message, f.q.IDPrefix) || f.q.WithoutChecksum && !r.LacksChecksum() {
+		return false
+	}
+	if !f.words.IsEmpty() && !f.words.Matches(r.fields()) {
 		return false
 	}
 	if f.q.Match != nil && !f.q.Match(&r) {

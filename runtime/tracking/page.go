@@ -25,7 +25,7 @@ func (q *Query) Position(r *Record) time.Time {
 }
 
 func (q *Query) byArrival() bool {
-	hasText := q.Text != "" || q.Search != ""
+	hasText := q.Text != "" || q.Search != "" || q.IDPrefix != "" || q.WithoutChecksum
 	return q.Message == "" && (q.ByArrival || hasText)
 }
 

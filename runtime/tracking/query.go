@@ -30,11 +30,14 @@ type Query struct {
 	FormerNames []string
 	// Message is a message's ID; empty selects all.
 	Message string
-	// Text selects the messages whose ID, key, name, error or a property's value contains it, ignoring
-	// case. It implies ByArrival.
+	// IDPrefix selects the messages whose ID starts with it, however short it is. It implies ByArrival.
+	IDPrefix string
+	// Text selects the messages that have it in a field, as package searchable defines them. It implies ByArrival.
 	Text string
 	// Search replaces Text with several words and wildcards, in the syntax of [search.Parse].
 	Search string
+	// WithoutChecksum selects the messages that a search for a checksum may miss. It implies ByArrival.
+	WithoutChecksum bool
 	// ByArrival selects the messages that were received last, instead of those with the newest
 	// steps. Since and Until then apply to [Record.Arrived].
 	ByArrival bool

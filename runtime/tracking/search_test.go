@@ -164,10 +164,11 @@ func FuzzBatchAndIndex(f *testing.F) {
 	f.Add(framed[frameHeader:], []byte{})
 	f.Fuzz(func(t *testing.T, data, text []byte) {
 		intactFrames(data)
-		matchingOffsets(data, text)
-		if line := appendLine(nil, data, 0x1234, map[string]int64{}); len(line) > 0 {
-			if got := matchingOffsets(line, nil); len(got) != 1 || got[0] != 0x1234 {
-				t.Errorf("line %q has the offsets %v", line, got)
+		matchingOffsets(nil, data, text)
+		x := indexer{arrivals: map[string]int64{}}
+		if x.add(data, 0x1234); len(x.index) > 0 {
+			if got := matchingOffsets(nil, x.index, nil); len(got) != 1 || got[0] != 0x1234 {
+				t.Errorf("line %q has the offsets %v", x.index, got)
 			}
 		}
 	})

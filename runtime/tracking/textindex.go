@@ -11,18 +11,17 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
-	"github.com/fairlead-io/fairlead/internal/lib/errtext"
+	"github.com/fairlead-io/fairlead/runtime/internal/searchable"
 )
 
 // A segment's text index has one line for each step that introduces a message:
 //
-//	ID, key, name, error, properties    lowercase, each followed by a zero byte
-//	the step's offset                   8 letters from A to P, so no search text matches it
+//	the searchable fields    as [search.Field.Append] encodes them, each followed by a zero byte
+//	the step's offset        8 letters from A to P, so no search text matches it
 //	a line feed
 //
-// A step that adds properties, an error or a written name has a line with only those. Its offset is that of
+// A step that adds properties, an error or a receipt has a line with only those. Its offset is that of
 // the message's arrival, or its own if the message arrived in another segment.
 //
 // The index is a fraction of the segment's size, so a substring search can scan all of it. The index of a
@@ -30,8 +29,10 @@ import (
 // only makes searches slower.
 const (
 	// textSuffix has the version of the format, so that each release rebuilds the indexes of others.
-	textSuffix   = ".v2.text"
+	textSuffix   = ".v3.text"
 	offsetDigits = 8
+	// noChecksum starts the line of a step that lacks one. No encoded field has this byte.
+	noChecksum = "\x01"
 	// dedupeWithin limits the search for a value among the earlier values of its line.
 	dedupeWithin = 256
 	sampleBytes  = 8 << 10
@@ -43,91 +44,71 @@ func introduces(kind string) bool { return kind == Received || kind == Suspended
 // addsText reports whether a later step of this kind can have searchable text.
 func addsText(kind string) bool { return kind == Processed || kind == Sent || kind == Failed }
 
-// isArrival reports whether an encoded step introduces its message. Its head must be intact.
-func isArrival(payload []byte) bool {
-	r := reader[[]byte]{rest: payload[8:]}
-	_, _, _, kind := r.bytes(), r.bytes(), r.bytes(), r.bytes()
-	return introduces(string(kind))
-}
-
-// appendFolded appends text in lowercase, with spaces for line feeds.
-func appendFolded(b, text []byte) []byte {
-	start := len(b)
-	b = append(b, text...)
-	folded := b[start:]
-	for i, c := range folded {
-		switch {
-		case c-'A' <= 'Z'-'A':
-			folded[i] = c + 'a' - 'A'
-		case c == '\n':
-			folded[i] = ' '
-		case c >= utf8.RuneSelf:
-			return append(b[:start+i], bytes.ReplaceAll(bytes.ToLower(text[i:]), []byte("\n"), []byte(" "))...)
-		}
-	}
-	return b
-}
-
-// appendLine appends the index line of the step at the given offset, if it has one. arrivals has
-// the offsets of the messages that the segment has introduced so far.
-func appendLine(b, payload []byte, offset int64, arrivals map[string]int64) []byte {
+// kindOf returns the kind of an encoded step, or nil if its head is damaged.
+func kindOf(payload []byte) []byte {
 	if len(payload) < 8 {
-		return b
+		return nil
 	}
 	r := reader[[]byte]{rest: payload[8:]}
-	message, _, key, kind := r.bytes(), r.bytes(), r.bytes(), r.bytes()
-	_, _, text, name := r.bytes(), r.bytes(), r.bytes(), r.bytes()
-	switch written, named := bytes.CutPrefix(text, []byte(WrittenPrefix)); {
-	case introduces(string(kind)):
-		arrivals[string(message)] = offset
-	case string(kind) == Sent && !named:
-		return b
-	case addsText(string(kind)):
-		offset = cmp.Or(arrivals[string(message)], offset)
-		message, key, name = nil, nil, written
-	default:
-		return b
+	_, _, _ = r.bytes(), r.bytes(), r.bytes()
+	return r.bytes()
+}
+
+// indexer builds the text index of a segment.
+type indexer struct {
+	skimmer
+	index    []byte
+	arrivals map[string]int64 // the offset of each message that the segment has introduced so far
+	fields   searchable.Fields
+}
+
+// add appends the line of the step at the given offset, if it has one.
+func (x *indexer) add(payload []byte, offset int64) {
+	if kind := kindOf(payload); !introduces(string(kind)) && !addsText(string(kind)) {
+		return
 	}
-	_, _ = r.number(), r.number()
-	start := len(b)
-	add := func(value []byte) {
+	e, err := x.skim(payload)
+	if err != nil {
+		return
+	}
+	x.fields = x.fields[:0]
+	if introduces(e.Kind) {
+		x.arrivals[e.Message] = offset
+		x.fields.Identity(e.Message, e.Name, e.Key)
+	} else {
+		offset = cmp.Or(x.arrivals[e.Message], offset)
+	}
+	e.addFields(&x.fields)
+	b, start := x.index, len(x.index)
+	if e.lacksChecksum() {
+		b = append(b, noChecksum...)
+	}
+	for _, field := range x.fields {
 		end := len(b)
-		if b = appendFolded(b, value); bytes.Contains(b[start:min(end, start+dedupeWithin)], b[end:]) {
+		if b = field.Append(b); bytes.Contains(b[start:min(end, start+dedupeWithin)], b[end:]) {
 			b = b[:end]
 		} else {
 			b = append(b, 0)
 		}
 	}
-	add(message)
-	add(key)
-	add(name)
-	if string(kind) == Suspended {
-		add(text)
-	}
-	if string(kind) == Suspended || string(kind) == Failed {
-		if shown := errtext.Readable(string(text)); shown != string(text) {
-			add([]byte(shown))
-		}
-	}
-	for n := r.number(); n > 0 && !r.bad; n-- {
-		r.bytes()
-		add(r.bytes())
+	if len(b) == start {
+		return
 	}
 	for i := offsetDigits - 1; i >= 0; i-- {
 		b = append(b, 'A'+byte(offset>>(4*i)&0xf))
 	}
-	return append(b, '\n')
+	x.index = append(b, '\n')
 }
 
-// matchingOffsets returns the offsets of the steps whose line contains the folded text.
-func matchingOffsets(index, text []byte) (offsets []int64) {
-	anchor := rarestByte(text, index[:min(len(index), sampleBytes)])
+// matchingOffsets appends the offsets of the steps whose line contains the needle.
+func matchingOffsets(offsets []int64, index, needle []byte) []int64 {
+	anchor := rarestByte(needle, index[:min(len(index), sampleBytes)])
 	for from := 0; from < len(index); {
-		at := bytes.Index(index[from:], text[anchor:])
+		at := bytes.Index(index[from:], needle[anchor:])
 		if at < 0 {
 			break
 		}
-		if at += from; !bytes.HasSuffix(index[:at], text[:anchor]) {
+		if at += from; !bytes.HasSuffix(index[:at], needle[:anchor]) {
 			from = at + 1
 			continue
 		}
@@ -175,13 +156,13 @@ func (p *part) buildIndex(b []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	arrivals := map[string]int64{}
+	x := indexer{index: b, arrivals: map[string]int64{}}
 	for at := len(segmentMagic); at < len(all); {
 		payload, length := nextFrame(all[at:])
-		b = appendLine(b, payload, int64(at), arrivals)
+		x.add(payload, int64(at))
 		at += length
 	}
-	return b, nil
+	return x.index, nil
 }
 
 // nextFrame returns the payload and length of the frame at the start of b. If b does not start

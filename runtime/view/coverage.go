@@ -58,7 +58,8 @@ func (v *View) Coverage(ctx context.Context, f api.MessageFilter) (*apitypes.Cov
 	if err != nil {
 		return nil, err
 	}
-	return v.coverageOf(&f, page.nodes), nil
+	c := v.coverageOf(&f, page.nodes)
+	return c, v.addChecksumGap(ctx, f, c)
 }
 
 // coverageOf returns what an answer to a filter lacks. nodes has the nodes that have responded, with nil for

@@ -15,7 +15,7 @@ const exportPage = 2000
 
 var _ api.MessageExporter = (*View)(nil)
 
-// ExportMessages implements api.MessageExporter. It emits the ledger's messages, and then the
+// ExportMessages implements api.MessageExporter. It emits the stored messages, the ledger's, and then the
 // history's from the latest arrival to the earliest.
 func (v *View) ExportMessages(ctx context.Context, f api.MessageFilter, emit func(*api.Message) error) error {
 	return v.EachMessage(ctx, f, func(m *api.Message) error {
@@ -31,6 +31,9 @@ func (v *View) EachMessage(ctx context.Context, f api.MessageFilter, emit func(*
 		return err
 	}
 	e := export{v: v, matcher: matcher, emit: emit, seen: map[string]bool{}}
+	if _, err := v.items().eachStoredMatch(ctx, matcher.Filter, 0, func(m *api.Message) (bool, error) { return true, e.offer(m, true) }); err != nil {
+		return err
+	}
 	if err := e.fromLedger(ctx); err != nil || !matcher.Filter.History {
 		return err
 	}
@@ -42,7 +45,7 @@ type export struct {
 	v       *View
 	matcher *api.MessageMatcher
 	emit    func(*api.Message) error
-	// seen has only the emitted messages that could come up again: those in the ledger, with a
+	// seen has only the emitted messages that could come up again: those in a store or the ledger, with a
 	// notice, or that arrived more than once.
 	seen map[string]bool
 }

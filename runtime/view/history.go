@@ -20,6 +20,10 @@ const historyTimeout = 5 * time.Second
 
 func queryOf(r *peerpb.HistoryRequest) tracking.Query {
 	q := tracking.Query{Message: r.GetMessage(), Location: r.GetLocation(), Limit: int(r.GetLimit()), Text: r.GetText(), Search: r.GetSearch(), ByArrival: r.GetByArrival()}
+	q.IDPrefix, q.WithoutChecksum = r.GetIdPrefix(), r.GetWithoutChecksum()
+	if q.Text == q.IDPrefix { // it is for older nodes, and may be too short for a search
+		q.Text = ""
+	}
 	if ns := r.GetSinceNs(); ns != 0 {
 		q.Since = time.Unix(0, ns)
 	}

@@ -81,7 +81,7 @@ func (x *items) all() iter.Seq[ledger.Item] {
 // newest first for a history query, and oldest first otherwise.
 func (x *items) candidates(f *api.MessageFilter) (candidates iter.Seq[ledger.Item], inOrder bool) {
 	switch {
-	case f.Notice != "": // withHistory already found them all
+	case f.Notice != "", f.SHA256 != "": // withHistory already found them all
 		return func(func(ledger.Item) bool) {}, true
 	case f.ID != "" || f.State == api.MessageDelivered:
 		return x.all(), false

@@ -30,6 +30,14 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 		if s, seen, err = v.withHistory(ctx, matcher, x); err != nil {
 			return nil, err
 		}
+		if err := v.addChecksumGap(ctx, *filter, s.coverage); err != nil {
+			return nil, err
+		}
+	}
+	// A message moves from its store to the ledger, so this order cannot miss it.
+	unlisted, err := x.selectFromStores(ctx, s, seen)
+	if err != nil {
+		return nil, err
 	}
 	if err := x.selectFromLedger(ctx, s, seen); err != nil {
 		return nil, err
@@ -46,7 +54,7 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 	}
 	list := &api.MessageList{Messages: s.found, Truncated: s.more, Coverage: s.coverage}
 	if len(s.found) == 0 {
-		list.Warnings = v.explainNames(ctx, filter)
+		list.Warnings = slices.Concat(v.explainNames(ctx, filter), explainUnlisted(ctx, filter, unlisted), v.explainWaiting(ctx, filter))
 	}
 	return list, nil
 }
@@ -100,8 +108,10 @@ func (x *items) selectFromLedger(ctx context.Context, s *selection, skip map[str
 // requestOf returns the part of a filter that the nodes apply to their histories.
 func requestOf(f *api.MessageFilter) *peerpb.HistoryRequest {
 	r := &peerpb.HistoryRequest{Location: f.Location, StepKind: f.Notice, Text: strings.ToValidUTF8(cmp.Or(f.Text, f.ID), "\ufffd")}
-	if literals := search.Parse(f.Search).Literals(); len(literals) > 0 {
-		r.Search = strings.ToValidUTF8(f.Search, "\ufffd")
+	r.IdPrefix = strings.ToValidUTF8(f.ID, "\ufffd")
+	words := strings.ToValidUTF8(f.SHA256+" "+f.Search, "\ufffd") // a checksum is a field like any other
+	if literals := search.Parse(words).Literals(); len(literals) > 0 {
+		r.Search = strings.TrimPrefix(words, " ")
 		r.Text = cmp.Or(r.Text, literals[0]) // for older nodes
 	}
 	if f.Application != "" {
@@ -285,11 +295,22 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	if len(records) == 0 {
 		records = slices.DeleteFunc(x.noticedOnly(nil), func(r tracking.Record) bool { return r.Message != id })
 	}
+	var unlisted []string
+	if len(records) == 0 {
+		var waiting map[string]*api.Message
+		if waiting, unlisted = x.findStored(ctx, id); waiting[id] != nil {
+			linkOriginal(waiting[id])
+			return waiting[id], nil
+		}
+	}
 	item, known := x.withID(id, records)
 	if !known && len(records) == 0 {
 		lacks := ""
 		if c := v.coverageOf(&api.MessageFilter{Application: strings.Join(api.ApplicationsWith(ctx, appname.View).Names, ",")}, page.nodes); !c.Complete {
 			lacks = "; " + c.Summary()
+		}
+		for _, warning := range explainUnlisted(ctx, &api.MessageFilter{}, unlisted) {
+			lacks += "; " + warning
 		}
 		return nil, api.NotFound("message %s not found in the ledger or in the history of any reachable node%s", id, lacks)
 	}
@@ -345,8 +366,11 @@ func (v *View) Selected(ctx context.Context, o api.MessageCommand) (chosen []api
 			byID[i.Fate.GetMessageId()] = x.message(i)
 		}
 	}
+	waiting, _ := x.findStored(ctx, slices.DeleteFunc(slices.Clone(o.IDs), func(id string) bool { return byID[id].ID != "" })...)
 	for _, id := range o.IDs {
 		switch m := byID[id]; {
+		case waiting[id] != nil && api.ApplicationsWith(ctx, appname.View).Owns(waiting[id].Location):
+			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: reasonNotStarted})
 		case chainOf[id] != "":
 			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: "it is a result of message " + chainOf[id] + "; use that ID, which applies to its whole chain"})
 		case m.ID == "":

@@ -37,6 +37,7 @@ func (s *selection) add(m api.Message) (bool, error) {
 
 // keep adds a message that is known to match.
 func (s *selection) keep(m api.Message) {
+	m.Matched = s.matcher.Matched(&m)
 	summarize(&m)
 	if s.found = append(s.found, m); len(s.found) > 2*s.matcher.Filter.Limit {
 		s.cut()

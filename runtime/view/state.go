@@ -2,6 +2,7 @@ package view
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -42,6 +43,8 @@ func endedInSteps(r *tracking.Record) bool {
 	return dropped || hasStep(r, tracking.Split)
 }
 
+func isKnown(m *api.Message) bool { return m.State != apitypes.MessageUnknown }
+
 // resolveUnknown looks for more evidence about the messages whose records have no outcome.
 func (x *items) resolveUnknown(ctx context.Context, messages []api.Message, records []tracking.Record) {
 	var unknown []*api.Message
@@ -63,12 +66,11 @@ func (x *items) resolveUnknown(ctx context.Context, messages []api.Message, reco
 	}
 	x.v.eachInFlight(ctx, unknown, func(m *api.Message, _ []apitypes.Wait) { m.State = api.MessageInFlight })
 	for _, m := range unknown {
-		switch {
-		case m.State == api.MessageInFlight:
-		case endedInSteps(recordOf[m.ID]):
+		if m.State == apitypes.MessageUnknown && endedInSteps(recordOf[m.ID]) {
 			m.State = api.MessageSettled
-		default:
-			m.Reason = reasonUnknown
 		}
+	}
+	for _, m := range x.resolveStored(ctx, slices.DeleteFunc(unknown, isKnown)) {
+		m.Reason = reasonUnknown
 	}
 }

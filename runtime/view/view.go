@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
+	"github.com/fairlead-io/fairlead/runtime/internal/stored"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -60,6 +61,8 @@ type Config struct {
 	Replaces func(config.SendPort) bool
 	// InFlight returns the name, size, properties and waits of an item that this node is delivering.
 	InFlight func(location, key string) (api.Message, bool)
+	// Stored, if not nil, lists the messages in this node's stores. It requires Dial.
+	Stored *stored.Lister
 	// HideCredentials, if not nil, returns message properties in the form that may be shown.
 	HideCredentials func(properties map[string]string) map[string]string
 	// QueueUsers, if not nil, returns one request's lookup of the applications that use a queue.

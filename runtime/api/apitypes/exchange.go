@@ -81,7 +81,7 @@ type MessageList struct {
 	Messages []Message `json:"messages"`
 	// Truncated is true if more messages match than the filter's limit allows.
 	Truncated bool `json:"truncated"`
-	// Warnings describe the names in the filter that are not deployed, if no message matches.
+	// Warnings explain an empty list: names in the filter that are not deployed, and items that it does not cover.
 	Warnings []string `json:"warnings,omitempty"`
 	// Coverage is set if the filter includes the history.
 	Coverage *Coverage `json:"coverage,omitempty"`

@@ -1,6 +1,8 @@
 package apitypes
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -59,13 +61,17 @@ const (
 // MessageFilter selects messages. A message must match all fields that are set. An empty filter
 // selects all messages that are not settled.
 type MessageFilter struct {
-	// Text selects the messages whose ID, name, key or the value of a property, such as the sender,
-	// contains it, ignoring case. It implies History, and is limited to 1024 bytes.
+	// Text selects the messages whose name, sender, subject, properties, written names or destinations' answers
+	// contain it, ignoring case. An ID matches from its start, with at least 8 characters. Keys, times, checksums
+	// and other generated values match only as a whole. It implies History, and is limited to 1024 bytes.
 	Text string `json:"text,omitempty"`
 	// Search selects the messages that contain each of its words in the fields of Text or in an error.
 	// In a word, * stands for any text and ? for one character. A phrase in double quotes is literal.
 	// It implies History, and is limited to 1024 bytes.
 	Search string `json:"search,omitempty"`
+	// SHA256, in hexadecimal, selects the messages that had a body or an attachment with this checksum, as they were
+	// received or as a port sent them. It implies History.
+	SHA256 string `json:"sha256,omitempty"`
 	// State is one of MessageStates. MessageSettled and MessageUnknown imply History.
 	State string `json:"state,omitempty"`
 	// Outcome is one of Outcomes, and implies History. Together with Port, it is the outcome at that port.
@@ -106,8 +112,8 @@ type MessageMatcher struct {
 	// Filter is the original filter with defaults applied.
 	Filter MessageFilter
 	where  cel.Program
-	text   string        // Filter.Text in lowercase
-	search *search.Query // a pointer keeps this released type comparable
+	// Pointers keep this released type comparable.
+	text, search *search.Query
 	// applications is Filter.Application between commas.
 	applications string
 }
@@ -131,6 +137,9 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	if f.Search != "" && query.IsEmpty() {
 		return nil, BadRequest("the search %q has no words", f.Search)
 	}
+	if sum, err := hex.DecodeString(f.SHA256); f.SHA256 != "" && (err != nil || len(sum) != sha256.Size) {
+		return nil, BadRequest("invalid sha256: must be %d hexadecimal digits", 2*sha256.Size)
+	}
 	if f.Limit < 0 || f.Limit > MaxMessages {
 		return nil, BadRequest("invalid limit %d: must be between 1 and %d", f.Limit, MaxMessages)
 	}
@@ -142,12 +151,12 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	if f.Limit == 0 {
 		f.Limit = defaultMessages
 	}
-	searches := f.Notice != "" || f.Outcome != "" || f.HasText()
+	searches := f.Notice != "" || f.Outcome != "" || f.SHA256 != "" || f.HasText()
 	if searches || isHistoryState(f.State) {
 		f.History = true
 	}
-	f.ID = strings.ToLower(f.ID)
-	m := &MessageMatcher{Filter: f, text: strings.ToLower(f.Text), search: &query, applications: "," + f.Application + ","}
+	f.ID, f.SHA256 = strings.ToLower(f.ID), strings.ToLower(f.SHA256)
+	m := &MessageMatcher{Filter: f, text: new(search.Phrase(f.Text)), search: &query, applications: "," + f.Application + ","}
 	if f.Where == "" {
 		return m, nil
 	}
@@ -209,9 +218,11 @@ func (m *MessageMatcher) matchesText(msg *Message) bool {
 	if !strings.HasPrefix(msg.ID, m.Filter.ID) {
 		return false
 	}
-	hasText := m.text == "" || msg.contains(m.text)
-	hasWords := m.Filter.Search == "" || m.search.Matches(msg.searchFields())
-	return hasText && hasWords
+	if sum := m.Filter.SHA256; sum != "" && !slices.Contains(msg.checksums(), sum) {
+		return false
+	}
+	_, found := m.findText(msg)
+	return found
 }
 
 // evalWhere evaluates the condition on the message as users see it. Its context is already masked.

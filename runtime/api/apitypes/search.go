@@ -1,12 +1,14 @@
 package apitypes
 
 import (
+	"maps"
+	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
-	"github.com/fairlead-io/fairlead/internal/lib/errtext"
+	"github.com/fairlead-io/fairlead/internal/lib/search"
+	"github.com/fairlead-io/fairlead/runtime/internal/searchable"
 )
 
 // Match is a field of a message in which a search found a word.
@@ -21,43 +23,103 @@ type Match struct {
 // character at a time.
 func masked(field string) string { return credential.Declared().Text(mask.Data(field)) }
 
-// contains implements MessageFilter.Text for lowercase text.
-func (m *Message) contains(text string) bool {
-	in := func(field string) bool { return strings.Contains(strings.ToLower(field), text) }
-	return slices.ContainsFunc(m.textFields(), func(field string) bool { return in(field) && in(masked(field)) })
+// Matched returns the fields in which the filter's Text and Search are found, for Message.Matched. The message
+// must include its context and history.
+func (m *MessageMatcher) Matched(msg *Message) (matched []Match) {
+	found, _ := m.findText(msg)
+	for _, f := range found {
+		if match := (Match{f.Name, f.Value}); !slices.Contains(matched, match) {
+			matched = append(matched, match)
+		}
+	}
+	return matched
 }
 
-// textFields returns the message's names and properties. Scripts resume and discard by
-// MessageFilter.Text, so this list must not grow.
-func (m *Message) textFields() []string {
-	fields := []string{m.ID, m.Name, m.Key, m.From, m.Subject}
-	for _, value := range m.Context {
-		fields = append(fields, value)
+// findText returns the masked fields that match Text and Search. ok is false if either does not match.
+func (m *MessageMatcher) findText(msg *Message) (found []search.Field, ok bool) {
+	if !m.Filter.HasText() {
+		return nil, true
 	}
-	for _, step := range m.History {
-		fields = append(fields, step.Written)
-		if step.Kind == StepProcessed {
-			fields = append(fields, step.Text)
+	fields := msg.fields()
+	if m.Filter.Text != "" {
+		// The stored value must match too, or the mask itself would select messages.
+		stored := slices.DeleteFunc(slices.Clone(fields), func(f search.Field) bool { return !m.text.Matches([]search.Field{f}) })
+		if found, ok = m.text.Find(maskFields(stored)); !ok {
+			return nil, false
 		}
+	}
+	if m.Filter.Search == "" {
+		return found, true
+	}
+	words, ok := m.search.Find(maskFields(append(fields, msg.errors()...)))
+	return append(found, words...), ok
+}
+
+func maskFields(fields []search.Field) []search.Field {
+	for i := range fields {
+		fields[i].Value = masked(fields[i].Value)
 	}
 	return fields
 }
 
-// searchFields returns the message's names, properties and errors, masked, both as stored and as displayed.
-func (m *Message) searchFields() []string {
-	fields := append(m.textFields(), m.Reason)
+// fields returns the fields that MessageFilter.Text searches, the most familiar first.
+func (m *Message) fields() (fields searchable.Fields) {
+	fields.Identity(m.ID, m.Name, m.Key)
+	fields.Sender(m.From, m.Subject)
+	for _, name := range slices.Sorted(maps.Keys(m.Context)) {
+		fields.Property(name, m.Context[name])
+	}
+	for _, step := range m.History {
+		fields.Delivery(step.Written, "")
+		if step.Kind == StepProcessed {
+			addProcessed(&fields, step.Text)
+		}
+	}
+	for _, port := range m.Ports {
+		for _, r := range port.Receipts {
+			fields.Delivery(r.Name, r.Answer)
+		}
+	}
+	for _, sum := range m.checksums() {
+		fields.Checksum(sum)
+	}
+	return fields
+}
+
+// checksums returns the SHA-256 of each part that was received or sent.
+func (m *Message) checksums() (sums []string) {
+	parts := slices.Clip(m.Parts)
+	for _, port := range m.Ports {
+		for _, r := range port.Receipts {
+			parts = append(parts, r.Parts...)
+		}
+	}
+	for _, part := range parts {
+		sums = append(sums, part.SHA256)
+	}
+	return sums
+}
+
+// processedName matches the start of a property in the text of a processed step.
+var processedName = regexp.MustCompile(`(?:^|, )([\w-]+\.[^\s=,]+)=`)
+
+func addProcessed(fields *searchable.Fields, text string) {
+	for _, at := range slices.Backward(processedName.FindAllStringSubmatchIndex(text, -1)) {
+		fields.Property(text[at[2]:at[3]], text[at[1]:])
+		text = text[:at[0]]
+	}
+}
+
+// errors returns the further fields that MessageFilter.Search searches. Displaying an error unescapes it, so it is
+// masked before as well as after.
+func (m *Message) errors() (fields searchable.Fields) {
+	fields.Error(masked(m.Reason))
 	for _, attempt := range m.Attempts {
-		fields = append(fields, attempt.Error)
+		fields.Error(masked(attempt.Error))
 	}
 	for _, step := range m.History {
 		if step.Kind == StepFailed || step.Kind == StepSuspended {
-			fields = append(fields, step.Text)
-		}
-	}
-	for i := range fields {
-		fields[i] = masked(fields[i])
-		if shown := errtext.Readable(fields[i]); shown != fields[i] {
-			fields = append(fields, masked(shown))
+			fields.Error(masked(step.Text))
 		}
 	}
 	return fields

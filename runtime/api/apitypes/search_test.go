@@ -1,6 +1,7 @@
 package apitypes
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
@@ -53,6 +54,67 @@ func TestWhereSeesOnlyMaskedValues(t *testing.T) {
 			if got, _ := matcher.Matches(m); got != want {
 				t.Errorf("%s: got %t, want %t", matcher.Filter.Where, got, want)
 			}
+		}
+	}
+}
+
+func TestSearchFindsWhatPeopleKnow(t *testing.T) {
+	mask.Secret("${secret:folder}", "swordfish-42")
+	const (
+		id    = "01a4711b-2027-7000-8000-00000000abcd"
+		trace = "4bf92f3577b34da6a3ce929d0e0e4711"
+		key   = "eu/export.csv|4711|2027-01-02T03:04:05.204711853Z"
+	)
+	m := &Message{
+		ID: id, Name: "export.csv", Key: key,
+		Context: map[string]string{
+			"file.path": "eu/export.csv", "file.directory": "/swordfish-42/inbox", "file.size": "4711", "fairlead.id": id,
+			"fairlead.received_at": "2027-01-02T03:04:05.204711853Z", "fairlead.part": "4711", "fairlead.position": "line 4711",
+			"http.remote_address": "10.1.2.3:47110", "http.header.Content-Length": "4711", "http.header.x-order": "PO-1234",
+			"http.header.content-type": "multipart/mixed; boundary=a4711", "trace.traceparent": "00-" + trace + "-00f067aa0ba94711-01",
+			"mail.message_id": "<1.4711@host>", "mail.uid": "4711", "queue.first_offset": "4711", "batch.id": "20270302-084711-k7q2m4x6p3ab",
+			"sql.column.changed": "2027-01-02 03:04:05.4711", "sql.column.size": "5150", "custom.size": "6006",
+		},
+		History: []Step{
+			{Kind: StepProcessed, Text: "custom.note=a, b, custom.order=7007, pgp.signed_at=2027-01-02T03:04:05Z"},
+			{Kind: StepSent, Written: "/out/" + id + ".xml"},
+		},
+		Ports: []PortOutcome{{Receipts: []DeliveryReceipt{{Answer: "250 queued as 8F3K", Parts: []Checksum{{Size: 4711, SHA256: trace + trace}}}}}},
+	}
+	for text, want := range map[string]string{
+		"4711": "", "2027": "", "01a4711": "", "swordfish": "",
+		"export": "name", "01a4711b": "id", key: "key", "eu/export.csv": "file.path", "inbox": "file.directory",
+		"10.1.2.3": "http.remote_address", "1234": "http.header.x-order", trace: "trace.traceparent", "1.4711@host": "mail.message_id",
+		"20270302-084711-k7q2m4x6p3ab": "batch.id", "515": "sql.column.size", "600": "custom.size", "7007": "custom.order",
+		id + ".xml": "written", "8f3k": "answer", trace + trace: "sha256",
+	} {
+		for _, filter := range []MessageFilter{{Text: text}, {Search: text}} {
+			matcher, err := filter.Matcher()
+			if err != nil {
+				t.Fatal(err)
+			}
+			var got Match
+			for _, got = range matcher.Matched(m) {
+				if strings.Contains(got.Value, "swordfish") {
+					t.Errorf("%q reveals a secret: %+v", text, got)
+				}
+			}
+			if ok, _ := matcher.Matches(m); ok != (want != "") || got.Field != want {
+				t.Errorf("%q: got %t in %q, want %q", text, ok, got.Field, want)
+			}
+		}
+	}
+}
+
+func TestKeyMatchesInPartOnlyAsAName(t *testing.T) {
+	const key = "ORDERS:12:1798859045204711853"
+	for _, c := range []struct {
+		name, text string
+		want       bool
+	}{{key, "orders:12", true}, {key, key, true}, {key, "4711", false}, {"a.csv", "orders:12", false}} {
+		matcher, _ := MessageFilter{Text: c.text}.Matcher()
+		if got, _ := matcher.Matches(&Message{Name: c.name, Key: key}); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
 		}
 	}
 }

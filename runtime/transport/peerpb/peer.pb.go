@@ -755,9 +755,13 @@ type HistoryRequest struct {
 	// Asks for the whole records of these messages. Older nodes ignore it.
 	Messages []string `protobuf:"bytes,32,rep,name=messages,proto3" json:"messages,omitempty"`
 	// Only messages with one of these keys. Older nodes ignore it, so the caller filters too.
-	Keys          []string `protobuf:"bytes,33,rep,name=keys,proto3" json:"keys,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Keys []string `protobuf:"bytes,33,rep,name=keys,proto3" json:"keys,omitempty"`
+	// See tracking.Query. Older nodes ignore it, so the caller also sets text, and filters too.
+	IdPrefix string `protobuf:"bytes,40,opt,name=id_prefix,json=idPrefix,proto3" json:"id_prefix,omitempty"`
+	// See tracking.Query. Older nodes ignore it, and record no checksums.
+	WithoutChecksum bool `protobuf:"varint,41,opt,name=without_checksum,json=withoutChecksum,proto3" json:"without_checksum,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *HistoryRequest) Reset() {
@@ -879,6 +883,20 @@ func (x *HistoryRequest) GetKeys() []string {
 		return x.Keys
 	}
 	return nil
+}
+
+func (x *HistoryRequest) GetIdPrefix() string {
+	if x != nil {
+		return x.IdPrefix
+	}
+	return ""
+}
+
+func (x *HistoryRequest) GetWithoutChecksum() bool {
+	if x != nil {
+		return x.WithoutChecksum
+	}
+	return false
 }
 
 type MessageRef struct {
@@ -2333,7 +2351,7 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\tPollReply\x12\x14\n" +
 	"\x05asked\x18\x01 \x01(\bR\x05asked\x12\x18\n" +
 	"\apreview\x18\x02 \x01(\fR\apreview\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\x88\x03\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xd0\x03\n" +
 	"\x0eHistoryRequest\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x19\n" +
@@ -2348,7 +2366,9 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\fapplications\x18\x1e \x03(\tR\fapplications\x12\x16\n" +
 	"\x06search\x18\x1f \x01(\tR\x06search\x12\x1a\n" +
 	"\bmessages\x18  \x03(\tR\bmessages\x12\x12\n" +
-	"\x04keys\x18! \x03(\tR\x04keys\"J\n" +
+	"\x04keys\x18! \x03(\tR\x04keys\x12\x1b\n" +
+	"\tid_prefix\x18( \x01(\tR\bidPrefix\x12)\n" +
+	"\x10without_checksum\x18) \x01(\bR\x0fwithoutChecksum\"J\n" +
 	"\n" +
 	"MessageRef\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +

@@ -47,6 +47,7 @@ func hideForeignPorts(own api.ApplicationSet, m *api.Message) {
 	for i := range m.Ports {
 		if !own.Owns(m.Ports[i].Port) {
 			m.Ports[i].Receipts = nil
+			m.Matched = slices.DeleteFunc(m.Matched, func(match apitypes.Match) bool { return match.Field == "answer" })
 		}
 	}
 }

@@ -1,0 +1,45 @@
+package view
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// maxNamedSources limits the locations that a warning names.
+const maxNamedSources = 5
+
+// explainWaiting mentions the items that a search has not covered, because they still wait at their sources.
+func (v *View) explainWaiting(ctx context.Context, f *api.MessageFilter) []string {
+	if !f.HasText() || f.State != "" {
+		return nil
+	}
+	s, err := v.Status(ctx)
+	if err != nil {
+		return nil // the search itself has succeeded
+	}
+	return describeWaiting(s.ReceiveLocations, func(location string) bool { return selectsVisible(ctx, f, location) })
+}
+
+func describeWaiting(locations []api.LocationStatus, selects func(location string) bool) []string {
+	var names, counts []string
+	total := 0
+	for i := range locations {
+		l := &locations[i]
+		isListener := l.Pushed && l.Broker == nil // its backlog is stored, and has been searched
+		if n := notPickedUp(l); n > 0 && !isListener && selects(l.Name) {
+			names, counts, total = append(names, l.Name), append(counts, fmt.Sprintf("%d at %s", n, l.Name)), total+n
+		}
+	}
+	if total == 0 {
+		return nil
+	}
+	if more := len(counts) - maxNamedSources; more > 0 {
+		counts = append(counts[:maxNamedSources], "more at "+alerts.Count(more, "other location"))
+	}
+	return []string{fmt.Sprintf("the search does not cover items that are waiting at their source: %s; see `fairlead location show %s`",
+		strings.Join(counts, ", "), names[0])}
+}
