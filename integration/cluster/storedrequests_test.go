@@ -82,6 +82,9 @@ func TestAcceptedRequestIsFoundWhileItWaitsInTheStore(t *testing.T) {
 	if text, _ := cli.Try("message", "list", "--search", "test-token"); strings.Contains(text, last) {
 		t.Errorf("a credential was found: %s", text)
 	}
+	if text, _ := cli.Try("message", "find", "--sha256", strings.Repeat("0", 64)); !strings.Contains(text, "some are waiting at in") {
+		t.Errorf("find: %s", text)
+	}
 	if text, _ := cli.Try("message", "discard", last, "--yes"); !strings.Contains(text, "has not started") {
 		t.Errorf("discard: %s", text)
 	}

@@ -14,7 +14,7 @@ const maxNamedSources = 5
 
 // explainWaiting mentions the items that a search has not covered, because they still wait at their sources.
 func (v *View) explainWaiting(ctx context.Context, f *api.MessageFilter) []string {
-	if !f.HasText() || f.State != "" {
+	if searches := f.HasText() || f.SHA256 != ""; !searches || f.State != "" {
 		return nil
 	}
 	s, err := v.Status(ctx)

@@ -2,6 +2,9 @@ package view
 
 import (
 	"context"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -28,8 +31,18 @@ func (v *View) addChecksumGap(ctx context.Context, f api.MessageFilter, c *apity
 		}
 	}
 	if !newest.IsZero() {
-		c.Complete = false
 		c.Gaps = append(c.Gaps, "some messages up to "+formatTime(newest)+" have no recorded checksum, for example because version 0.6.0 or earlier handled them")
 	}
-	return nil
+	waiting := map[string]bool{}
+	unlisted, err := v.items().eachStoredMatch(ctx, f, 1, func(m *api.Message) (bool, error) {
+		waiting[m.Location] = true
+		return true, nil
+	})
+	if len(waiting) > 0 {
+		c.Gaps = append(c.Gaps, "stored messages have no checksum until their delivery starts, and some are waiting at "+
+			strings.Join(slices.Sorted(maps.Keys(waiting)), ", "))
+	}
+	c.Gaps = append(c.Gaps, explainUnlisted(ctx, &f, unlisted)...)
+	c.Complete = len(c.Gaps) == 0
+	return err
 }

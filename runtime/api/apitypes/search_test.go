@@ -83,7 +83,7 @@ func TestSearchFindsWhatPeopleKnow(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"4711": "", "2027": "", "01a4711": "", "swordfish": "",
-		"export": "name", "01a4711b": "id", key: "key", "eu/export.csv": "file.path", "inbox": "file.directory",
+		"export": "name", "01a4711b": "id", key: "key", "eu/export.csv": "key", "inbox": "file.directory",
 		"10.1.2.3": "http.remote_address", "1234": "http.header.x-order", trace: "trace.traceparent", "1.4711@host": "mail.message_id",
 		"20270302-084711-k7q2m4x6p3ab": "batch.id", "515": "sql.column.size", "600": "custom.size", "7007": "custom.order",
 		id + ".xml": "written", "8f3k": "answer", trace + trace: "sha256",
@@ -106,14 +106,18 @@ func TestSearchFindsWhatPeopleKnow(t *testing.T) {
 	}
 }
 
-func TestKeyMatchesInPartOnlyAsAName(t *testing.T) {
-	const key = "ORDERS:12:1798859045204711853"
+func TestOnlyTheReadablePartOfAKeyMatches(t *testing.T) {
+	const stream, file, mail = "ORDERS:4711:1798859045204711853", "/in/eu/a.csv:4711:1798859045204711853#2", "17:4711:INBOX"
 	for _, c := range []struct {
-		name, text string
-		want       bool
-	}{{key, "orders:12", true}, {key, key, true}, {key, "4711", false}, {"a.csv", "orders:12", false}} {
+		name, key, text string
+		want            bool
+	}{
+		{stream, stream, "orders", true}, {stream, stream, stream, true}, {stream, stream, "4711", false},
+		{"a.csv", file, "/in/eu/a.csv", true}, {"a.csv", file, "4711", false}, {"", "a|b.csv|4711|2027-01-02T03:04:05Z", "4711", false},
+		{"a.eml", mail, mail, true}, {"a.eml", mail, "4711", false}, {mail, mail, "inbox", true},
+	} {
 		matcher, _ := MessageFilter{Text: c.text}.Matcher()
-		if got, _ := matcher.Matches(&Message{Name: c.name, Key: key}); got != c.want {
+		if got, _ := matcher.Matches(&Message{Name: c.name, Key: c.key}); got != c.want {
 			t.Errorf("%+v: got %t", c, got)
 		}
 	}

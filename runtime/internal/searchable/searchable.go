@@ -7,7 +7,6 @@ package searchable
 
 import (
 	"net"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -24,17 +23,35 @@ func (f *Fields) add(name, value string, kind search.Kind) {
 	}
 }
 
-// keyTimes matches the time in the key of a JetStream message, and the size and time in that of a file.
-var keyTimes = regexp.MustCompile(`:\d{19}\b|\|-?\d+\|\d{4}-[^#]*`)
-
 // Identity adds the message's ID, name and key. A message without a name is displayed by its key.
 func (f *Fields) Identity(id, name, key string) {
+	path, hasVersion := cutVersion(key)
 	if name == "" || name == key {
-		name = keyTimes.ReplaceAllLiteralString(key, "")
+		name = path
 	}
 	f.add("name", name, search.Text)
 	f.add("id", id, search.Text)
 	f.add("key", key, search.Whole)
+	if hasVersion {
+		f.add("key", path, search.Text)
+	}
+}
+
+// cutVersion returns the path or stream in a key such as PATH|SIZE|TIME, PATH:SIZE:NANOSECONDS or
+// STREAM:SEQUENCE:NANOSECONDS. It returns any other key unchanged.
+func cutVersion(key string) (path string, found bool) {
+	const nanosecondDigits = 19
+	for i := range len(key) {
+		if key[i] != ':' && key[i] != '|' {
+			continue
+		}
+		number, at, _ := strings.Cut(key[i+1:], key[i:i+1])
+		isTime := isTimestamp(at[:min(len(at), shortestTimestamp)]) || len(at) >= nanosecondDigits && isNumber(at[:nanosecondDigits])
+		if isTime && isNumber(strings.TrimPrefix(number, "-")) {
+			return key[:i], true
+		}
+	}
+	return key, false
 }
 
 // Sender adds the sender and subject of a message whose properties are unknown.
@@ -121,15 +138,19 @@ func setOf(words string) map[string]bool {
 	return set
 }
 
+func isNumber(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
+
+const shortestTimestamp = len("2006-01-02 15:04")
+
 // isTimestamp reports whether a value is a date with a time, as in RFC 3339 or SQL.
 func isTimestamp(value string) bool {
-	hasSeparators := len(value) >= 16 && value[4] == '-' && value[7] == '-' && value[13] == ':'
+	hasSeparators := len(value) >= shortestTimestamp && value[4] == '-' && value[7] == '-' && value[13] == ':'
 	return hasSeparators && strings.Trim(value, "0123456789-+:.TZ ") == ""
 }
 
 // isDigest reports whether a value is at least as long as an MD5, and hexadecimal.
 func isDigest(value string) bool {
-	return len(value) >= 32 && strings.Trim(value, "0123456789abcdefABCDEF") == "" && strings.Trim(value, "0123456789") != ""
+	return len(value) >= 32 && strings.Trim(value, "0123456789abcdefABCDEF") == "" && !isNumber(value)
 }
 
 func withoutPort(address string) string {
