@@ -143,6 +143,9 @@ func linksBatches(u user, n *node) {
 	u.Open(n.url + "/messages/" + part.ID)
 	u.expandAll()
 	u.sees(`"sku": `)
+	if u.Run(`content.innerText.includes("The destination confirmed")`) != false {
+		u.t.Error("the batch's store is called the destination")
+	}
 	u.inspect("member")
 	u.click("Show the batch's delivery")
 	u.sees("show its messages")

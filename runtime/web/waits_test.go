@@ -17,7 +17,7 @@ func TestWaitingMessageIsExplained(t *testing.T) {
 	}{
 		{down, "/messages", `"badge warning">in flight</span><small class="warning">Waiting for erp, down<`},
 		{down, "/messages/m1", `"banner warning">Waiting for erp, down. Last error: &lt;script&gt;`},
-		{busy, "/messages", `"badge off">in flight</span><small class="off">Waiting for erp, behind other messages<`},
+		{busy, "/messages", `"badge off">in flight</span><small>Waiting for erp, behind other messages<`},
 		{busy, "/messages/m1", `"banner ok">Waiting for erp, behind other messages.`},
 	} {
 		n := &node{message: &api.Message{ID: "m1", State: api.MessageInFlight, Waits: []apitypes.Wait{test.wait}}}
