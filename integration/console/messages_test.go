@@ -132,7 +132,7 @@ func showsWhatWasSent(u user, n *node) {
 	u.Await(`(() => { const form = document.querySelector("#deliveries form");
 		return fetch(form.action + "?" + new URLSearchParams(new FormData(form))).then((r) => r.text()).then((csv) => csv.includes("201 Created")) })()`)
 	u.Open(n.url + "/messages?text=nordwind")
-	u.sees("order-4711.json")
+	u.sees("custom.customer: Nordwind")
 	u.inspect("search")
 }
 

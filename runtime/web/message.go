@@ -49,11 +49,6 @@ func (v *messageView) isGone() bool {
 	return v.Gone && !(reasons.Reason{Code: v.ReasonCode}).IsOnlyMissing()
 }
 
-// IsSplit reports whether the message's parts were sent in its place.
-func (v *messageView) IsSplit() bool {
-	return slices.ContainsFunc(v.History, func(s api.Step) bool { return s.Kind == apitypes.StepSplit })
-}
-
 // MaxReplacement returns the size limit of an upload.
 func (*messageView) MaxReplacement() int { return apitypes.MaxReplacement }
 
