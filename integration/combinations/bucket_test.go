@@ -148,7 +148,7 @@ func (b *bucket) take() (got []taken, err error) {
 		case err != nil:
 			return got, err
 		case string(data) != occupant:
-			got = append(got, taken{data: data, rank: rank, name: path.Base(key)})
+			got = append(got, taken{data: data, rank: rank, name: path.Base(key), path: key})
 		}
 	}
 	return got, nil

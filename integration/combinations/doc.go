@@ -7,6 +7,9 @@
 // docs/guarantees.md. A failing scenario shrinks to a small file, and every file in testdata
 // is a named test.
 //
+// At the end, each node's receipts must match the bytes that arrived, and its outcomes the truth; see
+// proof_test.go.
+//
 // Seeds are divided into named ranges, which ranges_test.go describes.
 // Some ranges also check names and encodings, and that no input waits for an unrelated one.
 // The sender of a request must get a final answer that matches what the destinations did.

@@ -149,6 +149,7 @@ func (f fragileFolder) Stage(_ context.Context, m *sdk.Message) (receipt string,
 
 func (f fragileFolder) Publish(_ context.Context, m *sdk.Message, receipt string, _ bool) (sdk.Publication, error) {
 	f.mayCrash("publish", m.Context["file.name"])
+	m.ReportWritten(m.DeliveryID())
 	err := os.Rename(receipt, filepath.Join(f.Directory, m.DeliveryID()))
 	if errors.Is(err, fs.ErrNotExist) { // an earlier attempt has published it
 		err = nil

@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// The kinds of violations.
+// The kinds of violations. Package proof has those of receipts and outcomes.
 const (
 	lost        = "lost"        // an input left its source and did not reach a destination
 	duplicated  = "duplicated"  // without a fault that allows it, or without a report

@@ -93,6 +93,9 @@ type taken struct {
 	section, name string
 	// torn: the data follows an incomplete append.
 	torn bool
+	// path is set for a file, and is relative to the place. appended is the whole line that a port appended.
+	path     string
+	appended []byte
 }
 
 // destination is a place with a consumer.
@@ -317,7 +320,7 @@ func (f *folder) takeFile(name string) ([]taken, error) {
 	if err = errors.Join(statErr, err, os.Remove(to)); err != nil || string(data) == occupant || strings.HasSuffix(name, ".sha256") {
 		return nil, err
 	}
-	t := taken{data: data}
+	t := taken{data: data, path: name}
 	t.section, t.name = splitFileName(name)
 	if os.SameFile(before, after) {
 		t.rank = before.Sys().(*syscall.Stat_t).Ctim.Nano()
@@ -342,9 +345,10 @@ func (f *folder) readAppended(name string) (got []taken, err error) {
 			break
 		}
 		f.offset += len(line)
+		whole := line
 		line = withoutHL7(line)
 		start := max(bytes.LastIndexByte(line, '#'), 0)
-		got = append(got, taken{data: line[start:], rank: int64(f.offset), torn: start > 0})
+		got = append(got, taken{data: line[start:], rank: int64(f.offset), torn: start > 0, path: name, appended: whole})
 	}
 	return got, nil
 }

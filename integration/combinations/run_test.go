@@ -81,6 +81,10 @@ type run struct {
 	lastEvent uint64
 	// saved is the latest backup, or nil.
 	saved *backup
+	// consumed has the exact messages that consumers have taken, to compare with receipts.
+	consumed []consumed
+	// outcomes counts the messages in the history at the end.
+	outcomes map[string]int
 }
 
 // errRefused ends a run whose first deployment was refused.
@@ -107,6 +111,7 @@ func execute(ctx context.Context, s scenario, o options) outcome {
 		r.summary = r.log[len(r.log)-1]
 	} else {
 		r.summary = fmt.Sprintf("%d inputs, %d arrivals, %d deployments, %d faults, %d messages resumed", len(r.inputs), r.world.arrived.Load(), len(r.versions), len(r.faults), len(r.resumes))
+		r.summary += fmt.Sprint(", outcomes ", r.outcomes)
 	}
 	return r.outcome
 }

@@ -156,6 +156,7 @@ func (r *run) noteEvents(events []api.Event) {
 func (r *run) noteArrivals(place string, messages []taken) {
 	for _, m := range messages {
 		lines, encoding := records(m.data)
+		r.noteTaken(place, m, lines)
 		for i, data := range lines {
 			number := numberOf(lineOf(data))
 			if number == 0 || m.torn && !r.faultSince(r.began, interruptsAt(place)) {
@@ -497,7 +498,7 @@ func (r *run) finish() error {
 	for _, found := range r.judge(true) {
 		r.report(found.kind, "%s", found.detail)
 	}
-	return nil
+	return r.checkProof(last != nil)
 }
 
 // unfinished returns something that must not remain at the end of a run.

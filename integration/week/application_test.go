@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/proof"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -154,6 +155,7 @@ func (a *application) collect() {
 		arrivals, err := p.take()
 		must(a.t, err)
 		for _, arrived := range arrivals {
+			p.taken.Add(proof.Arrival{Name: arrived.name, Items: anyTag.FindAllString(arrived.content, -1)}, proof.Sum([]byte(arrived.content)))
 			if p.Batch != nil {
 				a.oracle.receivedBatch(p.name, splitRows([]arrival{arrived}))
 			} else {
@@ -168,7 +170,7 @@ func splitRows(files []arrival) (rows []arrival) {
 	for _, file := range files {
 		header, body, _ := strings.Cut(file.content, "\n")
 		for i, row := range strings.SplitAfter(strings.TrimSuffix(body, "\n"), "\n") {
-			rows = append(rows, arrival{header + "\n" + row, file.at.Add(time.Duration(i))})
+			rows = append(rows, arrival{content: header + "\n" + row, at: file.at.Add(time.Duration(i))})
 		}
 	}
 	return rows
@@ -248,7 +250,7 @@ func (a *application) begin(m mishap) {
 func (a *application) finish() {
 	a.awaitDelivery()
 	a.checkClean()
-	for _, f := range a.oracle.judge() {
+	for _, f := range append(a.oracle.judge(), a.judgeHistory()...) {
 		if !a.found[f] {
 			a.found[f] = true
 			a.report(f)

@@ -2,8 +2,8 @@
 // side on three nodes, with only addresses and credentials changed, and runs them in real time.
 //
 // Start with the two tables, flows and mishaps. The oracle compares what partners sent with what the
-// destinations received, and status_test.go checks what an operator sees. Both produce findings, which
-// must match testdata/known-failures.yaml.
+// destinations received, status_test.go checks what an operator sees, and proof_test.go checks receipts
+// and outcomes. All produce findings, which must match testdata/known-failures.yaml.
 //
 // The servers are real, with these exceptions:
 //

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/testkit/delayproxy"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/proof"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -25,6 +26,7 @@ type endpoint struct {
 	}
 	Batch      object
 	ResponseTo []string `yaml:"response_to"`
+	FailedTo   string   `yaml:"failed_to"`
 
 	app    *application
 	name   string
@@ -36,6 +38,8 @@ type endpoint struct {
 	// put adds an item to a source, and take removes the new messages from a destination.
 	put  func(*item) error
 	take func() ([]arrival, error)
+	// taken has the exact messages that take has returned, to compare with receipts.
+	taken proof.Destination
 	// pauses means that put can pause, and versions that the source knows which record an item corrects.
 	pauses, versions bool
 	// atLeastOnce means that the destination may get a reported duplicate after a crash.

@@ -33,6 +33,8 @@ type mishap struct {
 	inDoubt func(*endpoint) bool
 	// suspends means that the operator must expect suspended messages, and can discard them.
 	suspends bool
+	// crashes means that history may be lost from then on.
+	crashes bool
 }
 
 var mishaps = []mishap{
@@ -44,8 +46,8 @@ var mishaps = []mishap{
 	{name: "mailbox-reader", run: readWaitingMail, applies: has(func(e *endpoint) bool { return e.readMail != nil })},
 	{name: "password", run: changePasswords, applies: has(func(e *endpoint) bool { return e.changePassword != nil })},
 	{name: "drain", runCluster: drainNodes, extraLookups: nodes},
-	{name: "kill", runCluster: killNodes, extraCalls: nodes, inDoubt: func(e *endpoint) bool { return e.atLeastOnce }},
-	{name: "restore", runCluster: restoreBackup, extraCalls: 1, inDoubt: func(*endpoint) bool { return true }, suspends: true},
+	{name: "kill", runCluster: killNodes, crashes: true, extraCalls: nodes, inDoubt: func(e *endpoint) bool { return e.atLeastOnce }},
+	{name: "restore", runCluster: restoreBackup, crashes: true, extraCalls: 1, inDoubt: func(*endpoint) bool { return true }, suspends: true},
 }
 
 func has(matches func(*endpoint) bool) func(*application) bool {

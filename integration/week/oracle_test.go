@@ -38,6 +38,8 @@ type output struct{ port, content string }
 type arrival struct {
 	content string
 	at      time.Time
+	// name is set for a file.
+	name string
 }
 
 // A finding is a failed check.

@@ -47,7 +47,7 @@ func TestOracle(t *testing.T) {
 			o.sent(&item{record: 1, version: 1, outputs: []output{{"erp", "old"}}})
 			o.sent(&item{record: 1, version: 2, outputs: []output{{"erp", "new"}}})
 			for i, content := range strings.Fields(c.arrived) {
-				o.received("erp", arrival{content, time.Unix(int64(i), 0)})
+				o.received("erp", arrival{content: content, at: time.Unix(int64(i), 0)})
 			}
 			wantChecks(t, o.judge(), c.want)
 		})

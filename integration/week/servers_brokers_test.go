@@ -77,7 +77,7 @@ func connectJetStream(t *testing.T, e *endpoint) {
 			if err != nil {
 				return taken, err
 			}
-			taken = append(taken, arrival{string(m.Data), m.Time})
+			taken = append(taken, arrival{content: string(m.Data), at: m.Time})
 		}
 		return taken, nil
 	}
@@ -145,7 +145,7 @@ func connectKafka(t *testing.T, e *endpoint) {
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		for _, r := range consumer.PollFetches(ctx).Records() {
-			taken = append(taken, arrival{string(r.Value), time.Now()})
+			taken = append(taken, arrival{content: string(r.Value), at: time.Now()})
 		}
 		return taken, nil
 	}
@@ -183,7 +183,7 @@ func connectEmbeddedQueue(t *testing.T, e *endpoint) {
 		for m := range batch.Messages() {
 			if stored, err := m.Metadata(); err == nil && !seen[stored.Timestamp.UnixNano()] {
 				seen[stored.Timestamp.UnixNano()] = true
-				taken = append(taken, arrival{string(m.Data()), stored.Timestamp})
+				taken = append(taken, arrival{content: string(m.Data()), at: stored.Timestamp})
 			}
 			m.DoubleAck(ctx)
 		}

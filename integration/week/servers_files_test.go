@@ -133,7 +133,7 @@ func takeFiles(dir string) (taken []arrival, err error) {
 			var stat syscall.Stat_t // the change time is that of the final rename
 			content, failure := os.ReadFile(path)
 			err = errors.Join(err, failure, syscall.Stat(path, &stat), os.Remove(path))
-			taken = append(taken, arrival{string(content), time.Unix(stat.Ctim.Unix())})
+			taken = append(taken, arrival{content: string(content), at: time.Unix(stat.Ctim.Unix()), name: entry.Name()})
 		}
 	}
 	return taken, err
@@ -153,7 +153,7 @@ func connectS3(t *testing.T, e *endpoint) {
 		for _, key := range keys {
 			if !strings.Contains("/"+key, "/.") {
 				content, failure := s.Take(key)
-				taken, err = append(taken, arrival{string(content), time.Now()}), errors.Join(err, failure)
+				taken, err = append(taken, arrival{content: string(content), at: time.Now(), name: key}), errors.Join(err, failure)
 			}
 		}
 		return taken, err

@@ -129,7 +129,7 @@ func connectWebhook(t *testing.T, e *endpoint) {
 			w.WriteHeader(http.StatusUnprocessableEntity)
 		} else if !seen[id] {
 			seen[id] = true
-			booked = append(booked, arrival{body, time.Now()})
+			booked = append(booked, arrival{content: body, at: time.Now()})
 		}
 	})
 	e.useSecret("signature", secret(firstPassword))

@@ -66,7 +66,7 @@ func connectSMTP(t *testing.T, e *endpoint) {
 	e.take = func() ([]arrival, error) {
 		emails, err := takeFiles(filepath.Join(s.Data, "new"))
 		for i := range emails {
-			emails[i].content = attachmentOf(emails[i].content)
+			emails[i].content, emails[i].name = attachmentOf(emails[i].content), ""
 		}
 		return emails, err
 	}
