@@ -20,6 +20,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/released"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // storedChecks follow testdata/stored/README.md. Each applies to a release and all later ones.
@@ -240,6 +241,9 @@ func (n storedNode) wantTokenAndContent(t *testing.T) {
 	n.wantTokenAccepted(t)
 	var contents []string
 	for _, m := range n.awaitMessages(t, api.MessageFilter{Location: "kept", History: true}, 20) {
+		if m.Outcome != apitypes.OutcomeDelivered || len(m.Ports[0].Receipts) == 0 {
+			t.Errorf("a stored message has the outcome %q at %+v", m.Outcome, m.Ports)
+		}
 		eventually(t, func(ctx context.Context) error {
 			content, err := n.client.Content(ctx, m.ID, 0)
 			if err != nil {

@@ -129,16 +129,6 @@ func (v *View) wholeHistories(ctx context.Context, r *peerpb.HistoryRequest) (cl
 	return page, err
 }
 
-func (v *View) completePartial(ctx context.Context, records []tracking.Record) {
-	var partial []*tracking.Record
-	for i := range records {
-		if !isWhole(&records[i]) {
-			partial = append(partial, &records[i])
-		}
-	}
-	v.complete(ctx, partial)
-}
-
 // isWhole reports whether one delivery took a message from its arrival to its end, as it does most.
 func isWhole(r *tracking.Record) bool {
 	interrupted := hasStep(r, tracking.TakenAgain) || hasStep(r, tracking.Suspended)
@@ -146,9 +136,16 @@ func isWhole(r *tracking.Record) bool {
 	return hasStep(r, tracking.Received) && ended && !interrupted
 }
 
-// complete adds the steps that any node has to the records. Those that it cannot get leave outcomes unknown.
-func (v *View) complete(ctx context.Context, records []*tracking.Record) {
-	for some := range slices.Chunk(records, describeBatchSize) {
+// completePartial adds the steps that any node has to the records that may lack some. Those that it cannot
+// get leave outcomes unknown.
+func (v *View) completePartial(ctx context.Context, records []tracking.Record) {
+	var partial []*tracking.Record
+	for i := range records {
+		if !isWhole(&records[i]) {
+			partial = append(partial, &records[i])
+		}
+	}
+	for some := range slices.Chunk(partial, describeBatchSize) {
 		request := &peerpb.HistoryRequest{Limit: 1} // the limit is for older nodes
 		byID := map[string]*tracking.Record{}
 		for _, r := range some {

@@ -46,25 +46,31 @@ func (x *items) addOutcomes(ctx context.Context, messages []api.Message, records
 // addLedgerOutcomes is addOutcomes for those of the messages that were built from the ledger alone.
 func (x *items) addLedgerOutcomes(ctx context.Context, messages []api.Message) {
 	var indexes []int
-	var some []api.Message
-	var records []tracking.Record
-	var begun []*tracking.Record // other messages have no port with an outcome
+	var begun []api.Message
+	pending := make([]apitypes.PortOutcome, 0, len(messages)) // one allocation for a long list
 	for i := range messages {
-		if m := &messages[i]; m.Ports == nil && m.Outcome == "" {
+		switch m := &messages[i]; {
+		case m.Ports != nil || m.Outcome != "":
+		case m.ID != "" && (hasEnded(m) || len(m.Delivered) > 0):
 			indexes = append(indexes, i)
-			some = append(some, *m)
-			records = append(records, tracking.Record{Message: m.ID})
+			begun = append(begun, *m)
+		default: // no port has an outcome, so the history is not needed
+			start := len(pending)
+			for _, port := range m.Pending {
+				pending = append(pending, apitypes.PortOutcome{Port: port})
+			}
+			m.Ports = slices.Clip(pending[start:])
+			slices.SortFunc(m.Ports, func(a, b apitypes.PortOutcome) int { return cmp.Compare(a.Port, b.Port) })
 		}
 	}
-	for i := range some {
-		if m := &some[i]; m.ID != "" && (hasEnded(m) || len(m.Delivered) > 0) {
-			begun = append(begun, &records[i])
-		}
+	records := make([]tracking.Record, len(begun))
+	for i := range begun {
+		records[i].Message = begun[i].ID
 	}
-	x.v.complete(ctx, begun)
-	x.addOutcomes(ctx, some, records)
+	x.v.completePartial(ctx, records)
+	x.addOutcomes(ctx, begun, records)
 	for n, i := range indexes {
-		messages[i] = some[n]
+		messages[i] = begun[n]
 	}
 }
 
