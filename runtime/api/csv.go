@@ -201,7 +201,7 @@ type Export struct {
 }
 
 func (c *Client) export(ctx context.Context, target string) (*Export, error) {
-	resp, err := c.send(ctx, http.MethodGet, target, "text/csv", nil)
+	resp, err := c.send(ctx, http.MethodGet, target, "text/csv", nil) //nolint:bodyclose // the caller closes the Export
 	if err != nil {
 		return nil, err
 	}

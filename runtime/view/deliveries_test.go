@@ -71,9 +71,10 @@ func TestEveryViewHasTheSameOutcome(t *testing.T) {
 	for _, kind := range []string{tracking.Received, tracking.Routed, tracking.Suspended, tracking.Discarded, tracking.Settled} {
 		step.At, step.Kind, step.Port = step.At.Add(time.Second), kind, ""
 		store := v.cfg.History
-		if kind == tracking.Routed {
+		switch kind {
+		case tracking.Routed:
 			step.Port = "partner"
-		} else if kind == tracking.Discarded {
+		case tracking.Discarded:
 			store = other
 		}
 		store.Note(step)

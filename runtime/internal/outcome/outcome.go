@@ -224,8 +224,12 @@ func (m *Message) Ports(ended bool) []apitypes.PortOutcome {
 		if shown.Outcome != delivered {
 			shown.Batch = ""
 		}
-		if p.failedTo && shown.Outcome == delivered {
+		switch {
+		case shown.Outcome != delivered, m.parts > 0:
+		case p.failedTo:
 			shown.Detail = "as a failed message"
+		case len(p.Receipts) == 0:
+			shown.Detail = "inferred from the ledger; the history has no receipt"
 		}
 		all = append(all, shown)
 	}
