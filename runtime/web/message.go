@@ -11,6 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 // leftSource appears in Message.Where if the source no longer has the item.
@@ -33,6 +34,7 @@ type messageView struct {
 
 	Inputs     []contentView
 	Deliveries []deliveryView
+	hasCopy    bool
 }
 
 // Place returns where the content is, without the adapter's key for the item or advice for the CLI.
@@ -65,7 +67,8 @@ func messagePage(r *request) (string, any, error) {
 		r.offerCommands(v)
 	}
 	v.Inputs = inputsOf(m, v.CanRead)
-	v.Deliveries = deliveriesOf(m, isOperator)
+	mayHaveOutputs := v.hasCopy || r.deployment().ReceiveLocations[m.Location].Track == config.TrackContent
+	v.Deliveries = deliveriesOf(m, isOperator && mayHaveOutputs)
 	return cmp.Or(m.Name, m.Subject, m.Key), v, nil
 }
 
@@ -74,6 +77,7 @@ func (r *request) offerCommands(v *messageView) {
 	if stored == nil { // a slow node must not hide a command that may work
 		stored = &api.StoredCopy{Found: true}
 	}
+	v.hasCopy = stored.Found
 	v.CanRead = stored.Found
 	switch v.State {
 	case api.MessageSuspended, api.MessageInFlight, api.MessageInDoubt:
