@@ -152,7 +152,9 @@ func linksBatches(u user, n *node) {
 	u.inspect("batch")
 	u.click("show its messages")
 	u.Await(fmt.Sprintf(`document.querySelector('[href$="%s"]') !== null`, part.ID))
-	u.Open(n.url + "/messages/" + n.awaitMessage("text=stock.jsonl", func(m *apitypes.Message) bool { return m.Name == "stock.jsonl" }).ID)
+	u.Open(n.url + "/messages/" + n.awaitMessage("text=stock.jsonl", func(m *apitypes.Message) bool {
+		return m.Name == "stock.jsonl" && m.Outcome == apitypes.OutcomeDelivered
+	}).ID)
 	u.inspect("split")
 	u.click("its parts")
 	u.Await(fmt.Sprintf(`document.querySelector('[href$="%s"]') !== null`, part.ID))

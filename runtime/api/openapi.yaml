@@ -5590,7 +5590,7 @@ components:
           description: '`detail` explains the outcome, for display.'
         batch:
           type: string
-          description: '`batch` is the ID of the batch to which the port added the message. The outcome is then that of the batch.'
+          description: '`batch` is the ID of the batch to which the port added the message, or one of its parts. The outcome is then that of the batch.'
         batch_message:
           type: string
           description: '`batch_message` is the ID of the message that delivers the batch, once it has closed.'

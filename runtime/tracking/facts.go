@@ -41,6 +41,8 @@ type Decision struct {
 	Parts   int `json:"parts,omitempty"`
 	Counted int `json:"counted,omitempty"`
 	Left    int `json:"left,omitempty"`
+	// Batches has the batches that the counted parts were added to, by port.
+	Batches map[string][]string `json:"batches,omitempty"`
 }
 
 const (

@@ -130,6 +130,22 @@ func TestMemberHasTheOutcomeOfItsBatch(t *testing.T) {
 	}
 }
 
+func TestSplitItemHasTheOutcomeOfItsPartsBatches(t *testing.T) {
+	v := viewOfHistory(t, openHistory(t))
+	batches := []string{"20260329-140500-aaaaaaaaaaaa", "20260329-140500-bbbbbbbbbbbb"}
+	v.cfg.History.Note(tracking.Entry{Message: "item", Location: "in", Kind: tracking.Settled, Facts: tracking.Facts{Decision: &tracking.Decision{
+		End: "delivered", Parts: 2, Counted: 2, Ports: map[string]string{"bank": "delivered"}, Batches: map[string][]string{"bank": batches},
+	}}})
+	for i, want := range []string{"bank: in batch", "bank: delivered"} {
+		for _, kind := range []string{tracking.Routed, tracking.Sent} {
+			v.cfg.History.Note(tracking.Entry{Message: fmt.Sprint(i), Location: "bank-batches", Key: batches[i], Kind: kind, Port: "bank-send"})
+		}
+		if m, err := v.Message(t.Context(), "item"); err != nil || m.PortSummary() != want {
+			t.Errorf("after %d batches: got %+v, %v, want %s", i+1, m, err, want)
+		}
+	}
+}
+
 // BenchmarkExportDeliveries reports the largest live heap during an export, which must not grow with its size.
 func BenchmarkExportDeliveries(b *testing.B) {
 	for _, messages := range []int{25_000, 250_000} {

@@ -35,7 +35,7 @@ func (x *items) addOutcomes(ctx context.Context, messages []api.Message, records
 		m.Ports = known[i].Ports(hasEnded(m))
 		m.Split = known[i].IsSplit()
 	}
-	x.followBatches(ctx, messages)
+	x.followBatches(ctx, messages, known, records)
 	for i := range messages {
 		if m := &messages[i]; hasEnded(m) {
 			m.Outcome = known[i].Summary(m.Ports)
@@ -112,17 +112,25 @@ func deployedAt(s *pb.State, application string) time.Time {
 	return time.Time{}
 }
 
-// followBatches gives each port that has added its message to a batch the outcome of that batch.
-func (x *items) followBatches(ctx context.Context, messages []api.Message) {
-	members := map[string][]*apitypes.PortOutcome{} // by port
+// member is a message at a port that has added it, or its parts, to batches.
+type member struct {
+	*apitypes.PortOutcome
+	batches []string
+	since   time.Time // no later than that
+}
+
+// followBatches gives each port that has added its message to batches the outcome of those.
+func (x *items) followBatches(ctx context.Context, messages []api.Message, known []*outcome.Message, records []tracking.Record) {
+	members := map[string][]member{} // by port
 	for i := range messages {
 		for j := range messages[i].Ports {
 			p := &messages[i].Ports[j]
-			if p.Batch != "" {
-				members[p.Port] = append(members[p.Port], p)
+			if p.Outcome != apitypes.OutcomeDelivered && p.Outcome != apitypes.OutcomePartlyDelivered {
 				continue
 			}
-			if port, _ := x.port(p.Port); port.Batch.Store != "" && p.Outcome == apitypes.OutcomeDelivered && len(p.Receipts) == 0 {
+			if batches := known[i].Batches(p.Port); len(batches) > 0 {
+				members[p.Port] = append(members[p.Port], member{p, batches, records[i].First})
+			} else if port, _ := x.port(p.Port); port.Batch.Store != "" && len(p.Receipts) == 0 {
 				p.Outcome = apitypes.OutcomeUnknown
 				p.Detail = "it was added to a batch, but its history does not say to which"
 			}
@@ -130,27 +138,48 @@ func (x *items) followBatches(ctx context.Context, messages []api.Message) {
 	}
 	for port, all := range members {
 		carriers := x.carriersOf(ctx, port, all)
-		for _, p := range all {
-			carrier := carriers[p.Batch]
-			p.BatchMessage = carrier.ID
-			p.Outcome = carrier.Outcome
-			p.Detail = "with batch " + p.Batch
-			if p.Outcome == "" {
-				p.Detail = "in batch " + p.Batch + ", which has no recorded delivery yet"
-			}
+		for _, m := range all {
+			m.follow(carriers)
 		}
 	}
 }
 
+// follow sets the outcome from the messages that deliver the batches, and names the batch that decides it.
+func (m member) follow(carriers map[string]api.Message) {
+	combined := ""
+	m.Batch = m.batches[0]
+	for _, batch := range m.batches {
+		result := carriers[batch].Outcome
+		if result != apitypes.OutcomeDelivered {
+			m.Batch = batch
+		}
+		if result == "" {
+			combined = ""
+			break
+		}
+		combined = outcome.Combine(combined, result)
+	}
+	if combined != apitypes.OutcomeDelivered {
+		m.Outcome = combined
+	}
+	m.BatchMessage = carriers[m.Batch].ID
+	m.Detail = "with batch " + m.Batch
+	if combined == "" {
+		m.Detail = "in batch " + m.Batch + ", which has no recorded delivery yet"
+	}
+}
+
 // carriersOf returns the messages that deliver the batches of a port's members, by batch ID.
-func (x *items) carriersOf(ctx context.Context, port string, members []*apitypes.PortOutcome) map[string]api.Message {
+func (x *items) carriersOf(ctx context.Context, port string, members []member) map[string]api.Message {
 	const clockSkew = time.Minute
 	batches := map[string]bool{}
 	since := time.Now()
-	for _, p := range members {
-		batches[p.Batch] = true
-		if at := p.Receipts[0].At; at.Before(since) {
-			since = at
+	for _, m := range members {
+		for _, batch := range m.batches {
+			batches[batch] = true
+		}
+		if m.since.Before(since) {
+			since = m.since
 		}
 	}
 	page, err := x.v.wholeHistories(ctx, &peerpb.HistoryRequest{

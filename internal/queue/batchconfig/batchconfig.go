@@ -4,6 +4,7 @@ package batchconfig
 
 import (
 	"regexp"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -42,3 +43,11 @@ var idPattern = regexp.MustCompile(`^\d{8}-\d{6}-[a-z0-9]{12}$`)
 
 // IsID reports whether text has the form of a batch's ID.
 func IsID(text string) bool { return idPattern.MatchString(text) }
+
+// Joined returns the batch that a message's written name refers to, or "".
+func Joined(written string) string {
+	if id, ok := strings.CutPrefix(written, WrittenPrefix); ok && IsID(id) {
+		return id
+	}
+	return ""
+}

@@ -36,7 +36,8 @@ type PortOutcome struct {
 	Outcome string `json:"outcome,omitempty"`
 	// Detail explains the outcome, for display.
 	Detail string `json:"detail,omitempty"`
-	// Batch is the ID of the batch to which the port added the message. The outcome is then that of the batch.
+	// Batch is the ID of the batch to which the port added the message, or one of its parts. The outcome is then
+	// that of the batch.
 	Batch string `json:"batch,omitempty"`
 	// BatchMessage is the ID of the message that delivers the batch, once it has closed.
 	BatchMessage string `json:"batch_message,omitempty"`

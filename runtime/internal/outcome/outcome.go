@@ -43,6 +43,7 @@ type Message struct {
 
 type port struct {
 	apitypes.PortOutcome
+	batches []string
 	// replaces is the port whose place this one took.
 	replaces          string
 	failedTo, awaited bool
@@ -105,6 +106,7 @@ func (m *Message) rename(from, to string) {
 		p.Receipts = append(was.Receipts, p.Receipts...)
 		p.replaces = was.replaces
 		p.failedTo = was.failedTo
+		p.batches = was.batches
 		delete(m.ports, from)
 	}
 }
@@ -132,6 +134,9 @@ func (m *Message) decide(d *tracking.Decision, detail string) {
 		if p.Outcome != outcome {
 			p.Outcome, p.Detail = outcome, detail
 		}
+	}
+	for name, batches := range d.Batches {
+		m.port(name).batches = append(m.port(name).batches, batches...)
 	}
 	for _, name := range d.Withdrawn {
 		delete(m.ports, name)
@@ -170,8 +175,8 @@ func (p *port) addReceipt(step *tracking.Entry) {
 	if name, named := strings.CutPrefix(step.Text, tracking.WrittenPrefix); named {
 		r.Name = name
 	}
-	if batch, joined := strings.CutPrefix(r.Name, batchconfig.WrittenPrefix); joined && batchconfig.IsID(batch) {
-		p.Batch = batch
+	if batch := batchconfig.Joined(r.Name); batch != "" {
+		p.batches = []string{batch}
 	}
 	if n := len(p.Receipts); n > 0 && step.Confirms {
 		if r.Body().SHA256 == "" || r.Body() == p.Receipts[n-1].Body() {
@@ -204,6 +209,9 @@ func (m *Message) HasEnded() bool {
 
 func (m *Message) coversAllParts() bool { return m.counted+m.left >= m.parts }
 
+// Batches returns the batches to which one of the message's ports has added it, or its parts.
+func (m *Message) Batches(port string) []string { return m.ports[port].batches }
+
 // IsSplit reports whether the message's parts were sent in its place.
 func (m *Message) IsSplit() bool { return m.parts > 0 }
 
@@ -220,9 +228,6 @@ func (m *Message) Ports(ended bool) []apitypes.PortOutcome {
 		shown.Outcome = m.outcomeAt(p, ended)
 		if shown.Outcome != p.Outcome {
 			shown.Detail = ""
-		}
-		if shown.Outcome != delivered {
-			shown.Batch = ""
 		}
 		switch {
 		case shown.Outcome != delivered, m.parts > 0:

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
@@ -48,6 +49,7 @@ func (s *portSend) recordArrival() {
 	s.journal.addEvent(event)
 	if s.fate.current().FailureAt(s.port) == nil {
 		s.journal.tally.add(s.port, apitypes.OutcomeDelivered)
+		s.journal.tally.addBatch(s.port, s.last.Written)
 	}
 }
 
@@ -199,6 +201,27 @@ func (t *partTally) add(port, result string) {
 		t.decision.Ports = map[string]string{}
 	}
 	t.decision.Ports[port] = outcome.Combine(t.decision.Ports[port], result)
+}
+
+// maxTalliedBatches is more than a step can store, so an item with further batches has an unknown outcome.
+const maxTalliedBatches = 500
+
+// addBatch notes the batch that a part has joined, if its written name is one.
+func (t *partTally) addBatch(port, written string) {
+	if t == nil {
+		return
+	}
+	batch := batchconfig.Joined(written)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	known := t.decision.Batches[port]
+	if batch == "" || slices.Contains(known, batch) || len(known) == maxTalliedBatches {
+		return
+	}
+	if t.decision.Batches == nil {
+		t.decision.Batches = map[string][]string{}
+	}
+	t.decision.Batches[port] = append(known, batch)
 }
 
 // addFailure notes that a part goes to a failed_to port.
