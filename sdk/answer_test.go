@@ -25,6 +25,7 @@ func TestAnswerReachesTheRuntimeWithinItsLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sink := &answeringSink{fakeSink{send: func(_ context.Context, m *Message) error {
 			m.ReportAnswer("a\xff\nb", strings.Repeat("é", 300))
+			m.ReportSuperseded("prices.csv")
 			return nil
 		}}}
 		r := newSide(t, Adapter{Send: Sends(func(context.Context, struct{}, Env) (Sink, error) { return sink, nil }, Probes())}, 1, "out")
@@ -33,6 +34,9 @@ func TestAnswerReachesTheRuntimeWithinItsLimit(t *testing.T) {
 		synctest.Wait()
 		if got := all(r, (*adapterpb.FromAdapter).GetSent)[0]; got.GetAddress() != "a\uFFFD b" || got.GetAnswer() != strings.Repeat("é", 254)+"..." {
 			t.Errorf("got %v, want a sanitized address and a truncated answer", got)
+		}
+		if got := all(r, (*adapterpb.FromAdapter).GetSent)[0]; !got.GetSuperseded() || got.GetReplaced() != "prices.csv" {
+			t.Errorf("got %v, want a superseded message", got)
 		}
 		for i, c := range []struct{ id, address, answer string }{{"there", "orders", "sequence 7"}, {"absent", "", ""}} {
 			r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Probe{Probe: &adapterpb.Probe{

@@ -41,6 +41,7 @@ func (p *port) sentMessage(call uint64, m *Message, receipt string, err error) *
 	if err == nil {
 		answer.GetSent().Receipt = receipt
 		answer.GetSent().Replaced = escapeInvalid(m.replaced)
+		answer.GetSent().Superseded = m.superseded
 		answer.GetSent().Dropped = p.wireDropped(m.dropped)
 		answer.GetSent().Written = escapeInvalid(m.written)
 		answer.GetSent().Address, answer.GetSent().Answer = m.wireAnswer()

@@ -154,6 +154,7 @@ type Message struct {
 	inSequence    bool
 	stored        func()
 	replaced      string
+	superseded    bool
 	written       string
 	address       string
 	answer        string
@@ -188,6 +189,16 @@ func (m *Message) ReportReplaced(name string) { m.replaced = name }
 
 // Replaced returns the name given to [Message.ReportReplaced], or "".
 func (m *Message) Replaced() string { return m.replaced }
+
+// ReportSuperseded is like [Message.ReportReplaced], and says that this message is the one that was
+// dropped. Its outcome at the port is then "replaced" instead of "delivered".
+func (m *Message) ReportSuperseded(name string) {
+	m.replaced = name
+	m.superseded = true
+}
+
+// Superseded reports whether [Message.ReportSuperseded] was called.
+func (m *Message) Superseded() bool { return m.superseded }
 
 // ReportWritten tells the runtime the name that this message finally has at the destination, such as
 // a file's path, for the history. Call it before Send or Publish returns successfully, or before

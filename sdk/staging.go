@@ -55,6 +55,7 @@ func (s *session) publish(m *adapterpb.Publish) {
 			answer.Arrival = adapterpb.Arrival_ARRIVAL_ARRIVED
 			answer.Inferred = result.Inferred
 			answer.Replaced = escapeInvalid(msg.replaced)
+			answer.Superseded = msg.superseded
 			answer.Written = escapeInvalid(msg.written)
 			answer.Address, answer.Answer = msg.wireAnswer()
 		}

@@ -57,7 +57,11 @@ func (k *sink) inOrder(ctx context.Context, s *staged, target string, m *sdk.Mes
 	} else if err = rename(); err == nil {
 		k.newest.update(target, func(id *string) { *id = max(*id, m.ID) })
 	}
-	if replaces && err == nil {
+	switch {
+	case !replaces || err != nil:
+	case superseded:
+		m.ReportSuperseded(target)
+	default:
 		m.ReportReplaced(target)
 	}
 	return err

@@ -34,6 +34,9 @@ func TestNewestMessageWinsSharedName(t *testing.T) {
 	if got := d.received(t); len(got) != 1 || string(got[0].Content) != "tuesday" {
 		t.Errorf("there is %q, want the newer one alone", got)
 	}
+	if !older.Superseded() || newer.Superseded() {
+		t.Error("only the older message must be reported as superseded")
+	}
 	// If a consumer has taken the newer file, the older one is written rather than lost.
 	if err := os.Remove(d.dir + "/order.xml"); err != nil {
 		t.Fatal(err)

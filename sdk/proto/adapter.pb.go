@@ -6021,6 +6021,7 @@ type Resolved struct {
 	Written       string `protobuf:"bytes,6,opt,name=written,proto3" json:"written,omitempty"`
 	Address       string `protobuf:"bytes,7,opt,name=address,proto3" json:"address,omitempty"`
 	Answer        string `protobuf:"bytes,8,opt,name=answer,proto3" json:"answer,omitempty"`
+	Superseded    bool   `protobuf:"varint,9,opt,name=superseded,proto3" json:"superseded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6109,6 +6110,13 @@ func (x *Resolved) GetAnswer() string {
 		return x.Answer
 	}
 	return ""
+}
+
+func (x *Resolved) GetSuperseded() bool {
+	if x != nil {
+		return x.Superseded
+	}
+	return false
 }
 
 // Growth reports progress on the growing part of a Send, until that part is complete or has
@@ -6202,8 +6210,10 @@ type Sent struct {
 	Written string `protobuf:"bytes,7,opt,name=written,proto3" json:"written,omitempty"`
 	// Where the message went, such as a URL or a queue, and what the destination answered, such as a
 	// status or a queue ID. Both are optional, for display, and cut off at 512 bytes.
-	Address       string `protobuf:"bytes,8,opt,name=address,proto3" json:"address,omitempty"`
-	Answer        string `protobuf:"bytes,9,opt,name=answer,proto3" json:"answer,omitempty"`
+	Address string `protobuf:"bytes,8,opt,name=address,proto3" json:"address,omitempty"`
+	Answer  string `protobuf:"bytes,9,opt,name=answer,proto3" json:"answer,omitempty"`
+	// With replaced: this message was the one that was dropped, so it gets no proof of delivery.
+	Superseded    bool `protobuf:"varint,10,opt,name=superseded,proto3" json:"superseded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6299,6 +6309,13 @@ func (x *Sent) GetAnswer() string {
 		return x.Answer
 	}
 	return ""
+}
+
+func (x *Sent) GetSuperseded() bool {
+	if x != nil {
+		return x.Superseded
+	}
+	return false
 }
 
 // Probe asks whether a message has already arrived at the port's destination. If a step has
@@ -7740,7 +7757,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\n" +
 	"\x06CREATE\x10\x01\x12\n" +
 	"\n" +
-	"\x06REMOVE\x10\x02\"\x8c\x02\n" +
+	"\x06REMOVE\x10\x02\"\xac\x02\n" +
 	"\bResolved\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x126\n" +
 	"\aarrival\x18\x02 \x01(\x0e2\x1c.fairlead.adapter.v1.ArrivalR\aarrival\x120\n" +
@@ -7749,12 +7766,15 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\breplaced\x18\x05 \x01(\tR\breplaced\x12\x18\n" +
 	"\awritten\x18\x06 \x01(\tR\awritten\x12\x18\n" +
 	"\aaddress\x18\a \x01(\tR\aaddress\x12\x16\n" +
-	"\x06answer\x18\b \x01(\tR\x06answer\"j\n" +
+	"\x06answer\x18\b \x01(\tR\x06answer\x12\x1e\n" +
+	"\n" +
+	"superseded\x18\t \x01(\bR\n" +
+	"superseded\"j\n" +
 	"\x06Growth\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x1c\n" +
 	"\tavailable\x18\x02 \x01(\x03R\tavailable\x12\x16\n" +
 	"\x06sha256\x18\x03 \x01(\fR\x06sha256\x12\x16\n" +
-	"\x06broken\x18\x04 \x01(\tR\x06broken\"\xc1\x02\n" +
+	"\x06broken\x18\x04 \x01(\tR\x06broken\"\xe1\x02\n" +
 	"\x04Sent\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x120\n" +
 	"\x05error\x18\x02 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x12\x18\n" +
@@ -7764,7 +7784,11 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bresponse\x18\x06 \x01(\v2\x1d.fairlead.adapter.v1.ResponseR\bresponse\x12\x18\n" +
 	"\awritten\x18\a \x01(\tR\awritten\x12\x18\n" +
 	"\aaddress\x18\b \x01(\tR\aaddress\x12\x16\n" +
-	"\x06answer\x18\t \x01(\tR\x06answer\"\x90\x01\n" +
+	"\x06answer\x18\t \x01(\tR\x06answer\x12\x1e\n" +
+	"\n" +
+	"superseded\x18\n" +
+	" \x01(\bR\n" +
+	"superseded\"\x90\x01\n" +
 	"\x05Probe\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\tR\x04port\x126\n" +

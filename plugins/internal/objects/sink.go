@@ -268,7 +268,11 @@ func (k *sink) describe(r *receipt, m *sdk.Message) (w Write, err error) {
 func (k *sink) report(r *receipt, m *sdk.Message) {
 	m.ReportWritten(r.Key)
 	m.ReportAnswer(k.store.Address(), r.answer)
-	if r.Replaces != "" {
+	switch {
+	case r.Replaces == "":
+	case r.Skipped:
+		m.ReportSuperseded(r.Key)
+	default:
 		m.ReportReplaced(r.Key)
 	}
 	if latest, _ := k.latest.Peek(r.Key); !k.Name.Unique() && m.ID > latest {

@@ -47,6 +47,8 @@ type port struct {
 	// replaces is the port whose place this one took.
 	replaces          string
 	failedTo, awaited bool
+	// final means that the port itself has finished the message with this outcome.
+	final bool
 	// suspended means that the message was suspended after it was routed here.
 	suspended bool
 }
@@ -122,7 +124,7 @@ func (m *Message) decide(d *tracking.Decision, detail string) {
 			m.finished = map[string]bool{}
 		}
 		m.finished[name] = true
-		if p := m.port(name); p.Outcome == replaced { // the message has returned to it
+		if p := m.port(name); p.Outcome == replaced && !p.final { // the message has returned to it
 			p.Outcome, p.Detail = "", ""
 		}
 	}
@@ -131,9 +133,10 @@ func (m *Message) decide(d *tracking.Decision, detail string) {
 		if d.Parts > 0 {
 			outcome = Combine(p.Outcome, outcome)
 		}
-		if p.Outcome != outcome {
+		if p.Outcome != outcome && !p.final {
 			p.Outcome, p.Detail = outcome, detail
 		}
+		p.final = p.final || d.End == "" && slices.Contains(d.Finished, name)
 	}
 	for name, batches := range d.Batches {
 		m.port(name).batches = append(m.port(name).batches, batches...)
@@ -307,6 +310,8 @@ func (m *Message) Summary(ports []apitypes.PortOutcome) string {
 		return m.end
 	case count[discarded] > 0, m.incomplete:
 		return discarded
+	case count[replaced] > 0 && count[filtered] == 0:
+		return replaced
 	case count[filtered] > 0, m.parts > 0:
 		return filtered
 	case m.kinds[tracking.Replied]: // a response that only goes to the sender of a request

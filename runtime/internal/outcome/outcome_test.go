@@ -69,6 +69,17 @@ func TestSplitMessageNeedsEveryPartAccountedFor(t *testing.T) {
 	}
 }
 
+// The owner presumes at the end that a port without steps has delivered the message.
+func TestSupersededMessageIsNotDelivered(t *testing.T) {
+	decision := func(end, outcome string) tracking.Facts {
+		return tracking.Facts{Decision: &tracking.Decision{End: end, Ports: map[string]string{"a": outcome}, Finished: []string{"a"}}}
+	}
+	got := describe([]tracking.Entry{{Kind: tracking.Dropped, Port: "a", Facts: decision("", replaced)}, {Kind: tracking.Settled, Facts: decision(delivered, delivered)}})
+	if want := "replaced; a: replaced"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestPortThatWasRenamedDuringASuspensionIsLeftOut(t *testing.T) {
 	got := describe([]tracking.Entry{
 		{Kind: tracking.Routed, Port: "old"}, {Kind: tracking.Suspended}, {Kind: tracking.Sent, Port: "new"},

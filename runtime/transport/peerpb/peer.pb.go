@@ -1883,6 +1883,7 @@ type DeliverReply struct {
 	Written       string          `protobuf:"bytes,10,opt,name=written,proto3" json:"written,omitempty"`
 	Address       string          `protobuf:"bytes,11,opt,name=address,proto3" json:"address,omitempty"`
 	Answer        string          `protobuf:"bytes,12,opt,name=answer,proto3" json:"answer,omitempty"`
+	Superseded    bool            `protobuf:"varint,13,opt,name=superseded,proto3" json:"superseded,omitempty"`
 	Destination   uint64          `protobuf:"fixed64,20,opt,name=destination,proto3" json:"destination,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2000,6 +2001,13 @@ func (x *DeliverReply) GetAnswer() string {
 		return x.Answer
 	}
 	return ""
+}
+
+func (x *DeliverReply) GetSuperseded() bool {
+	if x != nil {
+		return x.Superseded
+	}
+	return false
 }
 
 func (x *DeliverReply) GetDestination() uint64 {
@@ -2466,7 +2474,7 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x0fWithdrawRequest\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"\x0f\n" +
-	"\rWithdrawReply\"\xeb\x03\n" +
+	"\rWithdrawReply\"\x8b\x04\n" +
 	"\fDeliverReply\x120\n" +
 	"\x05error\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x126\n" +
 	"\aarrival\x18\x02 \x01(\x0e2\x1c.fairlead.adapter.v1.ArrivalR\aarrival\x12 \n" +
@@ -2480,7 +2488,10 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\awritten\x18\n" +
 	" \x01(\tR\awritten\x12\x18\n" +
 	"\aaddress\x18\v \x01(\tR\aaddress\x12\x16\n" +
-	"\x06answer\x18\f \x01(\tR\x06answer\x12 \n" +
+	"\x06answer\x18\f \x01(\tR\x06answer\x12\x1e\n" +
+	"\n" +
+	"superseded\x18\r \x01(\bR\n" +
+	"superseded\x12 \n" +
 	"\vdestination\x18\x14 \x01(\x06R\vdestination\"\x0f\n" +
 	"\rStatusRequest\"!\n" +
 	"\vStatusReply\x12\x12\n" +

@@ -864,7 +864,7 @@ class Request(_message.Message):
     def __init__(self, fingerprint: _Optional[int] = ..., remember_ms: _Optional[int] = ..., serial: _Optional[int] = ..., large_response: bool = ..., feed: _Optional[str] = ..., ambiguous: bool = ...) -> None: ...
 
 class Resolved(_message.Message):
-    __slots__ = ["address", "answer", "arrival", "call", "error", "inferred", "replaced", "written"]
+    __slots__ = ["address", "answer", "arrival", "call", "error", "inferred", "replaced", "superseded", "written"]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     ANSWER_FIELD_NUMBER: _ClassVar[int]
     ARRIVAL_FIELD_NUMBER: _ClassVar[int]
@@ -872,6 +872,7 @@ class Resolved(_message.Message):
     ERROR_FIELD_NUMBER: _ClassVar[int]
     INFERRED_FIELD_NUMBER: _ClassVar[int]
     REPLACED_FIELD_NUMBER: _ClassVar[int]
+    SUPERSEDED_FIELD_NUMBER: _ClassVar[int]
     WRITTEN_FIELD_NUMBER: _ClassVar[int]
     address: str
     answer: str
@@ -880,8 +881,9 @@ class Resolved(_message.Message):
     error: Error
     inferred: bool
     replaced: str
+    superseded: bool
     written: str
-    def __init__(self, call: _Optional[int] = ..., arrival: _Optional[_Union[Arrival, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., inferred: bool = ..., replaced: _Optional[str] = ..., written: _Optional[str] = ..., address: _Optional[str] = ..., answer: _Optional[str] = ...) -> None: ...
+    def __init__(self, call: _Optional[int] = ..., arrival: _Optional[_Union[Arrival, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., inferred: bool = ..., replaced: _Optional[str] = ..., written: _Optional[str] = ..., address: _Optional[str] = ..., answer: _Optional[str] = ..., superseded: bool = ...) -> None: ...
 
 class Response(_message.Message):
     __slots__ = ["body", "content_type", "context", "lost", "read_only", "spooled", "summary"]
@@ -946,7 +948,7 @@ class SenderLeft(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., serial: _Optional[int] = ...) -> None: ...
 
 class Sent(_message.Message):
-    __slots__ = ["address", "answer", "call", "dropped", "error", "receipt", "replaced", "response", "written"]
+    __slots__ = ["address", "answer", "call", "dropped", "error", "receipt", "replaced", "response", "superseded", "written"]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     ANSWER_FIELD_NUMBER: _ClassVar[int]
     CALL_FIELD_NUMBER: _ClassVar[int]
@@ -955,6 +957,7 @@ class Sent(_message.Message):
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     REPLACED_FIELD_NUMBER: _ClassVar[int]
     RESPONSE_FIELD_NUMBER: _ClassVar[int]
+    SUPERSEDED_FIELD_NUMBER: _ClassVar[int]
     WRITTEN_FIELD_NUMBER: _ClassVar[int]
     address: str
     answer: str
@@ -964,8 +967,9 @@ class Sent(_message.Message):
     receipt: str
     replaced: str
     response: Response
+    superseded: bool
     written: str
-    def __init__(self, call: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., receipt: _Optional[str] = ..., replaced: _Optional[str] = ..., dropped: _Optional[_Iterable[_Union[Dropped, _Mapping]]] = ..., response: _Optional[_Union[Response, _Mapping]] = ..., written: _Optional[str] = ..., address: _Optional[str] = ..., answer: _Optional[str] = ...) -> None: ...
+    def __init__(self, call: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., receipt: _Optional[str] = ..., replaced: _Optional[str] = ..., dropped: _Optional[_Iterable[_Union[Dropped, _Mapping]]] = ..., response: _Optional[_Union[Response, _Mapping]] = ..., written: _Optional[str] = ..., address: _Optional[str] = ..., answer: _Optional[str] = ..., superseded: bool = ...) -> None: ...
 
 class SetPosition(_message.Message):
     __slots__ = ["id", "location", "position"]

@@ -217,3 +217,5 @@ class Port(Endpoint):
 def _add_reports(reply: pb.Sent | pb.Resolved | pb.Probed, message: Message) -> None:
     reply.written = escape_invalid(message.written)
     reply.address, reply.answer = map(wire_answer, message.answer)
+    if not isinstance(reply, pb.Probed):
+        reply.superseded = message.superseded

@@ -48,6 +48,7 @@ class Message:
     """Identifies this message at this port, across retries, failovers and port renames. Use it for
     temporary names, deduplication and probes. It equals id if the message was routed only to this port."""
     _replaced: list[str] = field(default_factory=list, init=False, repr=False, compare=False)
+    _superseded: list[bool] = field(default_factory=list, init=False, repr=False, compare=False)
     _written: list[str] = field(default_factory=list, init=False, repr=False, compare=False)
     _answer: list[str] = field(default_factory=list, init=False, repr=False, compare=False)
     _dropped: list[Dropped] = field(default_factory=list, init=False, repr=False, compare=False)
@@ -64,6 +65,17 @@ class Message:
     def replaced(self) -> str:
         """The name given to report_replaced, or an empty string."""
         return "".join(self._replaced)
+
+    def report_superseded(self, name: str) -> None:
+        """Like report_replaced, and says that this message is the one that was dropped. Its outcome at the
+        port is then "replaced" instead of "delivered"."""
+        self._replaced[:] = [name]
+        self._superseded[:] = [True]
+
+    @property
+    def superseded(self) -> bool:
+        """Whether report_superseded was called."""
+        return any(self._superseded)
 
     def report_written(self, name: str) -> None:
         """Tells the runtime the name that this message finally has at the destination, such as a file's

@@ -4,6 +4,7 @@ import unittest
 
 import fairlead_sdk as sdk
 from fairlead_sdk import adapter_pb2 as pb
+from fairlead_sdk.port import _add_reports
 
 from .test_sink import message
 from .test_staging import MemoryStagingSink, publish, start
@@ -40,6 +41,12 @@ class ProbedSink(CheckedSink, sdk.Prober):
 
 
 class Connections(unittest.TestCase):
+    def test_superseded_message_says_so(self) -> None:
+        older, sent = sdk.Message(id="1", context={}, parts=()), pb.Sent()
+        older.report_superseded("prices.csv")
+        _add_reports(sent, older)
+        self.assertEqual((sent.superseded, older.replaced), (True, "prices.csv"))
+
     def test_failed_send_carries_the_check(self) -> None:
         sink = CheckedSink()
         r = start(sink)

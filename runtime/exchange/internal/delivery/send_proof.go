@@ -24,6 +24,13 @@ func (s *portSend) recordArrival() {
 	if !s.journal.hasHistory() {
 		return
 	}
+	if s.last.Superseded {
+		s.journal.recordDecision(
+			Event{Kind: tracking.Dropped, Port: s.port, Text: "a newer message was already written as " + s.last.Replaced},
+			tracking.Decision{Ports: map[string]string{s.port: apitypes.OutcomeReplaced}, Finished: []string{s.port}},
+		)
+		return
+	}
 	proof := &apitypes.DeliveryReceipt{
 		Deployment: s.deployment, Address: s.last.Address, Answer: s.last.Answer,
 		Parts: checksums(s.output.asRecorded(s.m)), Evidence: apitypes.EvidenceAnswered,

@@ -141,6 +141,8 @@ type Reply struct {
 	Receipt  string
 	// Replaced is the name of an earlier message that this one overwrote, or "".
 	Replaced string
+	// Superseded means that the message was dropped instead, because Replaced has a newer one.
+	Superseded bool
 	// Written is the name that the message has at the destination, or "".
 	Written string
 	// Address is where the message went, and Answer is what the destination answered. Both may be "".
@@ -184,7 +186,7 @@ func (r *Request) toAdapter(call uint64) *adapterpb.ToAdapter {
 func replyOf(m *adapterpb.FromAdapter) (Reply, error) {
 	if r := m.GetResolved(); r != nil {
 		return Reply{
-			Arrival: r.GetArrival(), Inferred: r.GetInferred(), Replaced: r.GetReplaced(),
+			Arrival: r.GetArrival(), Inferred: r.GetInferred(), Replaced: r.GetReplaced(), Superseded: r.GetSuperseded(),
 			Written: r.GetWritten(), Address: r.GetAddress(), Answer: r.GetAnswer(),
 		}, ErrorOf(r.GetError())
 	}
@@ -194,7 +196,7 @@ func replyOf(m *adapterpb.FromAdapter) (Reply, error) {
 	s := m.GetSent()
 	return Reply{
 		Receipt: s.GetReceipt(), Replaced: s.GetReplaced(), Dropped: s.GetDropped(), Response: s.GetResponse(),
-		Written: s.GetWritten(), Address: s.GetAddress(), Answer: s.GetAnswer(),
+		Written: s.GetWritten(), Address: s.GetAddress(), Answer: s.GetAnswer(), Superseded: s.GetSuperseded(),
 	}, ErrorOf(s.GetError())
 }
 

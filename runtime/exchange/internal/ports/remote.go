@@ -60,7 +60,7 @@ func CallRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenur
 	}
 	return Reply{
 		Arrival: reply.GetArrival(), Inferred: reply.GetInferred(), Receipt: reply.GetReceipt(), Replaced: reply.GetReplaced(),
-		Written: reply.GetWritten(), Address: reply.GetAddress(), Answer: reply.GetAnswer(),
+		Written: reply.GetWritten(), Address: reply.GetAddress(), Answer: reply.GetAnswer(), Superseded: reply.GetSuperseded(),
 		Destination: reply.GetDestination(), Dropped: reply.GetDropped(), Response: fetchResponse(ctx, client, reply.GetResponse(), r.ResponseRoom),
 	}, ErrorOf(reply.GetError())
 }
@@ -300,7 +300,7 @@ func (in *incoming) receiveNext(stream peerpb.Peer_DeliverServer, g *growing.Con
 func reply(r Reply, err error) *peerpb.DeliverReply {
 	return &peerpb.DeliverReply{
 		Arrival: r.Arrival, Inferred: r.Inferred, Receipt: r.Receipt, Replaced: r.Replaced, Destination: r.Destination, Dropped: r.Dropped, Response: r.Response,
-		Written: r.Written, Address: r.Address, Answer: r.Answer,
+		Written: r.Written, Address: r.Address, Answer: r.Answer, Superseded: r.Superseded,
 		Error: ToWire(err), Interrupted: errors.Is(err, ErrInterrupted), Withdrawn: errors.Is(err, ErrWithdrawn),
 	}
 }
