@@ -47,7 +47,7 @@ func (s *skimmer) skimFacts(facts string) Facts {
 	for part := range strings.SplitSeq(between(facts, `"parts":[{`, "}]"), "},{") {
 		s.parts = append(s.parts, apitypes.Checksum{SHA256: between(part, `"sha256":"`, `"`)})
 	}
-	s.receipt = apitypes.DeliveryReceipt{Answer: between(facts, `"answer":"`, `"`), Parts: s.parts}
+	s.receipt = apitypes.DeliveryReceipt{Address: between(facts, `"address":"`, `"`), Answer: between(facts, `"answer":"`, `"`), Parts: s.parts}
 	return Facts{Receipt: &s.receipt}
 }
 

@@ -75,6 +75,7 @@ func (e *Entry) addFields(fields *searchable.Fields) {
 	}
 	if e.Receipt != nil {
 		fields.Delivery("", e.Receipt.Answer)
+		fields.Address(e.Receipt.Address)
 	}
 	for _, part := range e.checksums() {
 		fields.Checksum(part.SHA256)

@@ -78,6 +78,7 @@ func (m *Message) fields() (fields searchable.Fields) {
 	for _, port := range m.Ports {
 		for _, r := range port.Receipts {
 			fields.Delivery(r.Name, r.Answer)
+			fields.Address(r.Address)
 		}
 	}
 	for _, sum := range m.checksums() {

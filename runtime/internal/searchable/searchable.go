@@ -7,6 +7,7 @@ package searchable
 
 import (
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -26,16 +27,23 @@ func (f *Fields) add(name, value string, kind search.Kind) {
 // Identity adds the message's ID, name and key. A message without a name is displayed by its key.
 func (f *Fields) Identity(id, name, key string) {
 	path, hasVersion := cutVersion(key)
-	if name == "" || name == key {
-		name = path
+	switch {
+	case name == "" || name == key:
+		f.add("name", path, search.Text)
+	case strings.Count(name, "-") > 1 && ownID.MatchString(name):
+		f.add("name", name, search.Text)
+	default: // a UUID in it is the sender's, and may be all that people know
+		f.add("name", name, search.Verbatim)
 	}
-	f.add("name", name, search.Text)
 	f.add("id", id, search.Text)
 	f.add("key", key, search.Whole)
 	if hasVersion {
 		f.add("key", path, search.Text)
 	}
 }
+
+// ownID matches the middle of a message's or a batch's ID.
+var ownID = regexp.MustCompile(`-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-|-\d{6}-[a-z0-9]{12}`)
 
 // cutVersion returns the path or stream in a key such as PATH|SIZE|TIME, PATH:SIZE:NANOSECONDS or
 // STREAM:SEQUENCE:NANOSECONDS. It returns any other key unchanged.
@@ -65,6 +73,16 @@ func (f *Fields) Delivery(written, answer string) {
 	f.add("written", written, search.Text)
 	f.add("answer", answer, search.Text)
 }
+
+// Address adds where a message was sent, without the port number.
+func (f *Fields) Address(address string) {
+	if strings.Contains(address, ":") {
+		address = portNumber.ReplaceAllString(address, "")
+	}
+	f.add("address", address, search.Text)
+}
+
+var portNumber = regexp.MustCompile(`:\d+\b`)
 
 // Checksum adds the SHA-256 of content that was received or sent.
 func (f *Fields) Checksum(sha256 string) { f.add("sha256", sha256, search.Whole) }
