@@ -42,6 +42,8 @@ type contentTransfer struct {
 	// Outcome is that of the message if it was received, and that at the port if it was sent.
 	Outcome  string `json:"outcome,omitempty"`
 	Evidence string `json:"evidence,omitempty"`
+
+	waiting string // shown in place of the state
 }
 
 func newMessageFindCommand(c *cli) *cobra.Command {
@@ -121,6 +123,9 @@ func transfersOf(messages []api.Message, f *api.MessageFilter) []contentTransfer
 	transfers := []contentTransfer{}
 	add := func(m *api.Message, parts []apitypes.Checksum, t contentTransfer) {
 		t.Message, t.Location, t.State = m.ID, m.Location, m.State
+		if m.Outcome == "" && isInBatch(m) {
+			t.waiting = "in batch"
+		}
 		if t.Part = slices.IndexFunc(parts, func(p apitypes.Checksum) bool { return p.SHA256 == f.SHA256 }); t.Part >= 0 {
 			transfers = append(transfers, t)
 		}
@@ -131,13 +136,18 @@ func transfersOf(messages []api.Message, f *api.MessageFilter) []contentTransfer
 			add(m, m.Parts, contentTransfer{Direction: "received", At: *cmp.Or(m.Received, &m.Since), Name: m.Name, Outcome: m.Outcome})
 		}
 		for _, p := range m.Ports {
-			if f.Port != "" && f.Port != p.Port {
+			if f.Port != "" && !p.HasName(f.Port) {
 				continue
 			}
 			for _, r := range p.Receipts {
-				add(m, r.Parts, contentTransfer{
-					Direction: "sent", At: r.At, Port: p.Port, Address: r.Address, Name: r.Name, Outcome: p.Outcome, Evidence: r.Evidence,
-				})
+				t := contentTransfer{Direction: "sent", At: r.At, Port: p.Port, Address: r.Address, Name: r.Name, Outcome: p.Outcome, Evidence: r.Evidence}
+				if r.Evidence == apitypes.EvidenceBatched {
+					if p.Outcome != apitypes.OutcomeDelivered && p.Outcome != apitypes.OutcomePartlyDelivered {
+						continue // the batch is not known to have left
+					}
+					t.Direction = "batched"
+				}
+				add(m, r.Parts, t)
 			}
 		}
 	}
@@ -152,7 +162,7 @@ func renderFoundContent(p *page, found *foundContent) {
 	}
 	var rows [][]cell
 	for _, t := range found.Transfers {
-		name, outcome := t.Name, cmp.Or(t.Outcome, t.State)
+		name, outcome := t.Name, cmp.Or(t.Outcome, t.waiting, t.State)
 		if t.Part > 0 {
 			name = strings.TrimSpace(fmt.Sprintf("%s (attachment %d)", name, t.Part))
 		}

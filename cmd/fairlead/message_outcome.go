@@ -12,8 +12,11 @@ import (
 
 // hasEnded reports whether a message has an outcome, or will get that of its batch.
 func hasEnded(m api.Message) bool {
-	inBatch := slices.ContainsFunc(m.Ports, func(p apitypes.PortOutcome) bool { return p.Batch != "" })
-	return m.Outcome != "" || inBatch && len(m.Pending) == 0
+	return m.Outcome != "" || isInBatch(&m)
+}
+
+func isInBatch(m *api.Message) bool {
+	return len(m.Pending) == 0 && slices.ContainsFunc(m.Ports, func(p apitypes.PortOutcome) bool { return p.Batch != "" })
 }
 
 // outcomeCell returns a message's outcome, with those of its ports where they differ.
@@ -62,6 +65,9 @@ func receiptFacts(r *apitypes.DeliveryReceipt) []fact {
 		sent += fmt.Sprintf(", deployment %d", r.Deployment)
 	}
 	all := []fact{{"sent", sent}, {"address", r.Address}, {"written as", r.Name}}
+	if r.Evidence == apitypes.EvidenceBatched {
+		all = []fact{{"added", sent}}
+	}
 	if len(r.Parts) > 0 {
 		all = append(all, fact{"size", fmt.Sprintf("%d B", r.Body().Size)}, fact{"sha256", checksumsOf(r.Parts)})
 	}

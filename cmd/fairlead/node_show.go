@@ -68,7 +68,7 @@ func renderOnlyHistory(p *page, node string, origins []string) {
 		return
 	}
 	p.linef(warn, "Only %s has the oldest message history of %s.", node, strings.Join(origins, ", "))
-	p.linef(plain, "Before you replace %s, save the history with `fairlead message list --history --csv`.", node)
+	p.linef(plain, "Before you replace %s, save the history with `fairlead message export`.", node)
 }
 
 // renderReadiness lists the risks. Consecutive risks with the same cause share its explanation.

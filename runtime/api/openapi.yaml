@@ -4392,7 +4392,7 @@ components:
           description: '`response` describes the body of the response to a call.'
         evidence:
           type: string
-          description: '`evidence` is answered, probed or inferred.'
+          description: '`evidence` is answered, probed, inferred or batched.'
         repeat:
           type: boolean
           description: '`repeat` means that the destination may also have the message from an earlier attempt.'
@@ -5582,6 +5582,9 @@ components:
     PortOutcome:
       properties:
         port: {type: string}
+        renamed_to:
+          type: string
+          description: '`renamed_to` is the port''s current name, if it has changed. Filters accept both.'
         outcome:
           type: string
           description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`. It is omitted while the message waits for the port, or for its batch.'

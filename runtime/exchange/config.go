@@ -73,6 +73,8 @@ type Config struct {
 	NewID func() string
 	// Tell receives message history events. It must not block, and may be nil.
 	Tell func(Event)
+	// Untracked, if not nil, is called instead for each message that a location with Quiet receives.
+	Untracked func(location string)
 	// Arrived is called with an item's name and properties the first time a location picks it
 	// up. It must not block, and may be nil.
 	Arrived func(location, name string, properties map[string]string)

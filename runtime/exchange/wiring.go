@@ -115,7 +115,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 		Claims: delivery.Claims{Location: l.Claims, Files: func() *sources.ClaimFiles { return others.claimFiles(l.Claims) }},
 		Observers: delivery.Observers{
 			Location: l.Name, Record: l.record(), Quiet: l.Quiet, Log: log, Status: in, Traffic: cfg.Traffic, Tracer: cfg.Tracer,
-			NewID: cfg.NewID, AddHistory: cfg.Tell, Arrived: cfg.Arrived, Archive: cfg.Keep, HideCredentials: cfg.HideCredentials, Failpoint: cfg.Steps,
+			NewID: cfg.NewID, AddHistory: cfg.Tell, Untracked: cfg.Untracked, Arrived: cfg.Arrived, Archive: cfg.Keep, HideCredentials: cfg.HideCredentials, Failpoint: cfg.Steps,
 			ArchiveOutput: archiveOutput,
 			Loops:         l.Loops,
 		},

@@ -170,6 +170,34 @@ func (ports Ports) DestinationsWhere(match func(port string) bool) map[string]De
 	return all
 }
 
+// CurrentName returns the deployed port that continues a removed one, or "". A port continues another of
+// its application if its first or latest destination was the other's last, and no second port's is.
+func (ports Ports) CurrentName(name string) string {
+	for range len(ports.byName) { // each round reaches a later deployment
+		was := ports.byName[name]
+		if was == nil || was.Deployment == ports.deployment {
+			break
+		}
+		var next []string
+		last := ports.id(was.Latest)
+		for other, p := range ports.byName {
+			continues := p.First == last || ports.id(p.Latest) == last
+			if continues && p.Deployment > was.Deployment && appname.Of(other) == appname.Of(name) {
+				next = append(next, other)
+			}
+		}
+		deployed := slices.DeleteFunc(slices.Clone(next), func(other string) bool { return ports.byName[other].Deployment != ports.deployment })
+		switch {
+		case len(deployed) == 1:
+			return deployed[0]
+		case len(next) != 1:
+			return ""
+		}
+		name = next[0]
+	}
+	return ""
+}
+
 // namesOf returns, for each wanted destination, the sorted names of the ports whose first
 // destination it was, and of those whose latest it is.
 func (ports Ports) namesOf(wanted map[uint64]bool) (first, latest map[uint64][]string) {

@@ -27,6 +27,7 @@ func (m *Machine) setNode(o *pb.SetNode) error {
 		if err := m.removable(o.GetNode()); err != nil {
 			return err
 		}
+		m.recordRemoval(o)
 		m.forgetOldSessions(o.GetNode())
 		delete(m.s.GetVault().GetShares(), o.GetNode())
 		m.revoke(o.GetNode())
@@ -39,6 +40,28 @@ func (m *Machine) setNode(o *pb.SetNode) error {
 	}
 	m.event(&pb.Event{Kind: kind, Node: o.GetNode(), Text: "by an operator"})
 	return nil
+}
+
+// maxRemovals limits State.removals.
+const maxRemovals = 100
+
+// recordRemoval remembers that a node's message history has left the cluster, even if its name returns.
+func (m *Machine) recordRemoval(o *pb.SetNode) {
+	n := m.s.Nodes[o.GetNode()]
+	drained := n.GetOrder() == pb.SetNode_DRAIN
+	if n.GetRegistered() == 0 || n.GetOrder() == pb.SetNode_REMOVE || drained && o.GetNoHistory() {
+		return
+	}
+	for _, s := range m.s.Sessions {
+		if s.Node == o.GetNode() && s.Role == "witness" {
+			return
+		}
+	}
+	r := &pb.Removal{Node: o.GetNode(), AtMs: m.at, Drained: drained}
+	if expiries := n.GetExpiredAtMs(); len(expiries) > 0 {
+		r.ExpiredMs = expiries[len(expiries)-1]
+	}
+	m.s.Removals = append(m.s.Removals[max(len(m.s.Removals)-maxRemovals+1, 0):], r)
 }
 
 // revoke revokes the node's certificates if the cluster uses its built-in CA.

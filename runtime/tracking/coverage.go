@@ -2,6 +2,7 @@ package tracking
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +17,8 @@ type Coverage struct {
 	Removed time.Time `json:"removed,omitzero"`
 	// Gaps are the periods in which steps may have been lost, oldest first.
 	Gaps []Gap `json:"gaps,omitempty"`
+	// Untracked has the period in which each location received messages without recording them.
+	Untracked map[string]Gap `json:"untracked,omitempty"`
 }
 
 // Gap is a period in which steps may have been lost.
@@ -30,7 +33,8 @@ const (
 	coverageFile = "coverage.json"
 	maxGaps      = 16
 	// gapDistance is the time within which two losses count as one gap.
-	gapDistance = time.Minute
+	gapDistance    = time.Minute
+	untrackedAhead = 10 * time.Second
 )
 
 // storedCoverage is the content of coverageFile. The store's mutex guards it.
@@ -50,6 +54,7 @@ func (s *Store) Coverage() Coverage {
 	defer s.mu.Unlock()
 	c := s.coverage.Coverage
 	c.Gaps = slices.Clone(c.Gaps)
+	c.Untracked = maps.Clone(c.Untracked)
 	expired := s.cfg.Now().Add(-s.cfg.MaxAge)
 	if all := s.spanLocked(); all.n > 0 && all.oldest < expired.UnixNano() { // queries skip these steps
 		c.Removed = later(c.Removed, expired)
@@ -135,6 +140,43 @@ func (s *Store) noteLoss(since time.Time) {
 	defer s.mu.Unlock()
 	s.coverage.addGap(Gap{From: since, To: s.cfg.Now()})
 	s.saveCoverageLocked()
+}
+
+// NoteUntracked records that a location has received a message that gets no steps. Like [Store.Note], it
+// does not block.
+func (s *Store) NoteUntracked(location string) {
+	if _, known := s.untracked.LoadOrStore(location, s.cfg.Now()); !known {
+		notify(s.buf.first)
+	}
+}
+
+// saveUntracked extends the periods of the noted locations. Each reaches a little into the future, so that
+// the file is not rewritten for every message.
+func (s *Store) saveUntracked() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := &s.coverage
+	now, changed := s.cfg.Now(), false
+	for key, first := range s.untracked.Range {
+		s.untracked.Delete(key)
+		location := key.(string)
+		g, known := c.Untracked[location]
+		if known && g.To.After(now) {
+			continue
+		}
+		if !known {
+			g.From = first.(time.Time)
+		}
+		g.To = now.Add(untrackedAhead)
+		if c.Untracked == nil {
+			c.Untracked = map[string]Gap{}
+		}
+		c.Untracked[location], changed = g, true
+	}
+	if changed {
+		maps.DeleteFunc(c.Untracked, func(_ string, g Gap) bool { return now.Sub(g.To) > s.cfg.MaxAge && g.To.Before(c.Removed) })
+		s.saveCoverageLocked()
+	}
 }
 
 // noteClosed records that no buffered step was lost.

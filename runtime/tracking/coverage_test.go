@@ -96,6 +96,18 @@ func TestDroppedStepsLeaveAGap(t *testing.T) {
 	}
 }
 
+func TestUntrackedPeriodOutlastsARestart(t *testing.T) {
+	w := newWorld(t, nil)
+	w.NoteUntracked("quiet")
+	w.all()
+	w.clock.pass(time.Hour)
+	w.NoteUntracked("quiet")
+	w.reopen()
+	if g := w.Coverage().Untracked["quiet"]; !g.From.Equal(noon) || !g.To.After(noon.Add(time.Hour)) {
+		t.Errorf("got %+v, want the hour after %v", g, noon)
+	}
+}
+
 func TestFactsAreStoredBesideTheProperties(t *testing.T) {
 	w := newWorld(t, nil)
 	parts := []apitypes.Checksum{{Size: 3, SHA256: "abc"}}

@@ -34,6 +34,8 @@ type Decision struct {
 	Renamed  bool   `json:"renamed,omitempty"`
 	// Withdrawn lists the ports that the message was routed to in advance, before its routes changed.
 	Withdrawn []string `json:"withdrawn,omitempty"`
+	// Result is the ID of the message that the response of the step's port has become.
+	Result string `json:"result,omitempty"`
 	// Incomplete means that a part or a result of the message has not reached its ports, and never will.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Parts is the number of parts of a split message. Ports then accounts for the Counted parts that

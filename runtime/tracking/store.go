@@ -50,9 +50,10 @@ type Store struct {
 	closed   bool          // no new calls
 	idle     chan struct{} // closed when the store is closed and no calls are running
 
-	lost     atomic.Uint64
-	damaged  atomic.Uint64
-	warnings rateLimiter
+	untracked sync.Map // the time of each location's first NoteUntracked since the last flush
+	lost      atomic.Uint64
+	damaged   atomic.Uint64
+	warnings  rateLimiter
 }
 
 // maxQueries limits the number of concurrent queries, and thus their memory usage.

@@ -69,6 +69,7 @@ func (w *writer) flush() {
 		}
 		frames, steps = frames[n:], steps-written
 	}
+	w.saveUntracked()
 	w.clean()
 	if w.indexNext() {
 		notify(w.buf.full) // there may be more

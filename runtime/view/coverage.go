@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -62,6 +61,16 @@ func (v *View) Coverage(ctx context.Context, f api.MessageFilter) (*apitypes.Cov
 	return c, v.addChecksumGap(ctx, f, c)
 }
 
+// HadNoHistory reports whether every other node confirms that it has no steps from a node.
+func (v *View) HadNoHistory(ctx context.Context, node string) bool {
+	page, err := v.histories(ctx, &peerpb.HistoryRequest{Message: "none"})
+	unconfirmed := func(name string) bool { return name != node && page.nodes[name] == nil }
+	if err != nil || slices.ContainsFunc(v.historyFacts(&api.MessageFilter{}).members, unconfirmed) {
+		return false
+	}
+	return newestReplica(page.nodes, node).To.IsZero()
+}
+
 // coverageOf returns what an answer to a filter lacks. nodes has the nodes that have responded, with nil for
 // one that reports no coverage.
 func (v *View) coverageOf(f *api.MessageFilter, nodes map[string]*nodeCoverage) *apitypes.Coverage {
@@ -74,7 +83,8 @@ func (v *View) coverageOf(f *api.MessageFilter, nodes map[string]*nodeCoverage) 
 func coverageIn(asked period, nodes map[string]*nodeCoverage, facts historyFacts) *apitypes.Coverage {
 	c := &apitypes.Coverage{}
 	gap := func(format string, args ...any) { c.Gaps = append(c.Gaps, fmt.Sprintf(format, args...)) }
-	if start := startOf(nodes, facts); !start.IsZero() {
+	start := startOf(nodes, facts)
+	if !start.IsZero() {
 		c.Since = new(start.UTC())
 		if asked.From.Before(start) {
 			gap("the history begins at %s, so earlier messages are missing", formatTime(start))
@@ -109,11 +119,63 @@ func coverageIn(asked period, nodes map[string]*nodeCoverage, facts historyFacts
 		}
 		c.MissingNodes = append(c.MissingNodes, name)
 	}
-	if len(facts.untracked) > 0 {
-		gap("these locations have track: none, and keep no history: %s", strings.Join(facts.untracked, ", "))
+	for _, r := range facts.removals {
+		if lacks := removalGap(asked, r, nodes); lacks != "" && time.UnixMilli(r.GetAtMs()).After(start) {
+			gap("node %s was removed at %s, and %s", r.GetNode(), formatTime(time.UnixMilli(r.GetAtMs())), lacks)
+		}
+	}
+	if names := untrackedIn(asked, nodes, facts); len(names) > 0 {
+		gap("these locations received messages with track: none, and kept no history of them: %s", strings.Join(names, ", "))
+	}
+	for _, name := range facts.unknown {
+		gap("%s is not known; check its spelling", name)
 	}
 	c.Complete = len(c.Gaps) == 0
 	return c
+}
+
+// removalGap says what a period lacks of a removed node's history, or returns "".
+func removalGap(asked period, r *pb.Removal, nodes map[string]*nodeCoverage) string {
+	const longestLease = time.Minute
+	removed := time.UnixMilli(r.GetAtMs())
+	if !asked.From.Before(removed) {
+		return ""
+	}
+	var replicated time.Time // up to when; a replica continues with the node that takes the name
+	for _, n := range nodes {
+		if n == nil {
+			continue
+		}
+		if replica, has := n.Replicas[r.GetNode()]; has && replica.From.Before(removed) && replica.To.After(replicated) {
+			replicated = replica.To
+		}
+	}
+	if replicated.After(removed) {
+		replicated = time.UnixMilli(r.GetExpiredMs()).Add(-longestLease)
+	}
+	switch {
+	case replicated.IsZero():
+		return "no running node has its history"
+	case !r.GetDrained() && asked.overlaps(period{replicated, removed}):
+		return "the messages of its last second may be missing"
+	}
+	return ""
+}
+
+// untrackedIn returns the selected locations that have received messages in a period without tracking them.
+func untrackedIn(asked period, nodes map[string]*nodeCoverage, facts historyFacts) (names []string) {
+	for _, n := range nodes {
+		if n == nil {
+			continue
+		}
+		for name, g := range n.Own.Untracked {
+			if asked.overlaps(period{g.From, g.To}) && facts.selects(name) {
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
@@ -121,9 +183,12 @@ func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 // historyFacts is what the ledger says about the history that there should be.
 type historyFacts struct {
 	// members are the nodes that may have a history, in name order.
-	members []string
-	// untracked are the filter's locations that keep no history.
-	untracked []string
+	members  []string
+	removals []*pb.Removal
+	// selects reports whether the filter can select a location's messages.
+	selects func(location string) bool
+	// unknown describes the filter's names that the cluster has no record of.
+	unknown []string
 	// deployed is the time of the oldest known deployment. restored means that the cluster had a life before that.
 	deployed time.Time
 	restored bool
@@ -138,6 +203,7 @@ func (v *View) historyFacts(f *api.MessageFilter) (facts historyFacts) {
 	if f.Application != "" {
 		applications = strings.Split(f.Application, ",")
 	}
+	var d *config.Deployment
 	v.cfg.Deployed.View(func(s *pb.State) {
 		for name, node := range s.GetNodes() {
 			if node.GetRegistered() != 0 && node.GetOrder() != pb.SetNode_REMOVE && !witnesses[name] {
@@ -150,23 +216,41 @@ func (v *View) historyFacts(f *api.MessageFilter) (facts historyFacts) {
 		if all := s.GetDeployments(); len(all) > 0 {
 			facts.deployed = time.UnixMilli(all[0].GetAtMs())
 		}
-		d := v.cfg.Deployed.Of(s)
-		if d == nil {
-			return
+		facts.removals = slices.Clone(s.GetRemovals())
+		d = v.cfg.Deployed.Of(s)
+		// Another application's names count as unknown, so that the answer does not reveal them.
+		isKnown := func(name string, recorded bool) bool {
+			return name == "" || recorded && selectsLocation("", applications, name)
 		}
-		reach := sync.OnceValue(d.Reach)
-		for name, l := range d.ReceiveLocations {
-			if l.Track != config.TrackNone || !selectsLocation(f.Location, applications, name) {
-				continue
-			}
-			if f.Port == "" || slices.Contains(reach()(name), f.Port) {
-				facts.untracked = append(facts.untracked, name)
-			}
+		if !isKnown(f.Port, s.GetPorts()[f.Port] != nil) {
+			facts.unknown = append(facts.unknown, fmt.Sprintf("port %q", f.Port))
+		}
+		if !isKnown(f.Location, hasLocation(s, f.Location)) {
+			facts.unknown = append(facts.unknown, fmt.Sprintf("location %q", f.Location))
 		}
 	})
+	renames := v.renames()
+	facts.selects = func(name string) bool {
+		name = renames.Follow(name, time.Now())
+		if d != nil && f.Port != "" {
+			if _, deployed := d.ReceiveLocations[name]; deployed && !slices.Contains(d.Reach()(name), f.Port) {
+				return false
+			}
+		}
+		return selectsLocation(renames.Follow(f.Location, time.Now()), applications, name)
+	}
 	slices.Sort(facts.members)
-	slices.Sort(facts.untracked)
 	return facts
+}
+
+// hasLocation reports whether any recorded source was read under a location's name.
+func hasLocation(s *pb.State, name string) bool {
+	for _, r := range s.GetRecords() {
+		if r.GetLocation() == name || slices.Contains(r.GetNames(), name) {
+			return true
+		}
+	}
+	return false
 }
 
 // startOf returns the time from which every responding node has its history, or zero if they have all of it.

@@ -7,10 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
@@ -24,7 +23,16 @@ func (v *View) ExportDeliveries(ctx context.Context, f apitypes.DeliveryFilter, 
 	filter := f.Messages()
 	request := requestOf(&filter)
 	request.Limit = exportPage
-	ports := v.namesOfPort(f.Port)
+	if v.items().hasBatches() {
+		request.Location = "" // another location delivers its messages' batches
+	}
+	selects := v.deliverySelector(f)
+	emitSelected := func(d *apitypes.Delivery) error {
+		if !selects(d) {
+			return nil
+		}
+		return emit(d)
+	}
 	whole := period{From: time.Unix(0, request.GetSinceNs()), To: time.Now()}
 	if !f.Until.IsZero() && f.Until.Before(whole.To) {
 		whole.To = f.Until
@@ -42,11 +50,12 @@ func (v *View) ExportDeliveries(ctx context.Context, f apitypes.DeliveryFilter, 
 			continue
 		}
 		v.completePartial(ctx, page.Records)
-		for _, d := range v.deliveriesIn(ctx, window, &filter, page.Records) {
-			if f.Port != "" && !slices.Contains(ports, d.Port.Port) {
-				continue
+		for _, d := range v.deliveriesIn(ctx, window, page.Records) {
+			err := emitSelected(&d.Delivery)
+			if err == nil && d.carriesBatch {
+				err = v.eachMember(ctx, f, &d.Delivery, emitSelected)
 			}
-			if err := emit(&d); err != nil {
+			if err != nil {
 				return err
 			}
 		}
@@ -55,13 +64,53 @@ func (v *View) ExportDeliveries(ctx context.Context, f apitypes.DeliveryFilter, 
 	return ctx.Err()
 }
 
-// namesOfPort returns a port's name, and those of the removed ports of its application that had its destination.
-func (v *View) namesOfPort(port string) (names []string) {
-	v.cfg.Ledger.View(func(s *pb.State) {
-		names = ledger.PortsOf(s).DestinationsWhere(func(name string) bool { return name == port })[port].Renamed
+func (x *items) hasBatches() (found bool) {
+	x.v.cfg.Ledger.View(func(s *pb.State) {
+		for _, r := range s.GetRecords() {
+			found = found || strings.HasSuffix(r.GetLocation(), batchconfig.LocationSuffix)
+		}
 	})
-	names = slices.DeleteFunc(names, func(name string) bool { return appname.Of(name) != appname.Of(port) })
-	return append(names, port)
+	return found
+}
+
+// deliverySelector returns the part of a filter that does not concern time.
+func (v *View) deliverySelector(f apitypes.DeliveryFilter) func(*apitypes.Delivery) bool {
+	var applications []string
+	if f.Application != "" {
+		applications = strings.Split(f.Application, ",")
+	}
+	location := v.renames().Follow(f.Location, time.Now())
+	return func(d *apitypes.Delivery) bool {
+		atPort := f.Port == "" || d.Port.HasName(f.Port)
+		return atPort && d.Message.Location != "" && selectsLocation(location, applications, d.Message.Location)
+	}
+}
+
+// eachMember emits a delivery for each member of a batch. It has the batch's time, destination and answer,
+// and the member's own checksum.
+func (v *View) eachMember(ctx context.Context, f apitypes.DeliveryFilter, batch *apitypes.Delivery, emit func(*apitypes.Delivery) error) error {
+	carrier := batch.Message
+	port := strings.TrimSuffix(carrier.Location, batchconfig.LocationSuffix)
+	if f.Port != "" && f.Port != port && v.items().currentName(f.Port) != port {
+		return nil
+	}
+	members := api.MessageFilter{Text: carrier.Batch, Application: f.Application, Location: f.Location, Until: batch.At.Add(time.Minute)}
+	return v.ExportMessages(ctx, members, func(m *api.Message) error {
+		for _, p := range m.Ports {
+			if p.BatchMessage != carrier.ID || len(p.Receipts) == 0 {
+				continue
+			}
+			d := &apitypes.Delivery{At: batch.At, Message: m, Port: p}
+			if batch.Receipt != nil {
+				d.Receipt = new(*batch.Receipt)
+				d.Receipt.Parts = p.Receipts[0].Parts
+			}
+			if err := emit(d); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // narrowed returns the later part of a window that has too many records. some are the latest of them.
@@ -94,49 +143,47 @@ func nextWindow(window period, records int, earliest time.Time) period {
 	return period{From: window.From.Add(-time.Duration(length)), To: window.From}
 }
 
+// exportRow is a delivery. One row of a batch's message stands for its members too.
+type exportRow struct {
+	apitypes.Delivery
+	carriesBatch bool
+}
+
 // deliveriesIn returns the deliveries of the records within a window, latest first.
-func (v *View) deliveriesIn(ctx context.Context, window period, f *api.MessageFilter, records []tracking.Record) (all []apitypes.Delivery) {
-	var applications []string
-	if f.Application != "" {
-		applications = strings.Split(f.Application, ",")
-	}
-	renames := v.renames()
-	location := f.Location
-	if isFormerName(location, renames) {
-		location = "" // the nodes have matched it
-	}
-	messages := v.items().messagesOf(ctx, f, records)
+func (v *View) deliveriesIn(ctx context.Context, window period, records []tracking.Record) (all []exportRow) {
+	messages := v.items().messagesOf(ctx, &api.MessageFilter{}, records)
 	for i := range messages {
 		m := &messages[i]
-		if m.Location == "" || !selectsLocation(location, applications, m.Location) {
-			continue
-		}
 		summarize(m)
-		for _, d := range deliveriesOf(m, lastChange(&records[i])) {
+		deliveries := deliveriesOf(m, lastChange(&records[i]))
+		carrier := max(slices.IndexFunc(deliveries, func(d apitypes.Delivery) bool { return d.Receipt != nil }), 0)
+		for n, d := range deliveries {
 			if !d.At.Before(window.From) && d.At.Before(window.To) {
-				all = append(all, d)
+				all = append(all, exportRow{d, m.Batch != "" && n == carrier})
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b apitypes.Delivery) int { return b.At.Compare(a.At) })
+	slices.SortStableFunc(all, func(a, b exportRow) int { return b.At.Compare(a.At) })
 	return all
 }
 
-// deliveriesOf returns a delivery for each receipt of a message, and one at the given time for each port
-// that has none. The parts of a split message have their own, so it appears only if they fall short.
+// deliveriesOf returns a delivery for each receipt of a message. Once the message has ended, each port without
+// one gets a delivery at the given time. A member of a batch is delivered with that, and the parts of a split
+// message have their own deliveries, so it appears only where they fall short.
 func deliveriesOf(m *api.Message, last time.Time) (all []apitypes.Delivery) {
-	if m.Split && m.Outcome == apitypes.OutcomeDelivered {
-		return nil
-	}
 	for _, p := range m.Ports {
-		for i := range p.Receipts {
-			all = append(all, apitypes.Delivery{At: p.Receipts[i].At, Message: m, Port: p, Receipt: &p.Receipts[i]})
-		}
-		if len(p.Receipts) == 0 && (!m.Split || p.Outcome != apitypes.OutcomeDelivered) {
+		switch {
+		case p.Batch != "":
+		case len(p.Receipts) > 0:
+			for i := range p.Receipts {
+				all = append(all, apitypes.Delivery{At: p.Receipts[i].At, Message: m, Port: p, Receipt: &p.Receipts[i]})
+			}
+		case hasEnded(m) && (!m.Split || p.Outcome != apitypes.OutcomeDelivered):
 			all = append(all, apitypes.Delivery{At: last, Message: m, Port: p})
 		}
 	}
-	if len(all) == 0 {
+	fellShort := m.Split && len(all) == 0 && m.Outcome != apitypes.OutcomeDelivered
+	if m.Outcome != "" && (len(m.Ports) == 0 || fellShort) {
 		all = append(all, apitypes.Delivery{At: last, Message: m, Port: apitypes.PortOutcome{Outcome: m.Outcome}})
 	}
 	return all

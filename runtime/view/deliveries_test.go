@@ -117,6 +117,7 @@ func TestMemberHasTheOutcomeOfItsBatch(t *testing.T) {
 			t.Errorf("got the outcome %q with %+v, want %q with %s", m.Outcome, m.Ports, outcome, ports)
 		}
 	}
+	note(tracking.Entry{Message: "member", Location: "in", Kind: tracking.Received})
 	note(tracking.Entry{Message: "member", Location: "in", Kind: tracking.Routed, Port: "bank"})
 	note(tracking.Entry{Message: "member", Location: "in", Kind: tracking.Sent, Port: "bank", Text: tracking.WrittenPrefix + "batch " + batch})
 	note(tracking.Entry{Message: "member", Location: "in", Kind: tracking.Settled})
@@ -128,6 +129,42 @@ func TestMemberHasTheOutcomeOfItsBatch(t *testing.T) {
 	if m, err := v.Message(t.Context(), "carrier"); err != nil || m.Batch != batch {
 		t.Errorf("the batch's message is %+v, %v", m, err)
 	}
+
+	sent := time.Now()
+	receipt := tracking.Facts{Receipt: &apitypes.DeliveryReceipt{Answer: "201 Created"}}
+	note(tracking.Entry{At: sent, Message: "carrier", Location: "bank-batches", Key: batch, Kind: tracking.Sent, Port: "bank-send", Facts: receipt})
+	for want, f := range map[int]apitypes.DeliveryFilter{0: {Port: "bank", Until: sent}, 1: {Port: "bank", Since: sent}} {
+		rows := 0
+		check(t, v.ExportDeliveries(t.Context(), f, func(d *apitypes.Delivery) error {
+			if rows++; d.Message.ID != "member" || !d.At.Equal(sent) || d.Receipt.Answer != "201 Created" {
+				t.Errorf("got %+v, want the member with its batch's time and answer", d)
+			}
+			return nil
+		}))
+		if rows != want {
+			t.Errorf("%+v: got %d rows, want %d", f, rows, want)
+		}
+	}
+}
+
+func TestCallerIsDeliveredOnlyWithItsResult(t *testing.T) {
+	v := viewOfHistory(t, openHistory(t))
+	noteDelivery(v.cfg.History, "caller", time.Now().Add(-time.Hour), 0)
+	note := func(id, kind string, d tracking.Decision) {
+		v.cfg.History.Note(tracking.Entry{Message: id, Location: "in", Kind: kind, Facts: tracking.Facts{Decision: &d}})
+	}
+	want := func(outcome string) {
+		t.Helper()
+		if m, err := v.Message(t.Context(), "caller"); err != nil || m.Outcome != outcome {
+			t.Errorf("got %+v, %v, want the outcome %s", m, err, outcome)
+		}
+	}
+	note("caller", tracking.Responded, tracking.Decision{Result: "result"})
+	want("unknown")
+	note("result", tracking.Settled, tracking.Decision{End: "delivered", Ports: map[string]string{"erp": "delivered"}})
+	want("delivered")
+	note("result", tracking.Settled, tracking.Decision{End: "delivered", Ports: map[string]string{"crm": "replaced"}})
+	want("partly delivered")
 }
 
 func TestSplitItemHasTheOutcomeOfItsPartsBatches(t *testing.T) {

@@ -24,6 +24,7 @@ type items struct {
 	v          *View
 	records    map[string]*recordFacts
 	notices    map[string][]*pb.RecordedNotice // by message ID
+	portNames  map[string]string               // the results of currentName
 	deployment *config.Deployment              // may be nil
 }
 
@@ -39,7 +40,7 @@ type recordFacts struct {
 }
 
 func (v *View) items() *items {
-	x := &items{v: v, records: map[string]*recordFacts{}, notices: v.noticesByMessage()}
+	x := &items{v: v, records: map[string]*recordFacts{}, notices: v.noticesByMessage(), portNames: map[string]string{}}
 	v.cfg.Deployed.View(func(s *pb.State) { x.deployment = v.cfg.Deployed.Of(s) })
 	return x
 }

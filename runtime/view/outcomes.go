@@ -10,10 +10,12 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
@@ -34,6 +36,9 @@ func (x *items) addOutcomes(ctx context.Context, messages []api.Message, records
 		known[i].Await(m.Pending)
 		m.Ports = known[i].Ports(hasEnded(m))
 		m.Split = known[i].IsSplit()
+		for j := range m.Ports {
+			m.Ports[j].RenamedTo = x.currentName(m.Ports[j].Port)
+		}
 	}
 	x.followBatches(ctx, messages, known, records)
 	for i := range messages {
@@ -41,6 +46,71 @@ func (x *items) addOutcomes(ctx context.Context, messages []api.Message, records
 			m.Outcome = known[i].Summary(m.Ports)
 		}
 	}
+	x.followResults(ctx, messages, records)
+}
+
+// currentName returns the name that a removed port has now, or "".
+func (x *items) currentName(port string) string {
+	if _, deployed := x.port(port); deployed {
+		return ""
+	}
+	name, known := x.portNames[port]
+	if !known {
+		x.v.cfg.Ledger.View(func(s *pb.State) { name = ledger.PortsOf(s).CurrentName(port) })
+		x.portNames[port] = name
+	}
+	return name
+}
+
+// followResults lets a delivered message keep that outcome only if the results of its calls have it too.
+// A result that a step has dropped was not meant for any port.
+func (x *items) followResults(ctx context.Context, messages []api.Message, records []tracking.Record) {
+	var results []tracking.Record
+	callers := map[string]*api.Message{} // by the result's ID
+	for i := range messages {
+		for _, step := range records[i].Steps {
+			if step.Kind != tracking.Responded || messages[i].Outcome != apitypes.OutcomeDelivered {
+				continue
+			}
+			if id := responseOf(&step); callers[id] == nil {
+				callers[id] = &messages[i]
+				results = append(results, tracking.Record{Message: id})
+			}
+		}
+	}
+	if len(results) == 0 {
+		return
+	}
+	x.v.completePartial(ctx, results)
+	results = slices.DeleteFunc(results, func(r tracking.Record) bool { return len(r.Steps) == 0 })
+	outcomes := map[string]string{}
+	for _, result := range x.messagesOf(ctx, &api.MessageFilter{}, results) {
+		outcomes[result.ID] = result.Outcome
+	}
+	// A later entry says more about the caller, and replaces an earlier one.
+	ranks := []string{apitypes.OutcomeDelivered, apitypes.OutcomeUnknown, apitypes.OutcomePartlyDelivered, ""}
+	for id, caller := range callers {
+		result, found := outcomes[id]
+		switch {
+		case !found:
+			result = apitypes.OutcomeUnknown
+		case result == apitypes.OutcomeFilteredOut:
+			continue
+		case !slices.Contains(ranks, result):
+			result = apitypes.OutcomePartlyDelivered
+		}
+		if slices.Index(ranks, result) > slices.Index(ranks, caller.Outcome) {
+			caller.Outcome = result
+		}
+	}
+}
+
+// responseOf returns the ID of the message that a responded step has started.
+func responseOf(step *tracking.Entry) string {
+	if step.Decision != nil {
+		return step.Decision.Result
+	}
+	return pipeline.ResponseID(step.Message, step.Port)
 }
 
 // addLedgerOutcomes is addOutcomes for those of the messages that were built from the ledger alone.

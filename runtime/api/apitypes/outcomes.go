@@ -32,6 +32,8 @@ var Outcomes = []string{
 // PortOutcome is what became of a message at one send port.
 type PortOutcome struct {
 	Port string `json:"port"`
+	// RenamedTo is the port's current name, if it has changed. Filters accept both.
+	RenamedTo string `json:"renamed_to,omitempty"`
 	// Outcome is one of Outcomes. It is omitted while the message waits for the port, or for its batch.
 	Outcome string `json:"outcome,omitempty"`
 	// Detail explains the outcome, for display.
@@ -43,6 +45,11 @@ type PortOutcome struct {
 	BatchMessage string `json:"batch_message,omitempty"`
 	// Receipts has one entry for each time that the port was sent the message, oldest first.
 	Receipts []DeliveryReceipt `json:"receipts,omitempty"`
+}
+
+// HasName reports whether the port has or had a name.
+func (p *PortOutcome) HasName(name string) bool {
+	return name != "" && (p.Port == name || p.RenamedTo == name)
 }
 
 // Status returns the outcome, or what the message is waiting for at this port.
@@ -68,7 +75,7 @@ func (m *Message) OutcomeAt(port string) string {
 		return m.Outcome
 	}
 	for i := range m.Ports {
-		if m.Ports[i].Port == port {
+		if m.Ports[i].HasName(port) {
 			return m.Ports[i].Outcome
 		}
 	}
@@ -84,6 +91,8 @@ const (
 	// EvidenceInferred means that the message was not seen at the destination, but a marker shows that a
 	// consumer has taken it.
 	EvidenceInferred = "inferred"
+	// EvidenceBatched means that the message was only added to a batch, which has a receipt of its own.
+	EvidenceBatched = "batched"
 )
 
 // DeliveryReceipt records one delivery to a send port. A receipt from version 0.6.0 or earlier has only the
@@ -105,7 +114,7 @@ type DeliveryReceipt struct {
 	Parts []Checksum `json:"parts,omitempty"`
 	// Response describes the body of the response to a call.
 	Response *Checksum `json:"response,omitempty"`
-	// Evidence is answered, probed or inferred.
+	// Evidence is answered, probed, inferred or batched.
 	Evidence string `json:"evidence,omitempty"`
 	// Repeat means that the destination may also have the message from an earlier attempt.
 	Repeat bool `json:"repeat,omitempty"`

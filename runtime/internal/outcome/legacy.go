@@ -32,6 +32,10 @@ func (m *Message) implied(step *tracking.Entry) *tracking.Decision {
 		if step.Port != "" { // a receipt follows if only a property was dropped
 			setPort(d, step.Port, filtered)
 		}
+	case tracking.Failed, tracking.Asked:
+		if step.Port != "" && !strings.HasPrefix(step.Text, "step ") {
+			m.port(step.Port).tried = true
+		}
 	case tracking.Split:
 		d.Parts = 1 // nothing accounts for them
 	case apitypes.StepReplaced:
@@ -43,18 +47,14 @@ func (m *Message) implied(step *tracking.Entry) *tracking.Decision {
 		}
 		d.End = discarded
 		for name, p := range m.ports {
-			if p.Outcome == "" {
+			if p.Outcome == "" && !p.tried {
 				setPort(d, name, discarded)
 			}
 		}
 	case tracking.Settled:
-		switch {
-		case strings.HasPrefix(step.Text, "not sent:"), strings.HasPrefix(step.Text, "the item changed before"):
+		d.End = delivered
+		if strings.HasPrefix(step.Text, "not sent:") || strings.HasPrefix(step.Text, "the item changed before") {
 			d.End = replaced
-		case len(m.ports)+m.parts == 0 && m.kinds[tracking.Dropped] && !m.kinds[tracking.Suspended]:
-			d.End = filtered
-		default:
-			d.End = delivered
 		}
 	}
 	return d

@@ -47,6 +47,8 @@ type port struct {
 	// replaces is the port whose place this one took.
 	replaces          string
 	failedTo, awaited bool
+	// tried means that an attempt has failed, in a history that does not say whether it may have arrived.
+	tried bool
 	// final means that the port itself has finished the message with this outcome.
 	final bool
 	// suspended means that the message was suspended after it was routed here.
@@ -180,6 +182,7 @@ func (p *port) addReceipt(step *tracking.Entry) {
 	}
 	if batch := batchconfig.Joined(r.Name); batch != "" {
 		p.batches = []string{batch}
+		r.Evidence = apitypes.EvidenceBatched
 	}
 	if n := len(p.Receipts); n > 0 && step.Confirms {
 		if r.Body().SHA256 == "" || r.Body() == p.Receipts[n-1].Body() {
@@ -316,6 +319,9 @@ func (m *Message) Summary(ports []apitypes.PortOutcome) string {
 		return filtered
 	case m.kinds[tracking.Replied]: // a response that only goes to the sender of a request
 		return delivered
+	case m.kinds[tracking.Dropped] && m.end == delivered && len(ports) == 0 && !m.kinds[tracking.Suspended]:
+		// That sender has left, or an earlier version has recorded a filter.
+		return filtered
 	}
 	return unknown
 }

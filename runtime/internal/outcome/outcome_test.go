@@ -21,6 +21,8 @@ func TestHistoriesOfEarlierReleases(t *testing.T) {
 		"received, routed|a, dropped|a|x-key: unsupported, sent|a":                          "delivered; a: delivered",
 		"received, routed|a, routed|b, sent|a, settled":                                     "unknown; a: delivered, b: unknown",
 		"received, routed|a, suspended, discarded, settled":                                 "discarded; a: discarded",
+		"received, routed|a, failed|a|step 1 (validate): no, suspended, discarded":          "discarded; a: discarded",
+		"received, routed|a, failed|a|connection closed, suspended, discarded":              "unknown; a: unknown",
 		"received, routed|a, suspended, settled":                                            "unknown; a: unknown",
 		"received, routed|a, routed|b, sent|a, suspended, discarded, settled":               "partly delivered; a: delivered, b: discarded",
 		"received, routed|a, suspended, discarded, replaced":                                "replaced; a: replaced",

@@ -190,7 +190,7 @@ func (x Progress_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Progress_State.Descriptor instead.
 func (Progress_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49, 0}
 }
 
 type OrderItems_Order int32
@@ -239,7 +239,7 @@ func (x OrderItems_Order) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OrderItems_Order.Descriptor instead.
 func (OrderItems_Order) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63, 0}
 }
 
 type Fate_State int32
@@ -297,7 +297,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111, 0}
 }
 
 type FateDetails_Gap int32
@@ -348,7 +348,7 @@ func (x FateDetails_Gap) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FateDetails_Gap.Descriptor instead.
 func (FateDetails_Gap) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112, 0}
 }
 
 type EditCounter_Action int32
@@ -397,7 +397,7 @@ func (x EditCounter_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EditCounter_Action.Descriptor instead.
 func (EditCounter_Action) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{123, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{124, 0}
 }
 
 type Command struct {
@@ -1826,9 +1826,11 @@ func (x *Release) GetFailedUntilMs() int64 {
 
 // SetNode is an operator's command for a node.
 type SetNode struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Order         SetNode_Order          `protobuf:"varint,2,opt,name=order,proto3,enum=fairlead.ledger.v1.SetNode_Order" json:"order,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Order SetNode_Order          `protobuf:"varint,2,opt,name=order,proto3,enum=fairlead.ledger.v1.SetNode_Order" json:"order,omitempty"`
+	// With REMOVE: no node has a replica of its message history with any steps. Older versions ignore it.
+	NoHistory     bool `protobuf:"varint,3,opt,name=no_history,json=noHistory,proto3" json:"no_history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1877,6 +1879,84 @@ func (x *SetNode) GetOrder() SetNode_Order {
 	return SetNode_RESUME
 }
 
+func (x *SetNode) GetNoHistory() bool {
+	if x != nil {
+		return x.NoHistory
+	}
+	return false
+}
+
+// Removal is a removed node that may have had a message history.
+type Removal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	AtMs  int64                  `protobuf:"varint,2,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	// It was drained, so its history's replica had caught up.
+	Drained bool `protobuf:"varint,3,opt,name=drained,proto3" json:"drained,omitempty"`
+	// When its last lease expired, or 0.
+	ExpiredMs     int64 `protobuf:"varint,4,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Removal) Reset() {
+	*x = Removal{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Removal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Removal) ProtoMessage() {}
+
+func (x *Removal) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Removal.ProtoReflect.Descriptor instead.
+func (*Removal) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *Removal) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *Removal) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *Removal) GetDrained() bool {
+	if x != nil {
+		return x.Drained
+	}
+	return false
+}
+
+func (x *Removal) GetExpiredMs() int64 {
+	if x != nil {
+		return x.ExpiredMs
+	}
+	return 0
+}
+
 // SetHost is an operator's command for a host.
 type SetHost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1888,7 +1968,7 @@ type SetHost struct {
 
 func (x *SetHost) Reset() {
 	*x = SetHost{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[12]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1900,7 +1980,7 @@ func (x *SetHost) String() string {
 func (*SetHost) ProtoMessage() {}
 
 func (x *SetHost) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[12]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1913,7 +1993,7 @@ func (x *SetHost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHost.ProtoReflect.Descriptor instead.
 func (*SetHost) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{12}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetHost) GetHost() string {
@@ -1942,7 +2022,7 @@ type SetGroup struct {
 
 func (x *SetGroup) Reset() {
 	*x = SetGroup{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[13]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2034,7 @@ func (x *SetGroup) String() string {
 func (*SetGroup) ProtoMessage() {}
 
 func (x *SetGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[13]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2047,7 @@ func (x *SetGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroup.ProtoReflect.Descriptor instead.
 func (*SetGroup) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{13}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetGroup) GetGroup() string {
@@ -2005,7 +2085,7 @@ type Piece struct {
 
 func (x *Piece) Reset() {
 	*x = Piece{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[14]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2017,7 +2097,7 @@ func (x *Piece) String() string {
 func (*Piece) ProtoMessage() {}
 
 func (x *Piece) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[14]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2030,7 +2110,7 @@ func (x *Piece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Piece.ProtoReflect.Descriptor instead.
 func (*Piece) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{14}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Piece) GetCommand() string {
@@ -2073,7 +2153,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[15]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2085,7 +2165,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[15]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2178,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{15}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Found) GetClusterId() string {
@@ -2128,7 +2208,7 @@ type Upgrade struct {
 
 func (x *Upgrade) Reset() {
 	*x = Upgrade{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[16]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2140,7 +2220,7 @@ func (x *Upgrade) String() string {
 func (*Upgrade) ProtoMessage() {}
 
 func (x *Upgrade) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[16]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2153,7 +2233,7 @@ func (x *Upgrade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upgrade.ProtoReflect.Descriptor instead.
 func (*Upgrade) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{16}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Upgrade) GetVersion() uint32 {
@@ -2180,7 +2260,7 @@ type DeploymentSources struct {
 
 func (x *DeploymentSources) Reset() {
 	*x = DeploymentSources{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[17]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2192,7 +2272,7 @@ func (x *DeploymentSources) String() string {
 func (*DeploymentSources) ProtoMessage() {}
 
 func (x *DeploymentSources) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[17]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2205,7 +2285,7 @@ func (x *DeploymentSources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentSources.ProtoReflect.Descriptor instead.
 func (*DeploymentSources) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{17}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeploymentSources) GetVersion() uint64 {
@@ -2242,7 +2322,7 @@ type Source struct {
 
 func (x *Source) Reset() {
 	*x = Source{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[18]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2254,7 +2334,7 @@ func (x *Source) String() string {
 func (*Source) ProtoMessage() {}
 
 func (x *Source) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[18]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2267,7 +2347,7 @@ func (x *Source) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Source.ProtoReflect.Descriptor instead.
 func (*Source) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{18}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Source) GetIdentity() string {
@@ -2320,7 +2400,7 @@ type ConfirmSource struct {
 
 func (x *ConfirmSource) Reset() {
 	*x = ConfirmSource{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[19]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2332,7 +2412,7 @@ func (x *ConfirmSource) String() string {
 func (*ConfirmSource) ProtoMessage() {}
 
 func (x *ConfirmSource) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[19]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2345,7 +2425,7 @@ func (x *ConfirmSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmSource.ProtoReflect.Descriptor instead.
 func (*ConfirmSource) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{19}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ConfirmSource) GetGroup() string {
@@ -2394,7 +2474,7 @@ type Leave struct {
 
 func (x *Leave) Reset() {
 	*x = Leave{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[20]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2406,7 +2486,7 @@ func (x *Leave) String() string {
 func (*Leave) ProtoMessage() {}
 
 func (x *Leave) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[20]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2419,7 +2499,7 @@ func (x *Leave) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leave.ProtoReflect.Descriptor instead.
 func (*Leave) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{20}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Leave) GetIncarnation() string {
@@ -2475,7 +2555,7 @@ type Deploy struct {
 
 func (x *Deploy) Reset() {
 	*x = Deploy{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[21]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2487,7 +2567,7 @@ func (x *Deploy) String() string {
 func (*Deploy) ProtoMessage() {}
 
 func (x *Deploy) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[21]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2500,7 +2580,7 @@ func (x *Deploy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deploy.ProtoReflect.Descriptor instead.
 func (*Deploy) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{21}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Deploy) GetSource() []byte {
@@ -2655,7 +2735,7 @@ type Layout struct {
 
 func (x *Layout) Reset() {
 	*x = Layout{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[22]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2667,7 +2747,7 @@ func (x *Layout) String() string {
 func (*Layout) ProtoMessage() {}
 
 func (x *Layout) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[22]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2680,7 +2760,7 @@ func (x *Layout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Layout.ProtoReflect.Descriptor instead.
 func (*Layout) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{22}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Layout) GetLocationHosts() map[string]string {
@@ -2721,7 +2801,7 @@ type Destination struct {
 
 func (x *Destination) Reset() {
 	*x = Destination{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[23]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2733,7 +2813,7 @@ func (x *Destination) String() string {
 func (*Destination) ProtoMessage() {}
 
 func (x *Destination) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[23]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2746,7 +2826,7 @@ func (x *Destination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Destination.ProtoReflect.Descriptor instead.
 func (*Destination) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{23}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Destination) GetWritten() uint64 {
@@ -2784,7 +2864,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[24]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2796,7 +2876,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[24]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2809,7 +2889,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{24}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Port) GetFirst() uint64 {
@@ -2843,7 +2923,7 @@ type Expectations struct {
 
 func (x *Expectations) Reset() {
 	*x = Expectations{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[25]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2855,7 +2935,7 @@ func (x *Expectations) String() string {
 func (*Expectations) ProtoMessage() {}
 
 func (x *Expectations) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[25]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2868,7 +2948,7 @@ func (x *Expectations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expectations.ProtoReflect.Descriptor instead.
 func (*Expectations) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{25}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Expectations) GetTexts() []string {
@@ -2889,7 +2969,7 @@ type Arrived struct {
 
 func (x *Arrived) Reset() {
 	*x = Arrived{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[26]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2901,7 +2981,7 @@ func (x *Arrived) String() string {
 func (*Arrived) ProtoMessage() {}
 
 func (x *Arrived) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[26]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2914,7 +2994,7 @@ func (x *Arrived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrived.ProtoReflect.Descriptor instead.
 func (*Arrived) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{26}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Arrived) GetArrivals() []*Arrival {
@@ -2943,7 +3023,7 @@ type Waiting struct {
 
 func (x *Waiting) Reset() {
 	*x = Waiting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[27]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2955,7 +3035,7 @@ func (x *Waiting) String() string {
 func (*Waiting) ProtoMessage() {}
 
 func (x *Waiting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[27]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2968,7 +3048,7 @@ func (x *Waiting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Waiting.ProtoReflect.Descriptor instead.
 func (*Waiting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{27}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Waiting) GetRecord() string {
@@ -2995,7 +3075,7 @@ type WaitingItem struct {
 
 func (x *WaitingItem) Reset() {
 	*x = WaitingItem{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[28]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3007,7 +3087,7 @@ func (x *WaitingItem) String() string {
 func (*WaitingItem) ProtoMessage() {}
 
 func (x *WaitingItem) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[28]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3020,7 +3100,7 @@ func (x *WaitingItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingItem.ProtoReflect.Descriptor instead.
 func (*WaitingItem) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{28}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *WaitingItem) GetKey() string {
@@ -3052,7 +3132,7 @@ type Arrival struct {
 
 func (x *Arrival) Reset() {
 	*x = Arrival{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[29]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3064,7 +3144,7 @@ func (x *Arrival) String() string {
 func (*Arrival) ProtoMessage() {}
 
 func (x *Arrival) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[29]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3077,7 +3157,7 @@ func (x *Arrival) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrival.ProtoReflect.Descriptor instead.
 func (*Arrival) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{29}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Arrival) GetRecord() string {
@@ -3129,7 +3209,7 @@ type Attend struct {
 
 func (x *Attend) Reset() {
 	*x = Attend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[30]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3141,7 +3221,7 @@ func (x *Attend) String() string {
 func (*Attend) ProtoMessage() {}
 
 func (x *Attend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[30]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3154,7 +3234,7 @@ func (x *Attend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attend.ProtoReflect.Descriptor instead.
 func (*Attend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{30}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Attend) GetBegin() []*Concern {
@@ -3199,7 +3279,7 @@ type Telling struct {
 
 func (x *Telling) Reset() {
 	*x = Telling{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[31]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3211,7 +3291,7 @@ func (x *Telling) String() string {
 func (*Telling) ProtoMessage() {}
 
 func (x *Telling) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[31]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3224,7 +3304,7 @@ func (x *Telling) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Telling.ProtoReflect.Descriptor instead.
 func (*Telling) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{31}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Telling) GetWay() string {
@@ -3308,7 +3388,7 @@ type Concern struct {
 
 func (x *Concern) Reset() {
 	*x = Concern{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[32]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3320,7 +3400,7 @@ func (x *Concern) String() string {
 func (*Concern) ProtoMessage() {}
 
 func (x *Concern) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[32]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3333,7 +3413,7 @@ func (x *Concern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Concern.ProtoReflect.Descriptor instead.
 func (*Concern) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{32}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Concern) GetKey() string {
@@ -3441,7 +3521,7 @@ type Told struct {
 
 func (x *Told) Reset() {
 	*x = Told{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[33]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3453,7 +3533,7 @@ func (x *Told) String() string {
 func (*Told) ProtoMessage() {}
 
 func (x *Told) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[33]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3466,7 +3546,7 @@ func (x *Told) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Told.ProtoReflect.Descriptor instead.
 func (*Told) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{33}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Told) GetBegun() bool {
@@ -3540,7 +3620,7 @@ type Yield struct {
 
 func (x *Yield) Reset() {
 	*x = Yield{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3552,7 +3632,7 @@ func (x *Yield) String() string {
 func (*Yield) ProtoMessage() {}
 
 func (x *Yield) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3565,7 +3645,7 @@ func (x *Yield) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Yield.ProtoReflect.Descriptor instead.
 func (*Yield) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{34}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Yield) GetGroup() string {
@@ -3610,7 +3690,7 @@ type FateBatch struct {
 
 func (x *FateBatch) Reset() {
 	*x = FateBatch{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3622,7 +3702,7 @@ func (x *FateBatch) String() string {
 func (*FateBatch) ProtoMessage() {}
 
 func (x *FateBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3635,7 +3715,7 @@ func (x *FateBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateBatch.ProtoReflect.Descriptor instead.
 func (*FateBatch) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{35}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *FateBatch) GetGroup() string {
@@ -3702,7 +3782,7 @@ type FateChange struct {
 
 func (x *FateChange) Reset() {
 	*x = FateChange{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3714,7 +3794,7 @@ func (x *FateChange) String() string {
 func (*FateChange) ProtoMessage() {}
 
 func (x *FateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3727,7 +3807,7 @@ func (x *FateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateChange.ProtoReflect.Descriptor instead.
 func (*FateChange) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{36}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *FateChange) GetLocation() string {
@@ -4034,7 +4114,7 @@ type MoreItems struct {
 
 func (x *MoreItems) Reset() {
 	*x = MoreItems{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4046,7 +4126,7 @@ func (x *MoreItems) String() string {
 func (*MoreItems) ProtoMessage() {}
 
 func (x *MoreItems) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4059,7 +4139,7 @@ func (x *MoreItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoreItems.ProtoReflect.Descriptor instead.
 func (*MoreItems) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{37}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *MoreItems) GetKeys() []string {
@@ -4091,7 +4171,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4103,7 +4183,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4116,7 +4196,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{38}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Checkpoint) GetData() []byte {
@@ -4161,7 +4241,7 @@ type Poll struct {
 
 func (x *Poll) Reset() {
 	*x = Poll{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4173,7 +4253,7 @@ func (x *Poll) String() string {
 func (*Poll) ProtoMessage() {}
 
 func (x *Poll) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4186,7 +4266,7 @@ func (x *Poll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Poll.ProtoReflect.Descriptor instead.
 func (*Poll) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{39}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Poll) GetUnfinished() bool {
@@ -4241,7 +4321,7 @@ type Intend struct {
 
 func (x *Intend) Reset() {
 	*x = Intend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4253,7 +4333,7 @@ func (x *Intend) String() string {
 func (*Intend) ProtoMessage() {}
 
 func (x *Intend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4266,7 +4346,7 @@ func (x *Intend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intend.ProtoReflect.Descriptor instead.
 func (*Intend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{40}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Intend) GetMessageId() string {
@@ -4389,7 +4469,7 @@ type RequestKey struct {
 
 func (x *RequestKey) Reset() {
 	*x = RequestKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4401,7 +4481,7 @@ func (x *RequestKey) String() string {
 func (*RequestKey) ProtoMessage() {}
 
 func (x *RequestKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4414,7 +4494,7 @@ func (x *RequestKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestKey.ProtoReflect.Descriptor instead.
 func (*RequestKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{41}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RequestKey) GetFingerprint() uint64 {
@@ -4474,7 +4554,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4486,7 +4566,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4499,7 +4579,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{42}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Reply) GetNegative() bool {
@@ -4543,7 +4623,7 @@ type Output struct {
 
 func (x *Output) Reset() {
 	*x = Output{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4555,7 +4635,7 @@ func (x *Output) String() string {
 func (*Output) ProtoMessage() {}
 
 func (x *Output) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4568,7 +4648,7 @@ func (x *Output) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Output.ProtoReflect.Descriptor instead.
 func (*Output) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Output) GetFilename() string {
@@ -4609,7 +4689,7 @@ type MessageFailure struct {
 
 func (x *MessageFailure) Reset() {
 	*x = MessageFailure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4621,7 +4701,7 @@ func (x *MessageFailure) String() string {
 func (*MessageFailure) ProtoMessage() {}
 
 func (x *MessageFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4634,7 +4714,7 @@ func (x *MessageFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageFailure.ProtoReflect.Descriptor instead.
 func (*MessageFailure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{44}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *MessageFailure) GetPort() string {
@@ -4697,7 +4777,7 @@ type Parts struct {
 
 func (x *Parts) Reset() {
 	*x = Parts{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4709,7 +4789,7 @@ func (x *Parts) String() string {
 func (*Parts) ProtoMessage() {}
 
 func (x *Parts) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4722,7 +4802,7 @@ func (x *Parts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parts.ProtoReflect.Descriptor instead.
 func (*Parts) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{45}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Parts) GetDigest() []byte {
@@ -4786,7 +4866,7 @@ type OpenPart struct {
 
 func (x *OpenPart) Reset() {
 	*x = OpenPart{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4798,7 +4878,7 @@ func (x *OpenPart) String() string {
 func (*OpenPart) ProtoMessage() {}
 
 func (x *OpenPart) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4811,7 +4891,7 @@ func (x *OpenPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenPart.ProtoReflect.Descriptor instead.
 func (*OpenPart) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{46}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *OpenPart) GetIndex() uint32 {
@@ -4843,7 +4923,7 @@ type PartsChange struct {
 
 func (x *PartsChange) Reset() {
 	*x = PartsChange{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4855,7 +4935,7 @@ func (x *PartsChange) String() string {
 func (*PartsChange) ProtoMessage() {}
 
 func (x *PartsChange) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4868,7 +4948,7 @@ func (x *PartsChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartsChange.ProtoReflect.Descriptor instead.
 func (*PartsChange) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{47}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PartsChange) GetParts() *Parts {
@@ -4917,7 +4997,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4929,7 +5009,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4942,7 +5022,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Progress) GetPort() string {
@@ -5025,7 +5105,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5037,7 +5117,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5050,7 +5130,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Result) GetMessageId() string {
@@ -5094,7 +5174,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5106,7 +5186,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5119,7 +5199,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TakeOver) GetFrom() string {
@@ -5158,7 +5238,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5170,7 +5250,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5183,7 +5263,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Notice) GetKind() string {
@@ -5237,7 +5317,7 @@ type Redirect struct {
 
 func (x *Redirect) Reset() {
 	*x = Redirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5249,7 +5329,7 @@ func (x *Redirect) String() string {
 func (*Redirect) ProtoMessage() {}
 
 func (x *Redirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5262,7 +5342,7 @@ func (x *Redirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redirect.ProtoReflect.Descriptor instead.
 func (*Redirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Redirect) GetFrom() string {
@@ -5313,7 +5393,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5325,7 +5405,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5338,7 +5418,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Delivered) GetPorts() []string {
@@ -5373,7 +5453,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5385,7 +5465,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5398,7 +5478,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Delivery) GetPort() string {
@@ -5441,7 +5521,7 @@ type Suspend struct {
 
 func (x *Suspend) Reset() {
 	*x = Suspend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5453,7 +5533,7 @@ func (x *Suspend) String() string {
 func (*Suspend) ProtoMessage() {}
 
 func (x *Suspend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5466,7 +5546,7 @@ func (x *Suspend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspend.ProtoReflect.Descriptor instead.
 func (*Suspend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Suspend) GetReason() string {
@@ -5544,7 +5624,7 @@ type ReasonCode struct {
 
 func (x *ReasonCode) Reset() {
 	*x = ReasonCode{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5556,7 +5636,7 @@ func (x *ReasonCode) String() string {
 func (*ReasonCode) ProtoMessage() {}
 
 func (x *ReasonCode) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5569,7 +5649,7 @@ func (x *ReasonCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReasonCode.ProtoReflect.Descriptor instead.
 func (*ReasonCode) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ReasonCode) GetCode() string {
@@ -5602,7 +5682,7 @@ type Acknowledged struct {
 
 func (x *Acknowledged) Reset() {
 	*x = Acknowledged{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5614,7 +5694,7 @@ func (x *Acknowledged) String() string {
 func (*Acknowledged) ProtoMessage() {}
 
 func (x *Acknowledged) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5627,7 +5707,7 @@ func (x *Acknowledged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acknowledged.ProtoReflect.Descriptor instead.
 func (*Acknowledged) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 // Attempt is one failed send attempt.
@@ -5642,7 +5722,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5654,7 +5734,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5667,7 +5747,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Attempt) GetAtMs() int64 {
@@ -5703,7 +5783,7 @@ type Adopt struct {
 
 func (x *Adopt) Reset() {
 	*x = Adopt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5715,7 +5795,7 @@ func (x *Adopt) String() string {
 func (*Adopt) ProtoMessage() {}
 
 func (x *Adopt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5728,7 +5808,7 @@ func (x *Adopt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adopt.ProtoReflect.Descriptor instead.
 func (*Adopt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Adopt) GetMessageId() string {
@@ -5760,7 +5840,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5772,7 +5852,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5785,7 +5865,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 type Forget struct {
@@ -5796,7 +5876,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5808,7 +5888,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5821,7 +5901,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 // OrderItems is an operator's decision about suspended items. Each item is handled independently:
@@ -5840,7 +5920,7 @@ type OrderItems struct {
 
 func (x *OrderItems) Reset() {
 	*x = OrderItems{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5852,7 +5932,7 @@ func (x *OrderItems) String() string {
 func (*OrderItems) ProtoMessage() {}
 
 func (x *OrderItems) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5865,7 +5945,7 @@ func (x *OrderItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderItems.ProtoReflect.Descriptor instead.
 func (*OrderItems) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *OrderItems) GetOrder() OrderItems_Order {
@@ -5907,7 +5987,7 @@ type ItemRef struct {
 
 func (x *ItemRef) Reset() {
 	*x = ItemRef{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5919,7 +5999,7 @@ func (x *ItemRef) String() string {
 func (*ItemRef) ProtoMessage() {}
 
 func (x *ItemRef) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5932,7 +6012,7 @@ func (x *ItemRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemRef.ProtoReflect.Descriptor instead.
 func (*ItemRef) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ItemRef) GetLocation() string {
@@ -5968,7 +6048,7 @@ type SetEndpoint struct {
 
 func (x *SetEndpoint) Reset() {
 	*x = SetEndpoint{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5980,7 +6060,7 @@ func (x *SetEndpoint) String() string {
 func (*SetEndpoint) ProtoMessage() {}
 
 func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5993,7 +6073,7 @@ func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEndpoint.ProtoReflect.Descriptor instead.
 func (*SetEndpoint) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SetEndpoint) GetName() string {
@@ -6037,7 +6117,7 @@ type ReleaseLocation struct {
 
 func (x *ReleaseLocation) Reset() {
 	*x = ReleaseLocation{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6049,7 +6129,7 @@ func (x *ReleaseLocation) String() string {
 func (*ReleaseLocation) ProtoMessage() {}
 
 func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6062,7 +6142,7 @@ func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLocation.ProtoReflect.Descriptor instead.
 func (*ReleaseLocation) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ReleaseLocation) GetLocation() string {
@@ -6125,7 +6205,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6137,7 +6217,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6150,7 +6230,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Hold) GetBackupMs() int64 {
@@ -6211,7 +6291,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6223,7 +6303,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6236,7 +6316,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Backup) GetAtMs() int64 {
@@ -6320,7 +6400,7 @@ type PauseFates struct {
 
 func (x *PauseFates) Reset() {
 	*x = PauseFates{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6332,7 +6412,7 @@ func (x *PauseFates) String() string {
 func (*PauseFates) ProtoMessage() {}
 
 func (x *PauseFates) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6345,7 +6425,7 @@ func (x *PauseFates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseFates.ProtoReflect.Descriptor instead.
 func (*PauseFates) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PauseFates) GetResume() bool {
@@ -6378,7 +6458,7 @@ type QueueImport struct {
 
 func (x *QueueImport) Reset() {
 	*x = QueueImport{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6390,7 +6470,7 @@ func (x *QueueImport) String() string {
 func (*QueueImport) ProtoMessage() {}
 
 func (x *QueueImport) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6403,7 +6483,7 @@ func (x *QueueImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueImport.ProtoReflect.Descriptor instead.
 func (*QueueImport) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *QueueImport) GetGeneration() string {
@@ -6466,7 +6546,7 @@ type DecideQueueImport struct {
 
 func (x *DecideQueueImport) Reset() {
 	*x = DecideQueueImport{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6478,7 +6558,7 @@ func (x *DecideQueueImport) String() string {
 func (*DecideQueueImport) ProtoMessage() {}
 
 func (x *DecideQueueImport) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6491,7 +6571,7 @@ func (x *DecideQueueImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideQueueImport.ProtoReflect.Descriptor instead.
 func (*DecideQueueImport) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *DecideQueueImport) GetGeneration() string {
@@ -6511,7 +6591,7 @@ type FinishQueueImport struct {
 
 func (x *FinishQueueImport) Reset() {
 	*x = FinishQueueImport{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6523,7 +6603,7 @@ func (x *FinishQueueImport) String() string {
 func (*FinishQueueImport) ProtoMessage() {}
 
 func (x *FinishQueueImport) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6536,7 +6616,7 @@ func (x *FinishQueueImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishQueueImport.ProtoReflect.Descriptor instead.
 func (*FinishQueueImport) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *FinishQueueImport) GetLost() []string {
@@ -6559,7 +6639,7 @@ type BackupSource struct {
 
 func (x *BackupSource) Reset() {
 	*x = BackupSource{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6571,7 +6651,7 @@ func (x *BackupSource) String() string {
 func (*BackupSource) ProtoMessage() {}
 
 func (x *BackupSource) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6584,7 +6664,7 @@ func (x *BackupSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupSource.ProtoReflect.Descriptor instead.
 func (*BackupSource) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *BackupSource) GetTls() bool {
@@ -6624,7 +6704,7 @@ type SetSecret struct {
 
 func (x *SetSecret) Reset() {
 	*x = SetSecret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6636,7 +6716,7 @@ func (x *SetSecret) String() string {
 func (*SetSecret) ProtoMessage() {}
 
 func (x *SetSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6649,7 +6729,7 @@ func (x *SetSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSecret.ProtoReflect.Descriptor instead.
 func (*SetSecret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SetSecret) GetName() string {
@@ -6695,7 +6775,7 @@ type SetKey struct {
 
 func (x *SetKey) Reset() {
 	*x = SetKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6707,7 +6787,7 @@ func (x *SetKey) String() string {
 func (*SetKey) ProtoMessage() {}
 
 func (x *SetKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6720,7 +6800,7 @@ func (x *SetKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetKey.ProtoReflect.Descriptor instead.
 func (*SetKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SetKey) GetRecipient() string {
@@ -6762,7 +6842,7 @@ type ShareKey struct {
 
 func (x *ShareKey) Reset() {
 	*x = ShareKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6774,7 +6854,7 @@ func (x *ShareKey) String() string {
 func (*ShareKey) ProtoMessage() {}
 
 func (x *ShareKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6787,7 +6867,7 @@ func (x *ShareKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareKey.ProtoReflect.Descriptor instead.
 func (*ShareKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ShareKey) GetRecipient() string {
@@ -6815,7 +6895,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6827,7 +6907,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6840,7 +6920,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Note) GetKind() string {
@@ -6871,7 +6951,7 @@ type SetToken struct {
 
 func (x *SetToken) Reset() {
 	*x = SetToken{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6883,7 +6963,7 @@ func (x *SetToken) String() string {
 func (*SetToken) ProtoMessage() {}
 
 func (x *SetToken) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6896,7 +6976,7 @@ func (x *SetToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetToken.ProtoReflect.Descriptor instead.
 func (*SetToken) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *SetToken) GetName() string {
@@ -6939,7 +7019,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6951,7 +7031,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6964,7 +7044,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Token) GetRole() string {
@@ -7049,7 +7129,7 @@ type EditGrants struct {
 
 func (x *EditGrants) Reset() {
 	*x = EditGrants{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7061,7 +7141,7 @@ func (x *EditGrants) String() string {
 func (*EditGrants) ProtoMessage() {}
 
 func (x *EditGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7074,7 +7154,7 @@ func (x *EditGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditGrants.ProtoReflect.Descriptor instead.
 func (*EditGrants) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *EditGrants) GetApplication() string {
@@ -7108,7 +7188,7 @@ type ApplicationGrants struct {
 
 func (x *ApplicationGrants) Reset() {
 	*x = ApplicationGrants{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7120,7 +7200,7 @@ func (x *ApplicationGrants) String() string {
 func (*ApplicationGrants) ProtoMessage() {}
 
 func (x *ApplicationGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7133,7 +7213,7 @@ func (x *ApplicationGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplicationGrants.ProtoReflect.Descriptor instead.
 func (*ApplicationGrants) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ApplicationGrants) GetEntries() []string {
@@ -7156,7 +7236,7 @@ type Vault struct {
 
 func (x *Vault) Reset() {
 	*x = Vault{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7168,7 +7248,7 @@ func (x *Vault) String() string {
 func (*Vault) ProtoMessage() {}
 
 func (x *Vault) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7181,7 +7261,7 @@ func (x *Vault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vault.ProtoReflect.Descriptor instead.
 func (*Vault) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Vault) GetRecipient() string {
@@ -7223,7 +7303,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7235,7 +7315,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7248,7 +7328,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Share) GetRecipient() string {
@@ -7276,7 +7356,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7288,7 +7368,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7301,7 +7381,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -7343,7 +7423,9 @@ type State struct {
 	ClusterId string            `protobuf:"bytes,9,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	// The default of history.max_age; 0 if a release before 0.7.0 created the cluster. No command
 	// depends on it, so a replica of an older version may lack it.
-	HistoryDays      uint32           `protobuf:"varint,890,opt,name=history_days,json=historyDays,proto3" json:"history_days,omitempty"`
+	HistoryDays uint32 `protobuf:"varint,890,opt,name=history_days,json=historyDays,proto3" json:"history_days,omitempty"`
+	// The latest removals, oldest first. Like history_days, they decide nothing.
+	Removals         []*Removal       `protobuf:"bytes,891,rep,name=removals,proto3" json:"removals,omitempty"`
 	Version          uint32           `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"`                                                                                                                     // of the state machine
 	StoppedLocations map[string]int64 `protobuf:"bytes,13,rep,name=stopped_locations,json=stoppedLocations,proto3" json:"stopped_locations,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by name: when an operator stopped it
 	StoppedPorts     map[string]int64 `protobuf:"bytes,14,rep,name=stopped_ports,json=stoppedPorts,proto3" json:"stopped_ports,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
@@ -7380,7 +7462,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7392,7 +7474,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7405,7 +7487,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *State) GetSessions() map[string]*Session {
@@ -7490,6 +7572,13 @@ func (x *State) GetHistoryDays() uint32 {
 		return x.HistoryDays
 	}
 	return 0
+}
+
+func (x *State) GetRemovals() []*Removal {
+	if x != nil {
+		return x.Removals
+	}
+	return nil
 }
 
 func (x *State) GetVersion() uint32 {
@@ -7663,7 +7752,7 @@ type ItemLocks struct {
 
 func (x *ItemLocks) Reset() {
 	*x = ItemLocks{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7675,7 +7764,7 @@ func (x *ItemLocks) String() string {
 func (*ItemLocks) ProtoMessage() {}
 
 func (x *ItemLocks) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7688,7 +7777,7 @@ func (x *ItemLocks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemLocks.ProtoReflect.Descriptor instead.
 func (*ItemLocks) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ItemLocks) GetByKey() map[string]*ItemLock {
@@ -7710,7 +7799,7 @@ type ItemLock struct {
 
 func (x *ItemLock) Reset() {
 	*x = ItemLock{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7722,7 +7811,7 @@ func (x *ItemLock) String() string {
 func (*ItemLock) ProtoMessage() {}
 
 func (x *ItemLock) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7735,7 +7824,7 @@ func (x *ItemLock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemLock.ProtoReflect.Descriptor instead.
 func (*ItemLock) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ItemLock) GetIncarnation() string {
@@ -7763,7 +7852,7 @@ type Notices struct {
 
 func (x *Notices) Reset() {
 	*x = Notices{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7775,7 +7864,7 @@ func (x *Notices) String() string {
 func (*Notices) ProtoMessage() {}
 
 func (x *Notices) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7788,7 +7877,7 @@ func (x *Notices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notices.ProtoReflect.Descriptor instead.
 func (*Notices) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Notices) GetRecorded() []*RecordedNotice {
@@ -7811,7 +7900,7 @@ type RecordedNotice struct {
 
 func (x *RecordedNotice) Reset() {
 	*x = RecordedNotice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7823,7 +7912,7 @@ func (x *RecordedNotice) String() string {
 func (*RecordedNotice) ProtoMessage() {}
 
 func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7836,7 +7925,7 @@ func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedNotice.ProtoReflect.Descriptor instead.
 func (*RecordedNotice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RecordedNotice) GetAtMs() int64 {
@@ -7883,7 +7972,7 @@ type Expecting struct {
 
 func (x *Expecting) Reset() {
 	*x = Expecting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7895,7 +7984,7 @@ func (x *Expecting) String() string {
 func (*Expecting) ProtoMessage() {}
 
 func (x *Expecting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7908,7 +7997,7 @@ func (x *Expecting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expecting.ProtoReflect.Descriptor instead.
 func (*Expecting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Expecting) GetByText() map[string]*Expected {
@@ -7933,7 +8022,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7945,7 +8034,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7958,7 +8047,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Expected) GetSinceMs() int64 {
@@ -8006,7 +8095,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8018,7 +8107,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8031,7 +8120,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Draft) GetCommand() string {
@@ -8092,7 +8181,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8104,7 +8193,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8117,7 +8206,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Record) GetLocation() string {
@@ -8265,7 +8354,7 @@ type NameSpan struct {
 
 func (x *NameSpan) Reset() {
 	*x = NameSpan{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8277,7 +8366,7 @@ func (x *NameSpan) String() string {
 func (*NameSpan) ProtoMessage() {}
 
 func (x *NameSpan) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8290,7 +8379,7 @@ func (x *NameSpan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameSpan.ProtoReflect.Descriptor instead.
 func (*NameSpan) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *NameSpan) GetName() string {
@@ -8349,7 +8438,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8361,7 +8450,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8374,7 +8463,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Node) GetOrder() SetNode_Order {
@@ -8415,7 +8504,7 @@ type Host struct {
 
 func (x *Host) Reset() {
 	*x = Host{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8427,7 +8516,7 @@ func (x *Host) String() string {
 func (*Host) ProtoMessage() {}
 
 func (x *Host) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8440,7 +8529,7 @@ func (x *Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host.ProtoReflect.Descriptor instead.
 func (*Host) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Host) GetStopped() bool {
@@ -8470,7 +8559,7 @@ type RecordDrill struct {
 
 func (x *RecordDrill) Reset() {
 	*x = RecordDrill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8482,7 +8571,7 @@ func (x *RecordDrill) String() string {
 func (*RecordDrill) ProtoMessage() {}
 
 func (x *RecordDrill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8495,7 +8584,7 @@ func (x *RecordDrill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDrill.ProtoReflect.Descriptor instead.
 func (*RecordDrill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{96}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RecordDrill) GetHost() string {
@@ -8538,7 +8627,7 @@ type Drill struct {
 
 func (x *Drill) Reset() {
 	*x = Drill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8550,7 +8639,7 @@ func (x *Drill) String() string {
 func (*Drill) ProtoMessage() {}
 
 func (x *Drill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8563,7 +8652,7 @@ func (x *Drill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drill.ProtoReflect.Descriptor instead.
 func (*Drill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Drill) GetAtMs() int64 {
@@ -8625,7 +8714,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8637,7 +8726,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8650,7 +8739,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{98}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -8812,7 +8901,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8824,7 +8913,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8837,7 +8926,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{99}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -9043,7 +9132,7 @@ type AdapterStore struct {
 
 func (x *AdapterStore) Reset() {
 	*x = AdapterStore{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9055,7 +9144,7 @@ func (x *AdapterStore) String() string {
 func (*AdapterStore) ProtoMessage() {}
 
 func (x *AdapterStore) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9068,7 +9157,7 @@ func (x *AdapterStore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterStore.ProtoReflect.Descriptor instead.
 func (*AdapterStore) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *AdapterStore) GetPlatform() string {
@@ -9114,7 +9203,7 @@ type PushedAdapter struct {
 
 func (x *PushedAdapter) Reset() {
 	*x = PushedAdapter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9126,7 +9215,7 @@ func (x *PushedAdapter) String() string {
 func (*PushedAdapter) ProtoMessage() {}
 
 func (x *PushedAdapter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9139,7 +9228,7 @@ func (x *PushedAdapter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushedAdapter.ProtoReflect.Descriptor instead.
 func (*PushedAdapter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *PushedAdapter) GetName() string {
@@ -9197,7 +9286,7 @@ type PushAdapter struct {
 
 func (x *PushAdapter) Reset() {
 	*x = PushAdapter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9209,7 +9298,7 @@ func (x *PushAdapter) String() string {
 func (*PushAdapter) ProtoMessage() {}
 
 func (x *PushAdapter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9222,7 +9311,7 @@ func (x *PushAdapter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAdapter.ProtoReflect.Descriptor instead.
 func (*PushAdapter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *PushAdapter) GetAdapter() *PushedAdapter {
@@ -9264,7 +9353,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9276,7 +9365,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9289,7 +9378,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -9366,7 +9455,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9378,7 +9467,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9391,7 +9480,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Group) GetName() string {
@@ -9528,7 +9617,7 @@ type SetAddresses struct {
 
 func (x *SetAddresses) Reset() {
 	*x = SetAddresses{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9540,7 +9629,7 @@ func (x *SetAddresses) String() string {
 func (*SetAddresses) ProtoMessage() {}
 
 func (x *SetAddresses) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9553,7 +9642,7 @@ func (x *SetAddresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddresses.ProtoReflect.Descriptor instead.
 func (*SetAddresses) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *SetAddresses) GetIncarnation() string {
@@ -9589,7 +9678,7 @@ type AddressClaim struct {
 
 func (x *AddressClaim) Reset() {
 	*x = AddressClaim{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9601,7 +9690,7 @@ func (x *AddressClaim) String() string {
 func (*AddressClaim) ProtoMessage() {}
 
 func (x *AddressClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9614,7 +9703,7 @@ func (x *AddressClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddressClaim.ProtoReflect.Descriptor instead.
 func (*AddressClaim) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{106}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *AddressClaim) GetIncarnation() string {
@@ -9651,7 +9740,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9663,7 +9752,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9676,7 +9765,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{107}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -9737,7 +9826,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9749,7 +9838,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9762,7 +9851,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{108}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -9879,7 +9968,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9891,7 +9980,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9904,7 +9993,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{109}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -9944,7 +10033,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9956,7 +10045,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9969,7 +10058,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -10111,7 +10200,7 @@ type FateDetails struct {
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10123,7 +10212,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10136,7 +10225,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -10313,7 +10402,7 @@ type Correction struct {
 
 func (x *Correction) Reset() {
 	*x = Correction{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10325,7 +10414,7 @@ func (x *Correction) String() string {
 func (*Correction) ProtoMessage() {}
 
 func (x *Correction) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10338,7 +10427,7 @@ func (x *Correction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Correction.ProtoReflect.Descriptor instead.
 func (*Correction) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Correction) GetReplaces() string {
@@ -10383,7 +10472,7 @@ type ReplaceItem struct {
 
 func (x *ReplaceItem) Reset() {
 	*x = ReplaceItem{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10395,7 +10484,7 @@ func (x *ReplaceItem) String() string {
 func (*ReplaceItem) ProtoMessage() {}
 
 func (x *ReplaceItem) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10408,7 +10497,7 @@ func (x *ReplaceItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceItem.ProtoReflect.Descriptor instead.
 func (*ReplaceItem) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ReplaceItem) GetIncarnation() string {
@@ -10477,7 +10566,7 @@ type DeliverySeeds struct {
 
 func (x *DeliverySeeds) Reset() {
 	*x = DeliverySeeds{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10489,7 +10578,7 @@ func (x *DeliverySeeds) String() string {
 func (*DeliverySeeds) ProtoMessage() {}
 
 func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10502,7 +10591,7 @@ func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *DeliverySeeds) GetOverrides() []*DeliverySeeds_Override {
@@ -10527,7 +10616,7 @@ type BeforeRedirect struct {
 
 func (x *BeforeRedirect) Reset() {
 	*x = BeforeRedirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10539,7 +10628,7 @@ func (x *BeforeRedirect) String() string {
 func (*BeforeRedirect) ProtoMessage() {}
 
 func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10552,7 +10641,7 @@ func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeforeRedirect.ProtoReflect.Descriptor instead.
 func (*BeforeRedirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *BeforeRedirect) GetPending() []string {
@@ -10594,7 +10683,7 @@ type SetDependencies struct {
 
 func (x *SetDependencies) Reset() {
 	*x = SetDependencies{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10606,7 +10695,7 @@ func (x *SetDependencies) String() string {
 func (*SetDependencies) ProtoMessage() {}
 
 func (x *SetDependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10619,7 +10708,7 @@ func (x *SetDependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDependencies.ProtoReflect.Descriptor instead.
 func (*SetDependencies) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{116}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *SetDependencies) GetIncarnation() string {
@@ -10649,7 +10738,7 @@ type DependencyState struct {
 
 func (x *DependencyState) Reset() {
 	*x = DependencyState{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10661,7 +10750,7 @@ func (x *DependencyState) String() string {
 func (*DependencyState) ProtoMessage() {}
 
 func (x *DependencyState) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10674,7 +10763,7 @@ func (x *DependencyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DependencyState.ProtoReflect.Descriptor instead.
 func (*DependencyState) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *DependencyState) GetHost() string {
@@ -10719,7 +10808,7 @@ type Counter struct {
 
 func (x *Counter) Reset() {
 	*x = Counter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10731,7 +10820,7 @@ func (x *Counter) String() string {
 func (*Counter) ProtoMessage() {}
 
 func (x *Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10744,7 +10833,7 @@ func (x *Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counter.ProtoReflect.Descriptor instead.
 func (*Counter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Counter) GetSettings() *CounterSettings {
@@ -10787,7 +10876,7 @@ type CounterSettings struct {
 
 func (x *CounterSettings) Reset() {
 	*x = CounterSettings{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10799,7 +10888,7 @@ func (x *CounterSettings) String() string {
 func (*CounterSettings) ProtoMessage() {}
 
 func (x *CounterSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10812,7 +10901,7 @@ func (x *CounterSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterSettings.ProtoReflect.Descriptor instead.
 func (*CounterSettings) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{119}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *CounterSettings) GetPer() string {
@@ -10856,7 +10945,7 @@ type Number struct {
 
 func (x *Number) Reset() {
 	*x = Number{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10868,7 +10957,7 @@ func (x *Number) String() string {
 func (*Number) ProtoMessage() {}
 
 func (x *Number) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10881,7 +10970,7 @@ func (x *Number) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Number.ProtoReflect.Descriptor instead.
 func (*Number) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{120}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Number) GetPort() string {
@@ -10925,7 +11014,7 @@ type Draw struct {
 
 func (x *Draw) Reset() {
 	*x = Draw{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10937,7 +11026,7 @@ func (x *Draw) String() string {
 func (*Draw) ProtoMessage() {}
 
 func (x *Draw) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10950,7 +11039,7 @@ func (x *Draw) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draw.ProtoReflect.Descriptor instead.
 func (*Draw) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{121}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Draw) GetMessageId() string {
@@ -10991,7 +11080,7 @@ type Mute struct {
 
 func (x *Mute) Reset() {
 	*x = Mute{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11003,7 +11092,7 @@ func (x *Mute) String() string {
 func (*Mute) ProtoMessage() {}
 
 func (x *Mute) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11016,7 +11105,7 @@ func (x *Mute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mute.ProtoReflect.Descriptor instead.
 func (*Mute) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{122}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Mute) GetKind() string {
@@ -11083,7 +11172,7 @@ type EditCounter struct {
 
 func (x *EditCounter) Reset() {
 	*x = EditCounter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[123]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11095,7 +11184,7 @@ func (x *EditCounter) String() string {
 func (*EditCounter) ProtoMessage() {}
 
 func (x *EditCounter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[123]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11108,7 +11197,7 @@ func (x *EditCounter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditCounter.ProtoReflect.Descriptor instead.
 func (*EditCounter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{123}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *EditCounter) GetAction() EditCounter_Action {
@@ -11157,7 +11246,7 @@ type DeliverySeeds_Override struct {
 
 func (x *DeliverySeeds_Override) Reset() {
 	*x = DeliverySeeds_Override{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[180]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11169,7 +11258,7 @@ func (x *DeliverySeeds_Override) String() string {
 func (*DeliverySeeds_Override) ProtoMessage() {}
 
 func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[180]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11182,7 +11271,7 @@ func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds_Override.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds_Override) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115, 0}
 }
 
 func (x *DeliverySeeds_Override) GetPort() string {
@@ -11313,17 +11402,25 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x121\n" +
 	"\x04next\x18\x05 \x01(\v2\x1d.fairlead.ledger.v1.PlacementR\x04next\x12\x14\n" +
 	"\x05cause\x18\x06 \x01(\tR\x05cause\x12&\n" +
-	"\x0ffailed_until_ms\x18\a \x01(\x03R\rfailedUntilMs\"\x8d\x01\n" +
+	"\x0ffailed_until_ms\x18\a \x01(\x03R\rfailedUntilMs\"\xac\x01\n" +
 	"\aSetNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x127\n" +
-	"\x05order\x18\x02 \x01(\x0e2!.fairlead.ledger.v1.SetNode.OrderR\x05order\"5\n" +
+	"\x05order\x18\x02 \x01(\x0e2!.fairlead.ledger.v1.SetNode.OrderR\x05order\x12\x1d\n" +
+	"\n" +
+	"no_history\x18\x03 \x01(\bR\tnoHistory\"5\n" +
 	"\x05Order\x12\n" +
 	"\n" +
 	"\x06RESUME\x10\x00\x12\t\n" +
 	"\x05DRAIN\x10\x01\x12\t\n" +
 	"\x05PAUSE\x10\x02\x12\n" +
 	"\n" +
-	"\x06REMOVE\x10\x03\"7\n" +
+	"\x06REMOVE\x10\x03\"k\n" +
+	"\aRemoval\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x13\n" +
+	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x18\n" +
+	"\adrained\x18\x03 \x01(\bR\adrained\x12\x1d\n" +
+	"\n" +
+	"expired_ms\x18\x04 \x01(\x03R\texpiredMs\"7\n" +
 	"\aSetHost\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x18\n" +
 	"\astopped\x18\x02 \x01(\bR\astopped\"N\n" +
@@ -11834,7 +11931,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\x04R\achanged\x12\x13\n" +
-	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xbd\x1e\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xf7\x1e\n" +
 	"\x05State\x12C\n" +
 	"\bsessions\x18\x01 \x03(\v2'.fairlead.ledger.v1.State.SessionsEntryR\bsessions\x12=\n" +
 	"\x06groups\x18\x02 \x03(\v2%.fairlead.ledger.v1.State.GroupsEntryR\x06groups\x12F\n" +
@@ -11849,7 +11946,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\aholders\x18\f \x03(\v2&.fairlead.ledger.v1.State.HoldersEntryR\aholders\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\t \x01(\tR\tclusterId\x12\"\n" +
-	"\fhistory_days\x18\xfa\x06 \x01(\rR\vhistoryDays\x12\x18\n" +
+	"\fhistory_days\x18\xfa\x06 \x01(\rR\vhistoryDays\x128\n" +
+	"\bremovals\x18\xfb\x06 \x03(\v2\x1b.fairlead.ledger.v1.RemovalR\bremovals\x12\x18\n" +
 	"\aversion\x18\n" +
 	" \x01(\rR\aversion\x12\\\n" +
 	"\x11stopped_locations\x18\r \x03(\v2/.fairlead.ledger.v1.State.StoppedLocationsEntryR\x10stoppedLocations\x12P\n" +
@@ -12334,7 +12432,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 183)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 184)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
@@ -12355,177 +12453,178 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*Move)(nil),                   // 16: fairlead.ledger.v1.Move
 	(*Release)(nil),                // 17: fairlead.ledger.v1.Release
 	(*SetNode)(nil),                // 18: fairlead.ledger.v1.SetNode
-	(*SetHost)(nil),                // 19: fairlead.ledger.v1.SetHost
-	(*SetGroup)(nil),               // 20: fairlead.ledger.v1.SetGroup
-	(*Piece)(nil),                  // 21: fairlead.ledger.v1.Piece
-	(*Found)(nil),                  // 22: fairlead.ledger.v1.Found
-	(*Upgrade)(nil),                // 23: fairlead.ledger.v1.Upgrade
-	(*DeploymentSources)(nil),      // 24: fairlead.ledger.v1.DeploymentSources
-	(*Source)(nil),                 // 25: fairlead.ledger.v1.Source
-	(*ConfirmSource)(nil),          // 26: fairlead.ledger.v1.ConfirmSource
-	(*Leave)(nil),                  // 27: fairlead.ledger.v1.Leave
-	(*Deploy)(nil),                 // 28: fairlead.ledger.v1.Deploy
-	(*Layout)(nil),                 // 29: fairlead.ledger.v1.Layout
-	(*Destination)(nil),            // 30: fairlead.ledger.v1.Destination
-	(*Port)(nil),                   // 31: fairlead.ledger.v1.Port
-	(*Expectations)(nil),           // 32: fairlead.ledger.v1.Expectations
-	(*Arrived)(nil),                // 33: fairlead.ledger.v1.Arrived
-	(*Waiting)(nil),                // 34: fairlead.ledger.v1.Waiting
-	(*WaitingItem)(nil),            // 35: fairlead.ledger.v1.WaitingItem
-	(*Arrival)(nil),                // 36: fairlead.ledger.v1.Arrival
-	(*Attend)(nil),                 // 37: fairlead.ledger.v1.Attend
-	(*Telling)(nil),                // 38: fairlead.ledger.v1.Telling
-	(*Concern)(nil),                // 39: fairlead.ledger.v1.Concern
-	(*Told)(nil),                   // 40: fairlead.ledger.v1.Told
-	(*Yield)(nil),                  // 41: fairlead.ledger.v1.Yield
-	(*FateBatch)(nil),              // 42: fairlead.ledger.v1.FateBatch
-	(*FateChange)(nil),             // 43: fairlead.ledger.v1.FateChange
-	(*MoreItems)(nil),              // 44: fairlead.ledger.v1.MoreItems
-	(*Checkpoint)(nil),             // 45: fairlead.ledger.v1.Checkpoint
-	(*Poll)(nil),                   // 46: fairlead.ledger.v1.Poll
-	(*Intend)(nil),                 // 47: fairlead.ledger.v1.Intend
-	(*RequestKey)(nil),             // 48: fairlead.ledger.v1.RequestKey
-	(*Reply)(nil),                  // 49: fairlead.ledger.v1.Reply
-	(*Output)(nil),                 // 50: fairlead.ledger.v1.Output
-	(*MessageFailure)(nil),         // 51: fairlead.ledger.v1.MessageFailure
-	(*Parts)(nil),                  // 52: fairlead.ledger.v1.Parts
-	(*OpenPart)(nil),               // 53: fairlead.ledger.v1.OpenPart
-	(*PartsChange)(nil),            // 54: fairlead.ledger.v1.PartsChange
-	(*Progress)(nil),               // 55: fairlead.ledger.v1.Progress
-	(*Result)(nil),                 // 56: fairlead.ledger.v1.Result
-	(*TakeOver)(nil),               // 57: fairlead.ledger.v1.TakeOver
-	(*Notice)(nil),                 // 58: fairlead.ledger.v1.Notice
-	(*Redirect)(nil),               // 59: fairlead.ledger.v1.Redirect
-	(*Delivered)(nil),              // 60: fairlead.ledger.v1.Delivered
-	(*Delivery)(nil),               // 61: fairlead.ledger.v1.Delivery
-	(*Suspend)(nil),                // 62: fairlead.ledger.v1.Suspend
-	(*ReasonCode)(nil),             // 63: fairlead.ledger.v1.ReasonCode
-	(*Acknowledged)(nil),           // 64: fairlead.ledger.v1.Acknowledged
-	(*Attempt)(nil),                // 65: fairlead.ledger.v1.Attempt
-	(*Adopt)(nil),                  // 66: fairlead.ledger.v1.Adopt
-	(*Settled)(nil),                // 67: fairlead.ledger.v1.Settled
-	(*Forget)(nil),                 // 68: fairlead.ledger.v1.Forget
-	(*OrderItems)(nil),             // 69: fairlead.ledger.v1.OrderItems
-	(*ItemRef)(nil),                // 70: fairlead.ledger.v1.ItemRef
-	(*SetEndpoint)(nil),            // 71: fairlead.ledger.v1.SetEndpoint
-	(*ReleaseLocation)(nil),        // 72: fairlead.ledger.v1.ReleaseLocation
-	(*Hold)(nil),                   // 73: fairlead.ledger.v1.Hold
-	(*Backup)(nil),                 // 74: fairlead.ledger.v1.Backup
-	(*PauseFates)(nil),             // 75: fairlead.ledger.v1.PauseFates
-	(*QueueImport)(nil),            // 76: fairlead.ledger.v1.QueueImport
-	(*DecideQueueImport)(nil),      // 77: fairlead.ledger.v1.DecideQueueImport
-	(*FinishQueueImport)(nil),      // 78: fairlead.ledger.v1.FinishQueueImport
-	(*BackupSource)(nil),           // 79: fairlead.ledger.v1.BackupSource
-	(*SetSecret)(nil),              // 80: fairlead.ledger.v1.SetSecret
-	(*SetKey)(nil),                 // 81: fairlead.ledger.v1.SetKey
-	(*ShareKey)(nil),               // 82: fairlead.ledger.v1.ShareKey
-	(*Note)(nil),                   // 83: fairlead.ledger.v1.Note
-	(*SetToken)(nil),               // 84: fairlead.ledger.v1.SetToken
-	(*Token)(nil),                  // 85: fairlead.ledger.v1.Token
-	(*EditGrants)(nil),             // 86: fairlead.ledger.v1.EditGrants
-	(*ApplicationGrants)(nil),      // 87: fairlead.ledger.v1.ApplicationGrants
-	(*Vault)(nil),                  // 88: fairlead.ledger.v1.Vault
-	(*Share)(nil),                  // 89: fairlead.ledger.v1.Share
-	(*Secret)(nil),                 // 90: fairlead.ledger.v1.Secret
-	(*State)(nil),                  // 91: fairlead.ledger.v1.State
-	(*ItemLocks)(nil),              // 92: fairlead.ledger.v1.ItemLocks
-	(*ItemLock)(nil),               // 93: fairlead.ledger.v1.ItemLock
-	(*Notices)(nil),                // 94: fairlead.ledger.v1.Notices
-	(*RecordedNotice)(nil),         // 95: fairlead.ledger.v1.RecordedNotice
-	(*Expecting)(nil),              // 96: fairlead.ledger.v1.Expecting
-	(*Expected)(nil),               // 97: fairlead.ledger.v1.Expected
-	(*Draft)(nil),                  // 98: fairlead.ledger.v1.Draft
-	(*Record)(nil),                 // 99: fairlead.ledger.v1.Record
-	(*NameSpan)(nil),               // 100: fairlead.ledger.v1.NameSpan
-	(*Node)(nil),                   // 101: fairlead.ledger.v1.Node
-	(*Host)(nil),                   // 102: fairlead.ledger.v1.Host
-	(*RecordDrill)(nil),            // 103: fairlead.ledger.v1.RecordDrill
-	(*Drill)(nil),                  // 104: fairlead.ledger.v1.Drill
-	(*Event)(nil),                  // 105: fairlead.ledger.v1.Event
-	(*Session)(nil),                // 106: fairlead.ledger.v1.Session
-	(*AdapterStore)(nil),           // 107: fairlead.ledger.v1.AdapterStore
-	(*PushedAdapter)(nil),          // 108: fairlead.ledger.v1.PushedAdapter
-	(*PushAdapter)(nil),            // 109: fairlead.ledger.v1.PushAdapter
-	(*AdapterInfo)(nil),            // 110: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),                  // 111: fairlead.ledger.v1.Group
-	(*SetAddresses)(nil),           // 112: fairlead.ledger.v1.SetAddresses
-	(*AddressClaim)(nil),           // 113: fairlead.ledger.v1.AddressClaim
-	(*Failure)(nil),                // 114: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),             // 115: fairlead.ledger.v1.Deployment
-	(*Location)(nil),               // 116: fairlead.ledger.v1.Location
-	(*Fate)(nil),                   // 117: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),            // 118: fairlead.ledger.v1.FateDetails
-	(*Correction)(nil),             // 119: fairlead.ledger.v1.Correction
-	(*ReplaceItem)(nil),            // 120: fairlead.ledger.v1.ReplaceItem
-	(*DeliverySeeds)(nil),          // 121: fairlead.ledger.v1.DeliverySeeds
-	(*BeforeRedirect)(nil),         // 122: fairlead.ledger.v1.BeforeRedirect
-	(*SetDependencies)(nil),        // 123: fairlead.ledger.v1.SetDependencies
-	(*DependencyState)(nil),        // 124: fairlead.ledger.v1.DependencyState
-	(*Counter)(nil),                // 125: fairlead.ledger.v1.Counter
-	(*CounterSettings)(nil),        // 126: fairlead.ledger.v1.CounterSettings
-	(*Number)(nil),                 // 127: fairlead.ledger.v1.Number
-	(*Draw)(nil),                   // 128: fairlead.ledger.v1.Draw
-	(*Mute)(nil),                   // 129: fairlead.ledger.v1.Mute
-	(*EditCounter)(nil),            // 130: fairlead.ledger.v1.EditCounter
-	nil,                            // 131: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                            // 132: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                            // 133: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                            // 134: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                            // 135: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                            // 136: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                            // 137: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                            // 138: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                            // 139: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                            // 140: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                            // 141: fairlead.ledger.v1.Deploy.CountersEntry
-	nil,                            // 142: fairlead.ledger.v1.Layout.LocationHostsEntry
-	nil,                            // 143: fairlead.ledger.v1.Layout.PortHostsEntry
-	nil,                            // 144: fairlead.ledger.v1.Layout.HostGroupsEntry
-	nil,                            // 145: fairlead.ledger.v1.Telling.RevisionsEntry
-	nil,                            // 146: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                            // 147: fairlead.ledger.v1.Reply.SummaryEntry
-	nil,                            // 148: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                            // 149: fairlead.ledger.v1.Backup.VotersEntry
-	nil,                            // 150: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                            // 151: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                            // 152: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                            // 153: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                            // 154: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                            // 155: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                            // 156: fairlead.ledger.v1.State.SessionsEntry
-	nil,                            // 157: fairlead.ledger.v1.State.GroupsEntry
-	nil,                            // 158: fairlead.ledger.v1.State.LocationsEntry
-	nil,                            // 159: fairlead.ledger.v1.State.NodesEntry
-	nil,                            // 160: fairlead.ledger.v1.State.HostsEntry
-	nil,                            // 161: fairlead.ledger.v1.State.HoldersEntry
-	nil,                            // 162: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                            // 163: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                            // 164: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                            // 165: fairlead.ledger.v1.State.HeldEntry
-	nil,                            // 166: fairlead.ledger.v1.State.RecordsEntry
-	nil,                            // 167: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                            // 168: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                            // 169: fairlead.ledger.v1.State.DrillsEntry
-	nil,                            // 170: fairlead.ledger.v1.State.AddressesEntry
-	nil,                            // 171: fairlead.ledger.v1.State.GrantsEntry
-	nil,                            // 172: fairlead.ledger.v1.State.CountersEntry
-	nil,                            // 173: fairlead.ledger.v1.State.TokensEntry
-	nil,                            // 174: fairlead.ledger.v1.State.PortsEntry
-	nil,                            // 175: fairlead.ledger.v1.State.NoticesEntry
-	nil,                            // 176: fairlead.ledger.v1.State.LocksEntry
-	nil,                            // 177: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                            // 178: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                            // 179: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                            // 180: fairlead.ledger.v1.Session.DependenciesEntry
-	nil,                            // 181: fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	nil,                            // 182: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                            // 183: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                            // 184: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                            // 185: fairlead.ledger.v1.Location.FatesEntry
-	nil,                            // 186: fairlead.ledger.v1.FateDetails.ContextEntry
-	(*DeliverySeeds_Override)(nil), // 187: fairlead.ledger.v1.DeliverySeeds.Override
-	nil,                            // 188: fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	nil,                            // 189: fairlead.ledger.v1.Counter.NextEntry
+	(*Removal)(nil),                // 19: fairlead.ledger.v1.Removal
+	(*SetHost)(nil),                // 20: fairlead.ledger.v1.SetHost
+	(*SetGroup)(nil),               // 21: fairlead.ledger.v1.SetGroup
+	(*Piece)(nil),                  // 22: fairlead.ledger.v1.Piece
+	(*Found)(nil),                  // 23: fairlead.ledger.v1.Found
+	(*Upgrade)(nil),                // 24: fairlead.ledger.v1.Upgrade
+	(*DeploymentSources)(nil),      // 25: fairlead.ledger.v1.DeploymentSources
+	(*Source)(nil),                 // 26: fairlead.ledger.v1.Source
+	(*ConfirmSource)(nil),          // 27: fairlead.ledger.v1.ConfirmSource
+	(*Leave)(nil),                  // 28: fairlead.ledger.v1.Leave
+	(*Deploy)(nil),                 // 29: fairlead.ledger.v1.Deploy
+	(*Layout)(nil),                 // 30: fairlead.ledger.v1.Layout
+	(*Destination)(nil),            // 31: fairlead.ledger.v1.Destination
+	(*Port)(nil),                   // 32: fairlead.ledger.v1.Port
+	(*Expectations)(nil),           // 33: fairlead.ledger.v1.Expectations
+	(*Arrived)(nil),                // 34: fairlead.ledger.v1.Arrived
+	(*Waiting)(nil),                // 35: fairlead.ledger.v1.Waiting
+	(*WaitingItem)(nil),            // 36: fairlead.ledger.v1.WaitingItem
+	(*Arrival)(nil),                // 37: fairlead.ledger.v1.Arrival
+	(*Attend)(nil),                 // 38: fairlead.ledger.v1.Attend
+	(*Telling)(nil),                // 39: fairlead.ledger.v1.Telling
+	(*Concern)(nil),                // 40: fairlead.ledger.v1.Concern
+	(*Told)(nil),                   // 41: fairlead.ledger.v1.Told
+	(*Yield)(nil),                  // 42: fairlead.ledger.v1.Yield
+	(*FateBatch)(nil),              // 43: fairlead.ledger.v1.FateBatch
+	(*FateChange)(nil),             // 44: fairlead.ledger.v1.FateChange
+	(*MoreItems)(nil),              // 45: fairlead.ledger.v1.MoreItems
+	(*Checkpoint)(nil),             // 46: fairlead.ledger.v1.Checkpoint
+	(*Poll)(nil),                   // 47: fairlead.ledger.v1.Poll
+	(*Intend)(nil),                 // 48: fairlead.ledger.v1.Intend
+	(*RequestKey)(nil),             // 49: fairlead.ledger.v1.RequestKey
+	(*Reply)(nil),                  // 50: fairlead.ledger.v1.Reply
+	(*Output)(nil),                 // 51: fairlead.ledger.v1.Output
+	(*MessageFailure)(nil),         // 52: fairlead.ledger.v1.MessageFailure
+	(*Parts)(nil),                  // 53: fairlead.ledger.v1.Parts
+	(*OpenPart)(nil),               // 54: fairlead.ledger.v1.OpenPart
+	(*PartsChange)(nil),            // 55: fairlead.ledger.v1.PartsChange
+	(*Progress)(nil),               // 56: fairlead.ledger.v1.Progress
+	(*Result)(nil),                 // 57: fairlead.ledger.v1.Result
+	(*TakeOver)(nil),               // 58: fairlead.ledger.v1.TakeOver
+	(*Notice)(nil),                 // 59: fairlead.ledger.v1.Notice
+	(*Redirect)(nil),               // 60: fairlead.ledger.v1.Redirect
+	(*Delivered)(nil),              // 61: fairlead.ledger.v1.Delivered
+	(*Delivery)(nil),               // 62: fairlead.ledger.v1.Delivery
+	(*Suspend)(nil),                // 63: fairlead.ledger.v1.Suspend
+	(*ReasonCode)(nil),             // 64: fairlead.ledger.v1.ReasonCode
+	(*Acknowledged)(nil),           // 65: fairlead.ledger.v1.Acknowledged
+	(*Attempt)(nil),                // 66: fairlead.ledger.v1.Attempt
+	(*Adopt)(nil),                  // 67: fairlead.ledger.v1.Adopt
+	(*Settled)(nil),                // 68: fairlead.ledger.v1.Settled
+	(*Forget)(nil),                 // 69: fairlead.ledger.v1.Forget
+	(*OrderItems)(nil),             // 70: fairlead.ledger.v1.OrderItems
+	(*ItemRef)(nil),                // 71: fairlead.ledger.v1.ItemRef
+	(*SetEndpoint)(nil),            // 72: fairlead.ledger.v1.SetEndpoint
+	(*ReleaseLocation)(nil),        // 73: fairlead.ledger.v1.ReleaseLocation
+	(*Hold)(nil),                   // 74: fairlead.ledger.v1.Hold
+	(*Backup)(nil),                 // 75: fairlead.ledger.v1.Backup
+	(*PauseFates)(nil),             // 76: fairlead.ledger.v1.PauseFates
+	(*QueueImport)(nil),            // 77: fairlead.ledger.v1.QueueImport
+	(*DecideQueueImport)(nil),      // 78: fairlead.ledger.v1.DecideQueueImport
+	(*FinishQueueImport)(nil),      // 79: fairlead.ledger.v1.FinishQueueImport
+	(*BackupSource)(nil),           // 80: fairlead.ledger.v1.BackupSource
+	(*SetSecret)(nil),              // 81: fairlead.ledger.v1.SetSecret
+	(*SetKey)(nil),                 // 82: fairlead.ledger.v1.SetKey
+	(*ShareKey)(nil),               // 83: fairlead.ledger.v1.ShareKey
+	(*Note)(nil),                   // 84: fairlead.ledger.v1.Note
+	(*SetToken)(nil),               // 85: fairlead.ledger.v1.SetToken
+	(*Token)(nil),                  // 86: fairlead.ledger.v1.Token
+	(*EditGrants)(nil),             // 87: fairlead.ledger.v1.EditGrants
+	(*ApplicationGrants)(nil),      // 88: fairlead.ledger.v1.ApplicationGrants
+	(*Vault)(nil),                  // 89: fairlead.ledger.v1.Vault
+	(*Share)(nil),                  // 90: fairlead.ledger.v1.Share
+	(*Secret)(nil),                 // 91: fairlead.ledger.v1.Secret
+	(*State)(nil),                  // 92: fairlead.ledger.v1.State
+	(*ItemLocks)(nil),              // 93: fairlead.ledger.v1.ItemLocks
+	(*ItemLock)(nil),               // 94: fairlead.ledger.v1.ItemLock
+	(*Notices)(nil),                // 95: fairlead.ledger.v1.Notices
+	(*RecordedNotice)(nil),         // 96: fairlead.ledger.v1.RecordedNotice
+	(*Expecting)(nil),              // 97: fairlead.ledger.v1.Expecting
+	(*Expected)(nil),               // 98: fairlead.ledger.v1.Expected
+	(*Draft)(nil),                  // 99: fairlead.ledger.v1.Draft
+	(*Record)(nil),                 // 100: fairlead.ledger.v1.Record
+	(*NameSpan)(nil),               // 101: fairlead.ledger.v1.NameSpan
+	(*Node)(nil),                   // 102: fairlead.ledger.v1.Node
+	(*Host)(nil),                   // 103: fairlead.ledger.v1.Host
+	(*RecordDrill)(nil),            // 104: fairlead.ledger.v1.RecordDrill
+	(*Drill)(nil),                  // 105: fairlead.ledger.v1.Drill
+	(*Event)(nil),                  // 106: fairlead.ledger.v1.Event
+	(*Session)(nil),                // 107: fairlead.ledger.v1.Session
+	(*AdapterStore)(nil),           // 108: fairlead.ledger.v1.AdapterStore
+	(*PushedAdapter)(nil),          // 109: fairlead.ledger.v1.PushedAdapter
+	(*PushAdapter)(nil),            // 110: fairlead.ledger.v1.PushAdapter
+	(*AdapterInfo)(nil),            // 111: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),                  // 112: fairlead.ledger.v1.Group
+	(*SetAddresses)(nil),           // 113: fairlead.ledger.v1.SetAddresses
+	(*AddressClaim)(nil),           // 114: fairlead.ledger.v1.AddressClaim
+	(*Failure)(nil),                // 115: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),             // 116: fairlead.ledger.v1.Deployment
+	(*Location)(nil),               // 117: fairlead.ledger.v1.Location
+	(*Fate)(nil),                   // 118: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),            // 119: fairlead.ledger.v1.FateDetails
+	(*Correction)(nil),             // 120: fairlead.ledger.v1.Correction
+	(*ReplaceItem)(nil),            // 121: fairlead.ledger.v1.ReplaceItem
+	(*DeliverySeeds)(nil),          // 122: fairlead.ledger.v1.DeliverySeeds
+	(*BeforeRedirect)(nil),         // 123: fairlead.ledger.v1.BeforeRedirect
+	(*SetDependencies)(nil),        // 124: fairlead.ledger.v1.SetDependencies
+	(*DependencyState)(nil),        // 125: fairlead.ledger.v1.DependencyState
+	(*Counter)(nil),                // 126: fairlead.ledger.v1.Counter
+	(*CounterSettings)(nil),        // 127: fairlead.ledger.v1.CounterSettings
+	(*Number)(nil),                 // 128: fairlead.ledger.v1.Number
+	(*Draw)(nil),                   // 129: fairlead.ledger.v1.Draw
+	(*Mute)(nil),                   // 130: fairlead.ledger.v1.Mute
+	(*EditCounter)(nil),            // 131: fairlead.ledger.v1.EditCounter
+	nil,                            // 132: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                            // 133: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                            // 134: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                            // 135: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                            // 136: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                            // 137: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                            // 138: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                            // 139: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                            // 140: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                            // 141: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                            // 142: fairlead.ledger.v1.Deploy.CountersEntry
+	nil,                            // 143: fairlead.ledger.v1.Layout.LocationHostsEntry
+	nil,                            // 144: fairlead.ledger.v1.Layout.PortHostsEntry
+	nil,                            // 145: fairlead.ledger.v1.Layout.HostGroupsEntry
+	nil,                            // 146: fairlead.ledger.v1.Telling.RevisionsEntry
+	nil,                            // 147: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                            // 148: fairlead.ledger.v1.Reply.SummaryEntry
+	nil,                            // 149: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                            // 150: fairlead.ledger.v1.Backup.VotersEntry
+	nil,                            // 151: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 152: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 153: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 154: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 155: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 156: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 157: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 158: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 159: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 160: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 161: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 162: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 163: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 164: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 165: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 166: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 167: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 168: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 169: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 170: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 171: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 172: fairlead.ledger.v1.State.GrantsEntry
+	nil,                            // 173: fairlead.ledger.v1.State.CountersEntry
+	nil,                            // 174: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 175: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 176: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 177: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 178: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 179: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 180: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 181: fairlead.ledger.v1.Session.DependenciesEntry
+	nil,                            // 182: fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	nil,                            // 183: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 184: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 185: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 186: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 187: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 188: fairlead.ledger.v1.DeliverySeeds.Override
+	nil,                            // 189: fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	nil,                            // 190: fairlead.ledger.v1.Counter.NextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	8,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -12534,232 +12633,233 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	15,  // 3: fairlead.ledger.v1.Command.assign:type_name -> fairlead.ledger.v1.Assign
 	16,  // 4: fairlead.ledger.v1.Command.move:type_name -> fairlead.ledger.v1.Move
 	17,  // 5: fairlead.ledger.v1.Command.release:type_name -> fairlead.ledger.v1.Release
-	28,  // 6: fairlead.ledger.v1.Command.deploy:type_name -> fairlead.ledger.v1.Deploy
-	42,  // 7: fairlead.ledger.v1.Command.fates:type_name -> fairlead.ledger.v1.FateBatch
-	27,  // 8: fairlead.ledger.v1.Command.leave:type_name -> fairlead.ledger.v1.Leave
+	29,  // 6: fairlead.ledger.v1.Command.deploy:type_name -> fairlead.ledger.v1.Deploy
+	43,  // 7: fairlead.ledger.v1.Command.fates:type_name -> fairlead.ledger.v1.FateBatch
+	28,  // 8: fairlead.ledger.v1.Command.leave:type_name -> fairlead.ledger.v1.Leave
 	18,  // 9: fairlead.ledger.v1.Command.set_node:type_name -> fairlead.ledger.v1.SetNode
-	19,  // 10: fairlead.ledger.v1.Command.set_host:type_name -> fairlead.ledger.v1.SetHost
-	20,  // 11: fairlead.ledger.v1.Command.set_group:type_name -> fairlead.ledger.v1.SetGroup
-	22,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
-	23,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
-	41,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
-	69,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
-	120, // 16: fairlead.ledger.v1.Command.replace_item:type_name -> fairlead.ledger.v1.ReplaceItem
-	71,  // 17: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
-	26,  // 18: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
-	21,  // 19: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
-	33,  // 20: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
-	37,  // 21: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
-	80,  // 22: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
-	81,  // 23: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
-	82,  // 24: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
-	84,  // 25: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
-	72,  // 26: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
-	103, // 27: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
-	75,  // 28: fairlead.ledger.v1.Command.pause_fates:type_name -> fairlead.ledger.v1.PauseFates
-	78,  // 29: fairlead.ledger.v1.Command.finish_queue_import:type_name -> fairlead.ledger.v1.FinishQueueImport
-	77,  // 30: fairlead.ledger.v1.Command.decide_queue_import:type_name -> fairlead.ledger.v1.DecideQueueImport
-	83,  // 31: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
+	20,  // 10: fairlead.ledger.v1.Command.set_host:type_name -> fairlead.ledger.v1.SetHost
+	21,  // 11: fairlead.ledger.v1.Command.set_group:type_name -> fairlead.ledger.v1.SetGroup
+	23,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
+	24,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
+	42,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
+	70,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
+	121, // 16: fairlead.ledger.v1.Command.replace_item:type_name -> fairlead.ledger.v1.ReplaceItem
+	72,  // 17: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
+	27,  // 18: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
+	22,  // 19: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
+	34,  // 20: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
+	38,  // 21: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
+	81,  // 22: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
+	82,  // 23: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
+	83,  // 24: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
+	85,  // 25: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
+	73,  // 26: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
+	104, // 27: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
+	76,  // 28: fairlead.ledger.v1.Command.pause_fates:type_name -> fairlead.ledger.v1.PauseFates
+	79,  // 29: fairlead.ledger.v1.Command.finish_queue_import:type_name -> fairlead.ledger.v1.FinishQueueImport
+	78,  // 30: fairlead.ledger.v1.Command.decide_queue_import:type_name -> fairlead.ledger.v1.DecideQueueImport
+	84,  // 31: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
 	11,  // 32: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
-	86,  // 33: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
-	109, // 34: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
-	130, // 35: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
-	129, // 36: fairlead.ledger.v1.Command.set_mute:type_name -> fairlead.ledger.v1.Mute
+	87,  // 33: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
+	110, // 34: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
+	131, // 35: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
+	130, // 36: fairlead.ledger.v1.Command.set_mute:type_name -> fairlead.ledger.v1.Mute
 	13,  // 37: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	112, // 38: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
-	123, // 39: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
-	106, // 40: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	113, // 38: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	124, // 39: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
+	107, // 40: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
 	14,  // 41: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	131, // 42: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	132, // 43: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	132, // 42: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	133, // 43: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
 	14,  // 44: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
 	14,  // 45: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
 	1,   // 46: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	24,  // 47: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	133, // 48: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	134, // 49: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	135, // 50: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	136, // 51: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	137, // 52: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	138, // 53: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	139, // 54: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	140, // 55: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	29,  // 56: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
-	29,  // 57: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
-	141, // 58: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
-	142, // 59: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
-	143, // 60: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
-	144, // 61: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
-	30,  // 62: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
-	36,  // 63: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
-	34,  // 64: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
-	35,  // 65: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
-	39,  // 66: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
-	38,  // 67: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	145, // 68: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
-	146, // 69: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	43,  // 70: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	47,  // 71: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	60,  // 72: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	62,  // 73: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	67,  // 74: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	68,  // 75: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	59,  // 76: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	55,  // 77: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	58,  // 78: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	46,  // 79: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	57,  // 80: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
-	54,  // 81: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
-	45,  // 82: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	64,  // 83: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
-	66,  // 84: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	25,  // 47: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
+	134, // 48: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	135, // 49: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	136, // 50: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	137, // 51: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	138, // 52: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	139, // 53: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	140, // 54: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	141, // 55: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	30,  // 56: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
+	30,  // 57: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
+	142, // 58: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
+	143, // 59: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
+	144, // 60: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
+	145, // 61: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
+	31,  // 62: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
+	37,  // 63: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
+	35,  // 64: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
+	36,  // 65: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
+	40,  // 66: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
+	39,  // 67: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
+	146, // 68: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
+	147, // 69: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	44,  // 70: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	48,  // 71: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	61,  // 72: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	63,  // 73: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	68,  // 74: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	69,  // 75: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	60,  // 76: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	56,  // 77: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	59,  // 78: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	47,  // 79: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
+	58,  // 80: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	55,  // 81: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
+	46,  // 82: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	65,  // 83: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
+	67,  // 84: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
 	0,   // 85: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
-	128, // 86: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
-	44,  // 87: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
-	50,  // 88: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
-	51,  // 89: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	48,  // 90: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	121, // 91: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	129, // 86: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
+	45,  // 87: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
+	51,  // 88: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
+	52,  // 89: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	49,  // 90: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
+	122, // 91: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
 	5,   // 92: fairlead.ledger.v1.Intend.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	49,  // 93: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
-	147, // 94: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
-	53,  // 95: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	117, // 96: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	52,  // 97: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	50,  // 93: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
+	148, // 94: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
+	54,  // 95: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	118, // 96: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	53,  // 97: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
 	2,   // 98: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	50,  // 99: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	56,  // 100: fairlead.ledger.v1.Progress.result:type_name -> fairlead.ledger.v1.Result
-	117, // 101: fairlead.ledger.v1.Result.fate:type_name -> fairlead.ledger.v1.Fate
-	117, // 102: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	51,  // 103: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	49,  // 104: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
-	148, // 105: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	65,  // 106: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	63,  // 107: fairlead.ledger.v1.Suspend.code:type_name -> fairlead.ledger.v1.ReasonCode
+	51,  // 99: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	57,  // 100: fairlead.ledger.v1.Progress.result:type_name -> fairlead.ledger.v1.Result
+	118, // 101: fairlead.ledger.v1.Result.fate:type_name -> fairlead.ledger.v1.Fate
+	118, // 102: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	52,  // 103: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	50,  // 104: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
+	149, // 105: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	66,  // 106: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	64,  // 107: fairlead.ledger.v1.Suspend.code:type_name -> fairlead.ledger.v1.ReasonCode
 	3,   // 108: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	70,  // 109: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	79,  // 110: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	149, // 111: fairlead.ledger.v1.Backup.voters:type_name -> fairlead.ledger.v1.Backup.VotersEntry
-	150, // 112: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	151, // 113: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	152, // 114: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	153, // 115: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	85,  // 116: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	154, // 117: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	155, // 118: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	156, // 119: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	157, // 120: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	158, // 121: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	115, // 122: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	159, // 123: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	160, // 124: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	105, // 125: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	105, // 126: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	161, // 127: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	162, // 128: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	163, // 129: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	164, // 130: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	165, // 131: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	166, // 132: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	98,  // 133: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	167, // 134: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	168, // 135: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	169, // 136: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	170, // 137: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	88,  // 138: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	76,  // 139: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
-	171, // 140: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	108, // 141: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
-	172, // 142: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
-	129, // 143: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
-	173, // 144: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	12,  // 145: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	100, // 146: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
-	174, // 147: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	175, // 148: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	176, // 149: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	177, // 150: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	95,  // 151: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	58,  // 152: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	178, // 153: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	35,  // 154: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	46,  // 155: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	45,  // 156: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 157: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	110, // 158: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	179, // 159: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	180, // 160: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	107, // 161: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
-	110, // 162: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
-	181, // 163: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	108, // 164: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
-	114, // 165: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	182, // 166: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	183, // 167: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	184, // 168: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	185, // 169: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 170: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	186, // 171: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	65,  // 172: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	55,  // 173: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	61,  // 174: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	50,  // 175: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	122, // 176: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	51,  // 177: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	52,  // 178: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	48,  // 179: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	121, // 180: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 181: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	127, // 182: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
-	119, // 183: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
-	63,  // 184: fairlead.ledger.v1.FateDetails.code:type_name -> fairlead.ledger.v1.ReasonCode
-	70,  // 185: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
-	117, // 186: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
-	187, // 187: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	188, // 188: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	126, // 189: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
-	189, // 190: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
-	127, // 191: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
-	6,   // 192: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
-	25,  // 193: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	25,  // 194: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	32,  // 195: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	30,  // 196: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	30,  // 197: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	126, // 198: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
-	40,  // 199: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	89,  // 200: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	89,  // 201: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	89,  // 202: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	90,  // 203: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	106, // 204: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	111, // 205: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	116, // 206: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	101, // 207: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	102, // 208: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	73,  // 209: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	99,  // 210: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	96,  // 211: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	39,  // 212: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	104, // 213: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	113, // 214: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	87,  // 215: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	125, // 216: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
-	85,  // 217: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	31,  // 218: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	94,  // 219: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	92,  // 220: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	93,  // 221: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	97,  // 222: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	124, // 223: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	25,  // 224: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	117, // 225: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	124, // 226: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	227, // [227:227] is the sub-list for method output_type
-	227, // [227:227] is the sub-list for method input_type
-	227, // [227:227] is the sub-list for extension type_name
-	227, // [227:227] is the sub-list for extension extendee
-	0,   // [0:227] is the sub-list for field type_name
+	71,  // 109: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	80,  // 110: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	150, // 111: fairlead.ledger.v1.Backup.voters:type_name -> fairlead.ledger.v1.Backup.VotersEntry
+	151, // 112: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	152, // 113: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	153, // 114: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	154, // 115: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	86,  // 116: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	155, // 117: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	156, // 118: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	157, // 119: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	158, // 120: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	159, // 121: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	116, // 122: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	160, // 123: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	161, // 124: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	106, // 125: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	106, // 126: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	162, // 127: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	19,  // 128: fairlead.ledger.v1.State.removals:type_name -> fairlead.ledger.v1.Removal
+	163, // 129: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	164, // 130: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	165, // 131: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	166, // 132: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	167, // 133: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	99,  // 134: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	168, // 135: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	169, // 136: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	170, // 137: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	171, // 138: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	89,  // 139: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	77,  // 140: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
+	172, // 141: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	109, // 142: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
+	173, // 143: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
+	130, // 144: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
+	174, // 145: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	12,  // 146: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	101, // 147: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
+	175, // 148: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	176, // 149: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	177, // 150: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	178, // 151: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	96,  // 152: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	59,  // 153: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	179, // 154: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	36,  // 155: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	47,  // 156: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	46,  // 157: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 158: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	111, // 159: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	180, // 160: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	181, // 161: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	108, // 162: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
+	111, // 163: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
+	182, // 164: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	109, // 165: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
+	115, // 166: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	183, // 167: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	184, // 168: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	185, // 169: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	186, // 170: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 171: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	187, // 172: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	66,  // 173: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	56,  // 174: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	62,  // 175: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	51,  // 176: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	123, // 177: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	52,  // 178: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	53,  // 179: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	49,  // 180: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	122, // 181: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 182: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	128, // 183: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
+	120, // 184: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
+	64,  // 185: fairlead.ledger.v1.FateDetails.code:type_name -> fairlead.ledger.v1.ReasonCode
+	71,  // 186: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
+	118, // 187: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
+	188, // 188: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	189, // 189: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	127, // 190: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
+	190, // 191: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
+	128, // 192: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
+	6,   // 193: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
+	26,  // 194: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	26,  // 195: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	33,  // 196: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	31,  // 197: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	31,  // 198: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	127, // 199: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
+	41,  // 200: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	90,  // 201: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	90,  // 202: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	90,  // 203: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	91,  // 204: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	107, // 205: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	112, // 206: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	117, // 207: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	102, // 208: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	103, // 209: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	74,  // 210: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	100, // 211: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	97,  // 212: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	40,  // 213: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	105, // 214: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	114, // 215: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	88,  // 216: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	126, // 217: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
+	86,  // 218: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	32,  // 219: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	95,  // 220: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	93,  // 221: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	94,  // 222: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	98,  // 223: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	125, // 224: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	26,  // 225: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	118, // 226: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	125, // 227: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	228, // [228:228] is the sub-list for method output_type
+	228, // [228:228] is the sub-list for method input_type
+	228, // [228:228] is the sub-list for extension type_name
+	228, // [228:228] is the sub-list for extension extendee
+	0,   // [0:228] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -12809,7 +12909,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*Command_SetAddresses)(nil),
 		(*Command_SetDependencies)(nil),
 	}
-	file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36].OneofWrappers = []any{
+	file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37].OneofWrappers = []any{
 		(*FateChange_Intend)(nil),
 		(*FateChange_Delivered)(nil),
 		(*FateChange_Suspend)(nil),
@@ -12827,14 +12927,14 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*FateChange_Locking)(nil),
 		(*FateChange_Draw)(nil),
 	}
-	file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67].OneofWrappers = []any{}
+	file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   183,
+			NumMessages:   184,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -29,6 +29,7 @@ func (g *group) newExchange() *exchange.Exchange {
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
 		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version, EarlierSteps: g.earlierSteps,
 		ArchiveOutput:     g.archiveOutput,
+		Untracked:         g.cfg.History.NoteUntracked,
 		CheckKept:         g.cfg.Kept.CheckRoom,
 		IgnoresDeliveryID: g.ignoresDeliveryID,
 		HasOutageAlert:    g.hasOutageAlert,

@@ -98,7 +98,7 @@ func (c *checker) checkMessage(m *apitypes.Message) {
 		}
 		return
 	case apitypes.OutcomeUnknown:
-		if !c.Crashed && unknown == 0 && len(m.Ports) > 0 {
+		if !c.Crashed && unknown == 0 && len(m.Ports) > 0 && !c.hasUnknownResult(m) {
 			c.report(FalseOutcome, m, "is unknown without a crash")
 		}
 		return
@@ -130,6 +130,15 @@ func (c *checker) hasSuccessor(m *apitypes.Message) bool {
 
 func (c *checker) mayHaveLostSuccessor(m *apitypes.Message) bool {
 	return c.Crashed && c.list.Coverage.IsIncomplete() && (c.IsRequest(m) || m.Outcome == apitypes.OutcomeReplaced)
+}
+
+// hasUnknownResult reports whether a message has made a call, and another message, which may be its result, is
+// unknown at a port.
+func (c *checker) hasUnknownResult(m *apitypes.Message) bool {
+	isUnknown := func(p apitypes.PortOutcome) bool { return p.Outcome == apitypes.OutcomeUnknown }
+	return mayHaveDescendants(m) && slices.ContainsFunc(c.list.Messages, func(other apitypes.Message) bool {
+		return other.Location == m.Location && slices.ContainsFunc(other.Ports, isUnknown)
+	})
 }
 
 // mayHaveDescendants reports whether a part or a call's result can have failed without reaching a port. An

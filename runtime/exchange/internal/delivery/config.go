@@ -140,6 +140,7 @@ type Observers struct {
 	Tracer           *tracing.Tracer
 	NewID            func() string
 	AddHistory       func(Event)
+	Untracked        func(location string)
 	Arrived          func(location, name string, properties map[string]string)
 	Archive          func(context.Context, *Message) error
 	ArchiveOutput    func(context.Context, outputs.Output) error // nil without ArchiveAll

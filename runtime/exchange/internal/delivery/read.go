@@ -95,6 +95,8 @@ func (d *Delivery) accept(ctx context.Context, content *adapterpb.Content) error
 	if d.journal.hasHistory() {
 		d.journal.recordReceived(d.m, d.journal.waited())
 		d.journal.recordDropped("", content.GetDropped())
+	} else if to := d.journal.to; to.Quiet && to.Untracked != nil {
+		to.Untracked(to.Location)
 	}
 	if d.cfg.ArchiveAll {
 		d.journal.archiveContent(ctx, d.m)

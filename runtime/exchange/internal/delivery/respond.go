@@ -21,6 +21,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -198,7 +199,8 @@ func fileNameOf(m *Message) string {
 }
 
 func (p *responses) recordResponse(port string) {
-	p.journal.addEvent(Event{Kind: "responded", Port: port, Text: "the response is message " + p.responseID(port)})
+	id := p.responseID(port)
+	p.journal.recordDecision(Event{Kind: "responded", Port: port, Text: "the response is message " + id}, tracking.Decision{Result: id})
 }
 
 // checkRoom returns an error if a port's response would have to be stored, and cannot be.

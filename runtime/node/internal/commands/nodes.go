@@ -23,8 +23,12 @@ var nodeCommands = map[string]pb.SetNode_Order{
 // SetNode implements api.Operator.
 func (rn *Runner) SetNode(ctx context.Context, name, command string) (*api.NodeReply, error) {
 	owned := rn.ownedBy(name)
+	order := &pb.SetNode{Node: name, Order: nodeCommands[command]}
+	if command == api.NodeRemove {
+		order.NoHistory = rn.cfg.View.HadNoHistory(ctx, name)
+	}
 	// The reply comes from this node's replica, so that must have the command.
-	err := rn.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_SetNode{SetNode: &pb.SetNode{Node: name, Order: nodeCommands[command]}}})
+	err := rn.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_SetNode{SetNode: order}})
 	switch {
 	case errors.Is(err, ledger.ErrUnknown):
 		return nil, api.NotFound("no node %q in the cluster", name)
