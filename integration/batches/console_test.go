@@ -22,7 +22,9 @@ func TestConsoleClosesABatchAndLeadsToItsDelivery(t *testing.T) {
 
 	delivery := s.awaitMessage("--state", "settled", "--location", "first-batches")
 	b.Open(console + "/messages/" + member)
-	b.Await(`globalThis.found = document.querySelector('.timeline a[href*="` + batch + `"]').href, true`)
+	b.Await(`document.querySelector('main a[href$="` + delivery + `"]') !== null`)
+	b.Open(console + "/messages/" + delivery)
+	b.Await(`globalThis.found = document.querySelector('main a[href*="` + batch + `"]').href, true`)
 	b.Open(b.Run("found").(string))
-	b.Await(`document.querySelector('tbody a[href*="` + delivery + `"]') !== null`)
+	b.Await(`document.querySelector('tbody a[href*="` + member + `"]') !== null`)
 }
