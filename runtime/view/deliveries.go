@@ -91,7 +91,7 @@ func (v *View) deliverySelector(f apitypes.DeliveryFilter) func(*apitypes.Delive
 func (v *View) eachMember(ctx context.Context, f apitypes.DeliveryFilter, batch *apitypes.Delivery, emit func(*apitypes.Delivery) error) error {
 	carrier := batch.Message
 	port := strings.TrimSuffix(carrier.Location, batchconfig.LocationSuffix)
-	if f.Port != "" && f.Port != port && v.items().currentName(f.Port) != port {
+	if f.Port != "" && !v.items().isSamePort(f.Port, port) {
 		return nil
 	}
 	members := api.MessageFilter{Text: carrier.Batch, Application: f.Application, Location: f.Location, Until: batch.At.Add(time.Minute)}
@@ -171,10 +171,13 @@ func (v *View) deliveriesIn(ctx context.Context, window period, records []tracki
 // one gets a delivery at the given time. A member of a batch is delivered with that, and the parts of a split
 // message have their own deliveries, so it appears only where they fall short.
 func deliveriesOf(m *api.Message, last time.Time) (all []apitypes.Delivery) {
+	batched := false
 	for _, p := range m.Ports {
 		switch {
 		case p.Batch != "":
+			batched = true
 		case len(p.Receipts) > 0:
+			p.Outcome = apitypes.OutcomeDelivered // the ledger may not have it yet
 			for i := range p.Receipts {
 				all = append(all, apitypes.Delivery{At: p.Receipts[i].At, Message: m, Port: p, Receipt: &p.Receipts[i]})
 			}
@@ -182,7 +185,7 @@ func deliveriesOf(m *api.Message, last time.Time) (all []apitypes.Delivery) {
 			all = append(all, apitypes.Delivery{At: last, Message: m, Port: p})
 		}
 	}
-	fellShort := m.Split && len(all) == 0 && m.Outcome != apitypes.OutcomeDelivered
+	fellShort := m.Split && !batched && len(all) == 0 && m.Outcome != apitypes.OutcomeDelivered
 	if m.Outcome != "" && (len(m.Ports) == 0 || fellShort) {
 		all = append(all, apitypes.Delivery{At: last, Message: m, Port: apitypes.PortOutcome{Outcome: m.Outcome}})
 	}

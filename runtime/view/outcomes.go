@@ -56,10 +56,21 @@ func (x *items) currentName(port string) string {
 	}
 	name, known := x.portNames[port]
 	if !known {
-		x.v.cfg.Ledger.View(func(s *pb.State) { name = ledger.PortsOf(s).CurrentName(port) })
+		x.v.cfg.Ledger.View(func(s *pb.State) {
+			ports := ledger.PortsOf(s)
+			name = ports.CurrentName(port)
+			// A port with batches may get a new store with its name, and keeps only its sender's destination.
+			if batching, ok := strings.CutSuffix(ports.CurrentName(port+batchconfig.SenderSuffix), batchconfig.SenderSuffix); ok {
+				name = cmp.Or(name, batching)
+			}
+		})
 		x.portNames[port] = name
 	}
 	return name
+}
+
+func (x *items) isSamePort(a, b string) bool {
+	return cmp.Or(x.currentName(a), a) == cmp.Or(x.currentName(b), b)
 }
 
 // followResults lets a delivered message keep that outcome only if the results of its calls have it too.

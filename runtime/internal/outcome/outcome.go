@@ -232,7 +232,7 @@ func (m *Message) Ports(ended bool) []apitypes.PortOutcome {
 		}
 		shown := p.PortOutcome
 		shown.Outcome = m.outcomeAt(p, ended)
-		if shown.Outcome != p.Outcome {
+		if shown.Outcome != p.Outcome || len(p.Receipts) > 0 {
 			shown.Detail = ""
 		}
 		switch {

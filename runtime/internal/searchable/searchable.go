@@ -30,7 +30,7 @@ func (f *Fields) Identity(id, name, key string) {
 	switch {
 	case name == "" || name == key:
 		f.add("name", path, search.Text)
-	case strings.Count(name, "-") > 1 && ownID.MatchString(name):
+	case id != "" && strings.Contains(name, id), strings.Count(name, "-") > 1 && batchID.MatchString(name):
 		f.add("name", name, search.Text)
 	default: // a UUID in it is the sender's, and may be all that people know
 		f.add("name", name, search.Verbatim)
@@ -42,8 +42,7 @@ func (f *Fields) Identity(id, name, key string) {
 	}
 }
 
-// ownID matches the middle of a message's or a batch's ID.
-var ownID = regexp.MustCompile(`-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-|-\d{6}-[a-z0-9]{12}`)
+var batchID = regexp.MustCompile(`\d{8}-\d{6}-[a-z0-9]{12}`)
 
 // cutVersion returns the path or stream in a key such as PATH|SIZE|TIME, PATH:SIZE:NANOSECONDS or
 // STREAM:SEQUENCE:NANOSECONDS. It returns any other key unchanged.
