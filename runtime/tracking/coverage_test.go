@@ -38,6 +38,9 @@ func TestCoverageBeginsWhereSpaceRanOut(t *testing.T) {
 	}
 	w.overfill()
 	for _, when := range []string{"at first", "after a restart", "after an upgrade"} {
+		for range w.Stats().Segments { // each query lets the writer index a segment, which can evict another
+			w.all()
+		}
 		kept := w.all()
 		oldest := kept[len(kept)-1].First
 		c := w.Coverage()
