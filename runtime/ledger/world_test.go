@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net"
 	"sync"
 	"testing"
 	"time"
@@ -140,6 +141,31 @@ func (c *cluster) kill(name string) {
 	delete(c.nodes, name)
 	c.mu.Unlock()
 	n.stop(c.t)
+	holdPort(c.t, c.address(name))
+}
+
+// holdPort rejects connections to a killed node's address until the test ends. Its peers keep
+// dialing it, and would take over a new node of the same name in another test that got the port.
+func holdPort(t testing.TB, address string) {
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Logf("the port of a killed node is taken already: %v", err)
+		return
+	}
+	var accepting sync.WaitGroup
+	accepting.Go(func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			_ = conn.Close()
+		}
+	})
+	t.Cleanup(func() {
+		_ = listener.Close()
+		accepting.Wait()
+	})
 }
 
 // leader waits until all nodes know a leader that can commit.
