@@ -154,7 +154,7 @@ func renderNodeReply(p *page, r *api.NodeReply) {
 	}
 	renderOnlyHistory(p, r.Node, r.OnlyHistoryOf)
 	if r.State == "removed" {
-		p.linef(plain, "Any copies that it had of earlier nodes' message history are no longer available.")
+		p.linef(plain, "Its replicas of previously removed nodes' message history, if any, are no longer available.")
 	}
 }
 

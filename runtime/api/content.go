@@ -311,7 +311,7 @@ func (c *Client) content(ctx context.Context, id string, query url.Values) (*Con
 	}
 	if query.Has("port") && h.Get("Fairlead-Content-Port") == "" { // it has returned the input
 		_ = resp.Body.Close()
-		return nil, fmt.Errorf("%s runs an older version, which cannot show what a port was sent; use an upgraded node", c.address)
+		return nil, fmt.Errorf("%s runs an older version, which cannot show a port's output; use an upgraded node", c.address)
 	}
 	found := &Content{Parts: parts, Size: resp.ContentLength, Masked: h.Get("Fairlead-Content-Masked") == "true", Body: resp.Body}
 	found.From, _ = url.PathUnescape(h.Get("Fairlead-Content-From"))

@@ -59,7 +59,7 @@ const (
 
 func (f *Facts) isEmpty() bool { return f.Parts == nil && f.Receipt == nil && f.Decision == nil }
 
-// encode returns nil if there are no facts. If they are too large, it leaves out what has no fixed size.
+// encode returns nil if there are no facts. If they are too large, it omits the variable-length fields.
 func (f *Facts) encode() []byte {
 	if f.isEmpty() {
 		return nil

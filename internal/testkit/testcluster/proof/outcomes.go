@@ -94,7 +94,7 @@ func (c *checker) checkMessage(m *apitypes.Message) {
 	switch m.Outcome {
 	case "":
 		if !c.Busy {
-			c.report(FalseOutcome, m, "is %s and has no outcome, although nothing is on its way", m.State)
+			c.report(FalseOutcome, m, "is %s and has no outcome, although no delivery is pending", m.State)
 		}
 		return
 	case apitypes.OutcomeUnknown:

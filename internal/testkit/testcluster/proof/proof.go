@@ -118,7 +118,7 @@ func (c *checker) mayBeInDoubt(port string) bool {
 func (c *checker) checkCoverage() {
 	switch coverage := c.list.Coverage; {
 	case coverage == nil || c.list.Truncated:
-		c.report(Unproven, nil, "the list is truncated, or does not say what it covers")
+		c.report(Unproven, nil, "the list is truncated, or reports no coverage")
 		return
 	case !coverage.Complete && c.Crashed:
 		return
