@@ -17,6 +17,7 @@ func (e *endpointCheck) placeholders(section, name string, s *schema, values map
 	e.macros(section, name, s.raw, values, p)
 	e.literalPlaceholders(s.raw, values, p)
 	e.undeclaredPlaceholders(s.raw, values, p)
+	e.unexpandedPlaceholders(s.raw, values, p)
 	for _, property := range properties(s.raw) {
 		rule, ok := subschema(s.raw, property)[protocol.LatestOnlyKeyword].(string)
 		if !ok {

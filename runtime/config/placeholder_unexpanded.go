@@ -1,0 +1,45 @@
+package config
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+var anyPlaceholder = regexp.MustCompile(`\{\{\s*[A-Za-z][^{}]*\}\}`)
+
+// unexpandedPlaceholders reports placeholders in properties that are not templates. A broker or server
+// may create whatever such a property names, and then accept messages that nobody reads.
+func (e *endpointCheck) unexpandedPlaceholders(root map[string]any, values map[string]any, p keyPath) {
+	eachText(root, root, values, p, func(s map[string]any, text string, at keyPath) {
+		found := anyPlaceholder.FindString(text)
+		if found == "" || s["writeOnly"] == true || e.isSuspect(at) {
+			return
+		}
+		if showsPlaceholder(s) || showsPlaceholder(subschema(root, at[len(p)])) {
+			return
+		}
+		report := e.warnf
+		// Other syntax may belong to the adapter or to the other system.
+		if _, err := sdk.ParseTemplate(found); err == nil && e.hasDefaultsOf("0.7") {
+			report = e.errorf
+		}
+		report(at, "use a fixed value; if the braces are intended, put the value in a reference such as ${file:PATH}",
+			"is not a template, so %s would be used literally", found)
+	})
+}
+
+// showsPlaceholder also recognizes the properties that an adapter expands in its own way.
+func showsPlaceholder(s map[string]any) bool {
+	return strings.Contains(fmt.Sprint(s["examples"], s["default"], s["description"]), "{{")
+}
+
+// hasDefaultsOf reports whether the file's defaults line names this version or a later one.
+func (d *document) hasDefaultsOf(version string) bool {
+	line := d.root.child(defaults.Key)
+	return line != nil && slices.Index(defaults.Versions, versionIn(line)) >= slices.Index(defaults.Versions, version)
+}
