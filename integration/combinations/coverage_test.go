@@ -112,8 +112,9 @@ var excluded = map[string][]string{
 		`queue\.\w+\.(topic|virtual_host|user|password|token|credentials_file|ca_file|timeout|allow_loss|create)`,
 		`queue\.receive\.(stream|subject)`,
 		`queue\.\w+\.(sasl_\w+(\..*)?|client_\w+|token_(file|command|url)|scope|compression)`,
-		`queue\.receive\.(ack_wait|dead_letter_subject|dead_letter_queue|partitions|batch(\..*)?|sessions|session_idle|message_id_header)`,
+		`queue\.receive\.(ack_wait|dead_letter_subject|dead_letter_queue|partitions|batch(\..*)?|sessions|session_idle|message_id_header|body)`,
 		`queue\.send\.(exchange|routing_key|group_id|keep_message_id|duplicate_window|split(\..*)?)`,
+		`queue\.send\.(key|set_headers|header_types|properties|body|reply_addresses|deduplicate)(\..*)?`,
 	},
 	"it selects or rewrites mails before delivery starts; the oracle knows only attachments in INBOX": {
 		`imap\.receive\.(mailboxes|copy_to|search_(from|subject|flag|days)|content|body_index|body_type|text_charset)`,

@@ -209,8 +209,13 @@ func (r *rabbit) bridgesBrokers(t *testing.T) {
 func (r *rabbit) reportsUndecodable(t *testing.T) {
 	queue := r.queue(t, nil)
 	r.proton(t, queue, "undecodable")
-	if why := r.reader(t, "amqp1", queue).WaitBackingOff("in"); !strings.Contains(why, "move that message") {
-		t.Errorf("the location reports %q", why)
+	h := r.reader(t, "amqp1", queue)
+	key := h.WaitItems("in", 1)[0].Key
+	if _, err := h.Take("in", key); !sdk.IsPermanent(err) {
+		t.Errorf("reading the message: got %v, want a permanent error", err)
+	}
+	if err := h.Suspend("in", key, "unreadable"); err != nil {
+		t.Error(err)
 	}
 }
 

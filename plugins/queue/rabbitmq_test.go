@@ -240,6 +240,7 @@ func (r *rabbit) runIndependent(t *testing.T) {
 		"validates permissions":               r.validatesPermissions,            // it disconnects without a reason
 		"reports an outage":                   r.reportsOutage,                   // its confirmations have no timeout
 		"refuses a message above capacity":    r.refusesAboveCapacity,            // it hides a queue's arguments
+		"composes messages":                   r.composes,                        // it drops headers
 		"does not route by CC":                r.doesNotRouteByCC,                // it drops the header
 	}
 	tests := map[string]func(*testing.T){
@@ -250,6 +251,7 @@ func (r *rabbit) runIndependent(t *testing.T) {
 		"validates order":             r.validatesOrder,
 		"refuses sessions":            r.refusesSessions,
 		"bridges AMQP 0-9-1":          r.bridges091,
+		"answers requests":            r.answersRequests,
 		"bridges between brokers":     r.bridgesBrokers,
 	}
 	for _, scheme := range amqpSchemes {

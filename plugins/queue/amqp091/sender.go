@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,6 +25,7 @@ type sender struct {
 	b             *broker
 	c             *conn
 	ch            *amqp.Channel
+	to            mq.Target
 	exchange, key string
 	// direct is true if the target is a single queue, so that a nack proves the message was not
 	// stored.
@@ -62,12 +64,14 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 		return nil, err
 	}
 	s := &sender{
-		b: b, c: c, exchange: to.Exchange, key: to.RoutingKey, largest: &b.largest, timeout: b.cfg.Servers.Timeout,
+		b: b, c: c, to: to, exchange: to.Exchange, key: to.RoutingKey, largest: &b.largest, timeout: b.cfg.Servers.Timeout,
 		lostCh: make(chan struct{}), trial: make(chan struct{}, 1), waiting: map[uint64]*pendingConfirm{},
 	}
 	if to.Exchange == "" {
 		s.key, s.direct = to.Queue, true
-		_, err = b.checkQueue(ctx, c, to.Queue, false)
+		if !to.Reply { // a requester's queue is usually exclusive, and cannot be inspected
+			_, err = b.checkQueue(ctx, c, to.Queue, false)
+		}
 	} else {
 		err = c.checkExchange(ctx, to.Exchange)
 	}
@@ -121,6 +125,8 @@ func (s *sender) listen(closed chan *amqp.Error, returns chan amqp.Return, confi
 // outcome returns the result of a publish.
 func (s *sender) outcome(ack, isBack bool, r amqp.Return, size int) error {
 	switch {
+	case isBack && s.to.Reply:
+		return s.to.Refused(fmt.Errorf("%s does not exist", s.target()))
 	case isBack:
 		return sdk.Disconnected(fmt.Errorf("no queue is bound to %s (%s); add a binding", s.target(), r.ReplyText))
 	case ack:
@@ -303,7 +309,9 @@ func (s *sender) write(w *pendingConfirm, m *mq.Message) (tag uint64, err error)
 	}
 	s.waiting[tag], s.lastTag = w, tag
 	s.mu.Unlock()
-	_, err = s.ch.PublishWithDeferredConfirm(s.exchange, s.key, true, false, publishing(m))
+	// RabbitMQ returns a mandatory direct reply even if it has delivered it.
+	isDirectReply := s.to.Reply && strings.HasPrefix(s.key, "amq.rabbitmq.reply-to.")
+	_, err = s.ch.PublishWithDeferredConfirm(s.exchange, s.key, !isDirectReply, false, publishing(m))
 	if err == nil {
 		return tag, nil
 	}
@@ -319,7 +327,7 @@ func (s *sender) write(w *pendingConfirm, m *mq.Message) (tag uint64, err error)
 // checkEncodable returns an error for a message that the protocol cannot encode. Sending it
 // would make the broker close the connection.
 func (s *sender) checkEncodable(m *mq.Message) error {
-	for what, text := range map[string]string{"message ID": m.ID, propCorrelation: m.CorrelationID, propReplyTo: m.ReplyTo, "content type": m.ContentType} {
+	for what, text := range map[string]string{"message ID": m.ID, propCorrelation: m.CorrelationID, propReplyTo: m.ReplyTo, "queue name": s.key, "content type": m.ContentType} {
 		if len(text) > maxShort {
 			return fmt.Errorf("%s is %d bytes long; AMQP 0-9-1 allows %d", what, len(text), maxShort)
 		}

@@ -80,8 +80,9 @@ const escapedPrefix = "Fairlead-Original-"
 var (
 	// artemisRouting properties choose the queues that get a message.
 	artemisRouting = []string{"_AMQ_ROUTE_TO", "_AMQ_ROUTING_TYPE"}
-	// artemisIdentity properties would make one dead letter replace or suppress another.
-	artemisIdentity = []string{"_AMQ_DUPL_ID", "_AMQ_LVQ_NAME"}
+	// artemisIdentity properties would make one dead letter replace or suppress another, or make its body
+	// count as compressed.
+	artemisIdentity = []string{mq.HeaderArtemisID, "_AMQ_LVQ_NAME", artemisCompressed}
 	artemisAll      = slices.Concat(artemisRouting, artemisIdentity)
 )
 

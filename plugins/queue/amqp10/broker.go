@@ -11,7 +11,6 @@
 package amqp10
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,6 +37,11 @@ type Config struct {
 	Name string
 	// Queue is the queue of a receive location.
 	Queue string
+	// Topic means that Queue is a topic. Subscription names a durable subscription to it.
+	Topic        bool
+	Subscription string
+	// JSON converts received maps and lists to JSON.
+	JSON bool
 	// Sessions is the number of sessions to receive from concurrently, or 0 if the queue has
 	// none. SessionIdle is how long to hold a session that has no messages.
 	Sessions    int
@@ -52,6 +56,10 @@ type Config struct {
 	DeadLetters string
 	// KeepMessageID sends a message that came from a broker with its original message ID.
 	KeepMessageID bool
+	// Deduplicate gives Artemis the delivery ID, so that it drops repeats.
+	Deduplicate bool
+	// AlwaysBytes keeps ActiveMQ from presenting bytes as text.
+	AlwaysBytes bool
 }
 
 func (c *Config) warn(subject, text string) {
@@ -85,7 +93,8 @@ type conn struct {
 	// session carries the connection's main link.
 	session *amqp.Session
 	// rabbit is RabbitMQ's major version, or 0 for other brokers.
-	rabbit int
+	rabbit  int
+	product jmsProduct
 	// checkSession is the session of the last queue check. RabbitMQ 3 ignores a new session that
 	// reuses the number of a closed one, so each session is closed only after the next has
 	// opened. Not safe for concurrent use.
@@ -95,14 +104,19 @@ type conn struct {
 	closeErr error
 }
 
-func (b *broker) dial(ctx context.Context) (*conn, error) {
-	return sdk.LogIn(ctx, b.cfg.Servers.Account(b.cfg.User, b.cfg.Password), b.logIn)
+func (b *broker) dial(ctx context.Context) (*conn, error) { return b.dialAs(ctx, "") }
+
+// dialAs connects with a JMS client ID. If that is empty, the library chooses a unique one.
+func (b *broker) dialAs(ctx context.Context, clientID string) (*conn, error) {
+	return sdk.LogIn(ctx, b.cfg.Servers.Account(b.cfg.User, b.cfg.Password), func(ctx context.Context) (*conn, error) {
+		return b.logIn(ctx, clientID)
+	})
 }
 
-func (b *broker) logIn(ctx context.Context) (*conn, error) {
+func (b *broker) logIn(ctx context.Context, clientID string) (*conn, error) {
 	c := &conn{}
 	err := b.cfg.Servers.Dial(ctx, func(raw net.Conn, host string) (err error) {
-		opts := &amqp.ConnOptions{HostName: host, IdleTimeout: idleTimeout, SASLType: amqp.SASLTypeAnonymous(),
+		opts := &amqp.ConnOptions{HostName: host, ContainerID: clientID, IdleTimeout: idleTimeout, SASLType: amqp.SASLTypeAnonymous(),
 			Properties: map[string]any{"product": "Fairlead", "connection_name": b.cfg.Name}}
 		if b.cfg.VirtualHost != "" {
 			opts.HostName = "vhost:" + b.cfg.VirtualHost
@@ -127,6 +141,7 @@ func (b *broker) logIn(ctx context.Context) (*conn, error) {
 		return nil, err
 	}
 	peer := c.c.Properties()
+	c.product = productOf(mq.Text(peer["product"]))
 	if version, _ := peer["version"].(string); peer["product"] == "RabbitMQ" {
 		if c.rabbit = 4; strings.HasPrefix(version, "3.") {
 			c.rabbit = 3
@@ -187,25 +202,29 @@ func (c *conn) address(queue string) string {
 // a topic.
 func (c *conn) receiver(ctx context.Context, s *amqp.Session, queue string, mode *amqp.ReceiverSettleMode) (*amqp.Receiver, error) {
 	r, err := s.NewReceiver(ctx, c.address(queue), &amqp.ReceiverOptions{
-		Credit: -1, SettlementMode: mode, SourceCapabilities: []string{"queue"},
+		Credit: -1, SettlementMode: mode, SourceCapabilities: []string{queueCapability},
 	})
-	if needsSession(err) {
-		return nil, fmt.Errorf("queue %q requires sessions; set the sessions property: %w", queue, err)
-	}
 	if err != nil {
-		return nil, fmt.Errorf("queue %q: %w", queue, err)
+		return nil, c.linkError(mq.Target{Queue: queue}, err)
 	}
 	return r, nil
 }
 
-// check verifies that a RabbitMQ queue exists and keeps its messages. source is true for the queue
-// that a location reads. Other brokers reveal nothing, but refuse a link to a missing queue.
-func (b *broker) check(ctx context.Context, c *conn, queue string, source bool) error {
-	switch c.rabbit {
-	case 3:
-		return b.checkRabbit3(ctx, c, queue)
-	case 4:
-		return b.checkRabbit4(ctx, c, queue, source)
+// check verifies that a destination keeps its messages, as far as the broker reveals that. source is
+// true for the one that a location reads.
+func (b *broker) check(ctx context.Context, c *conn, at mq.Target, source bool) error {
+	switch {
+	case at.Reply: // the requester has chosen how durable it is
+	case c.rabbit != 0 && at.Topic:
+		return errNoTopics
+	case c.rabbit == 3:
+		return b.checkRabbit3(ctx, c, at.Queue)
+	case c.rabbit == 4:
+		return b.checkRabbit4(ctx, c, at.Queue, source)
+	case source:
+		b.cfg.warnIfNotDurable()
+	case c.product == artemis:
+		return c.checkArtemisTarget(ctx, at)
 	}
 	return nil
 }
@@ -217,21 +236,24 @@ func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 		return "", err
 	}
 	defer c.close()
-	name, target := at.Queue, at.Queue != ""
+	source := at.Queue == ""
+	if source {
+		at = b.cfg.source()
+	}
+	err = b.check(ctx, c, at, source)
 	switch {
-	case !target && b.cfg.Sessions > 0:
-		name, err = b.cfg.Queue, c.hasSessions(ctx, b.cfg.Queue)
-	case c.rabbit != 0:
-		name = cmp.Or(name, b.cfg.Queue)
-		err = b.check(ctx, c, name, !target)
-	case !target:
-		name = b.cfg.Queue
-		_, err = c.receiver(ctx, c.session, name, nil)
-	default: // the user may have only the send permission
-		_, err = c.sender(ctx, name)
+	case errors.Is(err, errBlocked):
+		return fmt.Sprintf("queue %q could not be checked: %v", at.Queue, errBlocked), nil
+	case err != nil:
+	case source && b.cfg.Sessions > 0:
+		err = c.hasSessions(ctx, at.Queue)
+	case c.rabbit != 0: // other brokers reveal a missing queue only by refusing a link
+	case !source: // the user may have only the send permission
+		_, err = c.sender(ctx, at)
+	case at.Topic:
+		return fmt.Sprintf("topic %q was not checked, because that would create a subscription", at.Queue), nil
+	default:
+		_, err = c.receiver(ctx, c.session, at.Queue, nil)
 	}
-	if errors.Is(err, errBlocked) {
-		return fmt.Sprintf("queue %q could not be checked: %v", name, errBlocked), nil
-	}
-	return fmt.Sprintf("queue %q exists", name), err
+	return fmt.Sprintf("%s %q exists", kindOf(at), at.Queue), err
 }

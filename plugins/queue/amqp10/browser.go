@@ -26,7 +26,7 @@ func (b *broker) Shelf(ctx context.Context, queue string) (mq.Browser, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := b.attach(ctx, c, queue, 1)
+	r, err := b.attach(ctx, c, mq.Target{Queue: queue}, 1)
 	if err != nil {
 		return nil, err
 	}
@@ -43,10 +43,8 @@ func (s *browser) Next(ctx context.Context) (*mq.Message, error) {
 		}
 		s.credited = true
 	}
-	quiet, cancel := context.WithTimeout(ctx, quietFor)
-	defer cancel()
-	m, err := s.link.Receive(quiet, nil)
-	if err != nil && quiet.Err() != nil && ctx.Err() == nil {
+	m, err := s.await(ctx)
+	if m == nil && err == nil {
 		m, err = s.last(ctx)
 	}
 	switch {
@@ -59,11 +57,44 @@ func (s *browser) Next(ctx context.Context) (*mq.Message, error) {
 	return s.hold(m), nil
 }
 
+// await returns the next message, or nil if no part of one arrives for quietFor.
+func (s *browser) await(ctx context.Context) (*amqp.Message, error) {
+	transfers := &s.c.wire.incoming.transfers
+	for {
+		before := transfers.Load()
+		quiet, cancel := context.WithTimeout(ctx, quietFor)
+		m, err := s.link.Receive(quiet, nil)
+		timedOut := err != nil && quiet.Err() != nil && ctx.Err() == nil
+		cancel()
+		if !timedOut {
+			return m, err
+		}
+		if transfers.Load() == before {
+			return nil, nil
+		}
+	}
+}
+
+// roundTrip returns once the broker has answered a request.
+func (c *conn) roundTrip(ctx context.Context) error {
+	s, err := c.c.NewSession(ctx, nil)
+	if err != nil {
+		return err
+	}
+	return s.Close(ctx)
+}
+
 // last distinguishes a slow broker from an empty queue, for which it returns nil. A broker
 // answers a drain only after its last message. RabbitMQ 3 does not support draining.
 func (s *browser) last(ctx context.Context) (*amqp.Message, error) {
 	if s.c.rabbit == 3 {
 		return nil, nil
+	}
+	if s.c.product != notActiveMQ { // it never answers a drain, so another request must show that it responds
+		if err := s.c.roundTrip(ctx); err != nil {
+			return nil, err
+		}
+		return s.await(ctx)
 	}
 	if err := drain(ctx, s.link); err != nil {
 		return nil, err

@@ -22,7 +22,7 @@ func (b *broker) DryRunReceive(ctx context.Context, _ bool) error {
 // DryRunSend implements mq.DryRunner.
 func (b *broker) DryRunSend(ctx context.Context, to mq.Target) error {
 	return b.tryLink(ctx, func(c *conn) error {
-		_, err := c.sender(ctx, to.Queue)
+		_, err := c.sender(ctx, to)
 		return err
 	})
 }

@@ -66,6 +66,9 @@ func (r *managementLink) request(ctx context.Context, operation string, body map
 	if err := r.replies.AcceptMessage(ctx, answer); err != nil {
 		return err
 	}
+	if err := openEnvelope(answer); err != nil {
+		return err
+	}
 	switch code := answer.ApplicationProperties["statusCode"]; code {
 	case int32(http.StatusOK):
 		return nil

@@ -94,11 +94,11 @@ func pointer(s string) *string {
 	return &s
 }
 
-// fit returns a copy of m that the broker can accept. rabbit is as in conn.
-func (b *broker) fit(m *mq.Message, rabbit int) *mq.Message {
+// fit returns a copy of m that the broker can accept.
+func (b *broker) fit(m *mq.Message, c *conn) *mq.Message {
 	native := ^mq.Features(0)
 	for feature, fits := range map[mq.Features]bool{
-		mq.HasType | mq.HasAppID: rabbit >= 4,
+		mq.HasType | mq.HasAppID: c.rabbit >= 4,
 		mq.HasTimeToLive:         m.TimeToLive <= maxTimeToLive,
 		mq.HasTimestamp:          m.Timestamp.Year() <= maxYear,
 		mq.HasUserID:             m.UserID == b.cfg.User, // brokers refuse any other user
@@ -108,9 +108,13 @@ func (b *broker) fit(m *mq.Message, rabbit int) *mq.Message {
 		}
 	}
 	out := m.Fit(native)
-	out.CarrySourceID(b.cfg.KeepMessageID)
+	// Brokers other than RabbitMQ may drop parts that share an ID.
+	out.CarrySourceID(b.cfg.KeepMessageID && (c.rabbit != 0 || !m.IsPart()))
 	if m.Raw == nil { // a dead letter is already valid for this broker
-		fitHeaders(out, rabbit)
+		fitHeaders(out, c.rabbit)
+	}
+	if c.product != notActiveMQ {
+		b.fitActiveMQ(out, c.product, m.ID)
 	}
 	return out
 }
@@ -164,5 +168,6 @@ func toAMQP(m *mq.Message) *amqp.Message {
 		out.Properties.CorrelationID = toID(m.CorrelationID, m.CorrelationType)
 	}
 	setBody(out, m)
+	correctJMSType(out)
 	return out
 }

@@ -30,22 +30,22 @@ func (s *sender) outcome(state amqp.DeliveryState, size int64) error {
 	case *amqp.StateAccepted:
 		return nil
 	case *amqp.StateReleased:
-		return sdk.Disconnected(fmt.Errorf("the broker returned the message: no queue accepts messages for %q", s.address))
+		return s.to.Refused(fmt.Errorf("the broker returned the message: no queue accepts messages for %q", s.to.Queue))
 	case *amqp.StateModified:
 		if state.UndeliverableHere {
-			return sdk.Permanent(fmt.Errorf("the broker returned the message as undeliverable to %q", s.address))
+			return sdk.Permanent(fmt.Errorf("the broker returned the message as undeliverable to %q", s.to.Queue))
 		}
-		return sdk.Throttled(fmt.Errorf("the broker returned the message: %q is full or does not route to a queue", s.address), 0)
+		return sdk.Throttled(fmt.Errorf("the broker returned the message: %q is full or does not route to a queue", s.to.Queue), 0)
 	case *amqp.StateRejected:
 		return s.rejectionError(state.Error, size)
 	}
-	return fmt.Errorf("message to %q: unknown outcome %T", s.address, state)
+	return fmt.Errorf("message to %q: unknown outcome %T", s.to.Queue, state)
 }
 
 // rejectionError classifies a rejection. It is permanent if the message is at fault, and
 // retryable if the broker's state is.
 func (s *sender) rejectionError(why *amqp.Error, size int64) error {
-	err := fmt.Errorf("the broker rejected the message to %q", s.address)
+	err := fmt.Errorf("the broker rejected the message to %q", s.to.Queue)
 	if why == nil { // RabbitMQ 4, when a queue is full
 		return mq.Full(fmt.Errorf("%w: the queue may be full", err), size, s.b.capacity.Load())
 	}
@@ -57,8 +57,9 @@ func (s *sender) rejectionError(why *amqp.Error, size int64) error {
 		return mq.Full(err, size, s.b.capacity.Load())
 	case amqp.ErrCondMessageSizeExceeded:
 		return sdk.TooLarge(fmt.Errorf("%w; raise the broker's size limit, or add a claim_check to the port", err), 0)
-	case amqp.ErrCondResourceLocked, amqp.ErrCondResourceDeleted, amqp.ErrCondNotFound,
-		amqp.ErrCondUnauthorizedAccess, amqp.ErrCondConnectionForced, amqp.ErrCondDetachForced, entityDisabled:
+	case amqp.ErrCondResourceLocked, amqp.ErrCondResourceDeleted, amqp.ErrCondNotFound, amqp.ErrCondUnauthorizedAccess, entityDisabled:
+		return s.to.Refused(err)
+	case amqp.ErrCondConnectionForced, amqp.ErrCondDetachForced:
 		return sdk.Disconnected(err)
 	case serverTimeout, cancelled:
 		return sdk.Interrupted(err)

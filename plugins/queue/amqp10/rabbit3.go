@@ -96,14 +96,3 @@ func (c *conn) echoBarrier(ctx context.Context, s *amqp.Session) (*mq.AckBarrier
 	// Callers have a deadline and kill the connection when it expires.
 	return &mq.AckBarrier{Ask: func() error { return ask(context.Background()) }}, nil
 }
-
-// bounce releases the messages that still arrive after Stop, because the plugin cannot revoke
-// credit.
-func (r *receiver) bounce() {
-	for {
-		m, err := r.link.Receive(context.Background(), nil) // returns when the connection ends
-		if err != nil || r.link.ReleaseMessage(context.Background(), m) != nil {
-			return
-		}
-	}
-}

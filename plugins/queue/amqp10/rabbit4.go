@@ -126,5 +126,9 @@ func (c *conn) get(ctx context.Context, path string, writeWithin time.Duration) 
 	if err != nil {
 		return nil, err
 	}
-	return answers.Receive(ctx, nil)
+	answer, err := answers.Receive(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	return answer, openEnvelope(answer)
 }

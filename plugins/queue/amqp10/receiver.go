@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/Azure/go-amqp"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
-	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // receiverCheckInterval is how often a receiver checks that a RabbitMQ 3 queue still exists.
@@ -41,7 +39,7 @@ type receiver struct {
 // Receive implements mq.Broker. Without sessions, AMQP 1.0 cannot exclude other consumers, so an ordered
 // location relies on its limit of one message.
 func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, error) {
-	c, err := b.dial(ctx)
+	c, err := b.dialAs(ctx, b.cfg.clientID())
 	if err != nil {
 		return nil, err
 	}
@@ -55,11 +53,11 @@ func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, e
 	}
 	// Consume even if the check is blocked: a broker that is low on memory needs its queues
 	// drained.
-	if err = b.check(ctx, c, b.cfg.Queue, true); err != nil && !errors.Is(err, errBlocked) {
+	if err = b.check(ctx, c, b.cfg.source(), true); err != nil && !errors.Is(err, errBlocked) {
 		c.close()
 		return nil, err
 	}
-	r, err := b.attach(ctx, c, b.cfg.Queue, limit)
+	r, err := b.attach(ctx, c, b.cfg.source(), limit)
 	if err != nil {
 		return nil, err
 	}
@@ -76,9 +74,11 @@ func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, e
 // attach attaches a link, with confirmed acknowledgments if the peer supports them. It takes over
 // the connection. If the peer refuses that mode, attach starts over on a new connection, because
 // the refused link may linger as a consumer, and some brokers allow only one session.
-func (b *broker) attach(ctx context.Context, c *conn, queue string, limit int) (*receiver, error) {
-	if c.rabbit == 0 { // RabbitMQ does not support this mode
-		r, err := b.attachWith(ctx, c, queue, limit, amqp.ReceiverSettleModeSecond.Ptr())
+func (b *broker) attach(ctx context.Context, c *conn, from mq.Target, limit int) (*receiver, error) {
+	// RabbitMQ does not support this mode. After a refusal, the library closes the link, which would
+	// delete a subscription.
+	if c.rabbit == 0 && !from.Topic {
+		r, err := b.attachWith(ctx, c, from, limit, amqp.ReceiverSettleModeSecond.Ptr())
 		if err == nil {
 			return r, nil
 		}
@@ -87,7 +87,7 @@ func (b *broker) attach(ctx context.Context, c *conn, queue string, limit int) (
 			return nil, err
 		}
 	}
-	r, err := b.attachWith(ctx, c, queue, limit, nil)
+	r, err := b.attachWith(ctx, c, from, limit, nil)
 	if err != nil {
 		c.close()
 		return nil, err
@@ -95,9 +95,14 @@ func (b *broker) attach(ctx context.Context, c *conn, queue string, limit int) (
 	return r, nil
 }
 
-func (b *broker) attachWith(ctx context.Context, c *conn, queue string, limit int, mode *amqp.ReceiverSettleMode) (*receiver, error) {
-	s := c.session
-	link, err := c.receiver(ctx, s, queue, mode)
+func (b *broker) attachWith(ctx context.Context, c *conn, from mq.Target, limit int, mode *amqp.ReceiverSettleMode) (_ *receiver, err error) {
+	s, queue := c.session, from.Queue
+	var link *amqp.Receiver
+	if from.Topic {
+		link, err = c.subscribe(ctx, from, b.cfg.Subscription)
+	} else {
+		link, err = c.receiver(ctx, s, queue, mode)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +156,7 @@ func (r *receiver) watch() {
 func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 	m, err := r.link.Receive(ctx, nil)
 	if err != nil {
-		return nil, r.failure(err)
+		return nil, r.c.lost(err)
 	}
 	r.mu.Lock()
 	r.held++
@@ -161,22 +166,9 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 	return r.hold(m), nil
 }
 
-// undecodablePause slows down reconnects while the queue holds a message that the library cannot
-// decode, because each one counts toward the delivery limit of all prefetched messages.
-const undecodablePause = 5 * time.Minute
-
-// failure explains why the link has ended.
-func (r *receiver) failure(err error) error {
-	var link *amqp.LinkError
-	if errors.As(err, &link) && link.RemoteErr == nil && strings.Contains(err.Error(), "not implemented") {
-		return sdk.Throttled(fmt.Errorf("queue %q holds a message with an unsupported AMQP type, such as decimal or char; move that message to another queue: %w", r.queue, err), undecodablePause)
-	}
-	return r.c.lost(err)
-}
-
 // hold keeps renewing the message's lock, if it has one, until the message is settled.
 func (r *receiver) hold(m *amqp.Message) *mq.Message {
-	out := fromAMQP(m, r.queue)
+	out := received(m, r.queue)
 	out.Uncounted = r.c.rabbit != 0 && !out.Fresh // released messages count toward the limit, but not in the header
 	held, first := r.locks.add(m)
 	if out.Held = held; first {
@@ -282,16 +274,26 @@ func (r *receiver) Stop(ctx context.Context) {
 	r.mu.Lock()
 	r.stopped = true
 	r.mu.Unlock()
-	if r.c.rabbit == 3 {
-		r.wg.Go(r.bounce)
+	defer r.wg.Go(r.bounce)
+	if r.c.rabbit == 3 { // its plugin cannot revoke credit
 		return
 	}
-	if err := r.link.DrainCredit(ctx, nil); err != nil {
-		r.c.kill(err)
-		return
-	}
+	// The request itself revokes the credit. ActiveMQ never answers it.
+	quiet, cancel := context.WithTimeout(ctx, quietInterval)
+	defer cancel()
+	_ = r.link.DrainCredit(quiet, nil)
 	for m := r.link.Prefetched(); m != nil; m = r.link.Prefetched() {
 		_ = r.link.ReleaseMessage(ctx, m)
+	}
+}
+
+// bounce releases the messages that still arrive after Stop.
+func (r *receiver) bounce() {
+	for {
+		m, err := r.link.Receive(context.Background(), nil) // returns when the connection ends
+		if err != nil || r.link.ReleaseMessage(context.Background(), m) != nil {
+			return
+		}
 	}
 }
 

@@ -34,7 +34,7 @@ var (
 type sender struct {
 	b       *broker
 	c       *conn
-	address string
+	to      mq.Target
 	link    *amqp.Sender
 	largest *atomic.Int64
 	timeout time.Duration
@@ -65,27 +65,37 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 		return nil, err
 	}
 	s := &sender{
-		b: b, c: c, address: to.Queue, largest: &b.largest, timeout: b.cfg.Servers.Timeout, note: b.cfg.Note,
+		b: b, c: c, to: to, largest: &b.largest, timeout: b.cfg.Servers.Timeout, note: b.cfg.Note,
 		turn: make(chan struct{}, 1), checkedAt: time.Now(), lostCh: make(chan struct{}),
 	}
-	if err = b.check(ctx, c, to.Queue, false); err == nil {
-		s.link, err = c.sender(ctx, to.Queue)
+	if err = b.check(ctx, c, to, false); err == nil {
+		s.link, err = c.sender(ctx, to)
 	}
 	if err != nil {
 		c.close()
+		if to.Reply && refusesAddress(err) {
+			err = to.Refused(err)
+		}
 		return nil, err
 	}
 	s.idle = time.AfterFunc(idleFor, func() { s.end(errIdle) })
 	return s, nil
 }
 
-func (c *conn) sender(ctx context.Context, queue string) (*amqp.Sender, error) {
+func (c *conn) sender(ctx context.Context, to mq.Target) (*amqp.Sender, error) {
 	mode := amqp.SenderSettleModeUnsettled
-	link, err := c.session.NewSender(ctx, c.address(queue), &amqp.SenderOptions{SettlementMode: &mode, TargetCapabilities: []string{"queue"}})
+	link, err := c.session.NewSender(ctx, c.linkAddress(to), &amqp.SenderOptions{SettlementMode: &mode, TargetCapabilities: c.targetCapabilities(to)})
 	if err != nil {
-		return nil, fmt.Errorf("queue %q: %w", queue, err)
+		return nil, c.linkError(to, err)
 	}
 	return link, nil
+}
+
+// refusesAddress reports whether the broker has refused a link, as opposed to losing the connection.
+func refusesAddress(err error) bool {
+	_, lost := errors.AsType[*amqp.ConnError](err)
+	condition := conditionOf(err)
+	return !lost && condition != "" && condition != serverBusy && condition != serverTimeout
 }
 
 // Largest implements mq.Sender.
@@ -156,7 +166,7 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 		return err
 	}
 	defer s.done()
-	receipt, err := s.write(ctx, toAMQP(s.b.fit(m, s.c.rabbit)))
+	receipt, err := s.write(ctx, toAMQP(s.b.fit(m, s.c)))
 	if err != nil {
 		return err
 	}
@@ -168,7 +178,7 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 				return mq.TooLarge(size, 0, limit)
 			}
 		}
-		return sdk.Interrupted(fmt.Errorf("message to %q: no confirmation from the broker: %w", s.address, err))
+		return sdk.Interrupted(fmt.Errorf("message to %q: no confirmation from the broker: %w", s.to.Queue, err))
 	}
 	if err = s.outcome(state, int64(len(m.Body))); err == nil {
 		m.Answer = "accepted"
@@ -179,7 +189,7 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 // Ping implements mq.Pinger. The protocol has no ping and some brokers allow only one link per
 // connection, so it opens another connection. A sender replaces its own after a missing confirmation.
 func (s *sender) Ping(ctx context.Context) error {
-	other, err := s.b.Send(ctx, mq.Target{Queue: s.address})
+	other, err := s.b.Send(ctx, s.to)
 	if err == nil {
 		other.Close()
 	}
@@ -225,7 +235,7 @@ func (s *sender) classifySendError(err error, begun bool) error {
 	switch {
 	case begun: // the whole message may have been sent
 		s.end(err)
-		return sdk.Interrupted(fmt.Errorf("message to %q: %w", s.address, err))
+		return sdk.Interrupted(fmt.Errorf("message to %q: %w", s.to.Queue, err))
 	case lost:
 		s.end(err)
 		return sdk.Disconnected(s.c.lost(err))
@@ -233,11 +243,11 @@ func (s *sender) classifySendError(err error, begun bool) error {
 		return sdk.Disconnected(errBlocked)
 	case amqpErr != nil && amqpErr.Condition == amqp.ErrCondTransferLimitExceeded:
 		s.end(err) // a new link gets credit even if the broker's count has drifted
-		return sdk.Disconnected(fmt.Errorf("the broker is not accepting messages for %q: it grants no link credit", s.address))
+		return sdk.Disconnected(fmt.Errorf("the broker is not accepting messages for %q: it grants no link credit", s.to.Queue))
 	case amqpErr != nil && amqpErr.Condition == amqp.ErrCondMessageSizeExceeded:
 		return sdk.TooLarge(fmt.Errorf("%w; raise the broker's size limit, or add a claim_check to the port", err), 0)
 	}
-	return fmt.Errorf("message to %q: %w", s.address, err)
+	return fmt.Errorf("message to %q: %w", s.to.Queue, err)
 }
 
 // confirmation waits for the broker to settle the message. RabbitMQ 3.13 stops reading while it
@@ -259,7 +269,7 @@ func (s *sender) confirmation(ctx context.Context, receipt *amqp.SendReceipt) (a
 		}
 		if !noted {
 			noted = true
-			s.note(fmt.Sprintf("%v; messages in flight to %q are waiting for confirmation", errBlocked, s.address))
+			s.note(fmt.Sprintf("%v; messages in flight to %q are waiting for confirmation", errBlocked, s.to.Queue))
 		}
 	}
 }
@@ -270,12 +280,12 @@ func (s *sender) confirmation(ctx context.Context, receipt *amqp.SendReceipt) (a
 // a timeout, later messages use a new connection, since RabbitMQ sometimes never answers a
 // request.
 func (s *sender) checkQueue(ctx context.Context) error {
-	if s.c.rabbit != 3 || strings.HasPrefix(s.address, "/") || time.Since(s.checkedAt) < senderCheckInterval {
+	if s.c.rabbit != 3 || s.to.Reply || strings.HasPrefix(s.to.Queue, "/") || time.Since(s.checkedAt) < senderCheckInterval {
 		return nil
 	}
 	if s.checkCh == nil {
 		s.checkCh, s.checkStart = make(chan error, 1), time.Now()
-		go func(done chan<- error) { done <- s.c.exists(context.Background(), s.address) }(s.checkCh) // returns when the connection ends
+		go func(done chan<- error) { done <- s.c.exists(context.Background(), s.to.Queue) }(s.checkCh) // returns when the connection ends
 	}
 	select {
 	case err := <-s.checkCh:

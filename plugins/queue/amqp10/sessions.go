@@ -164,7 +164,7 @@ func (s *sessions) serve(link *amqp.Receiver, id string) {
 		}
 		one := &heldMessage{link: link, lose: lose}
 		one.answered, one.answer = context.WithCancel(held)
-		out := fromAMQP(m, s.queue)
+		out := received(m, s.queue)
 		out.Held = held
 		s.mu.Lock()
 		s.held[m] = one

@@ -6,9 +6,10 @@ import (
 	"sync/atomic"
 )
 
-// wire wraps a connection to observe outgoing frames, which the library does not expose.
+// wire wraps a connection to observe frames, which the library does not expose.
 type wire struct {
 	net.Conn
+	incoming *enveloper
 	// transfers counts transfer frames. After a failed send, it shows whether any part of the
 	// message was written.
 	transfers atomic.Uint64
@@ -16,7 +17,12 @@ type wire struct {
 	creditCh chan struct{}
 }
 
-func newWire(raw net.Conn) *wire { return &wire{Conn: raw, creditCh: make(chan struct{}, 1)} }
+func newWire(raw net.Conn) *wire {
+	return &wire{Conn: raw, incoming: newEnveloper(raw), creditCh: make(chan struct{}, 1)}
+}
+
+// Read implements net.Conn. Every message that arrives this way needs openEnvelope.
+func (w *wire) Read(p []byte) (int, error) { return w.incoming.Read(p) }
 
 // Prefixes of a frame's body, which follows the frame header.
 var (

@@ -62,6 +62,11 @@ func isRefusal(err error) bool {
 		kerr.SaslAuthenticationFailed, kerr.LeaderNotAvailable, kgo.ErrRecordRetries)
 }
 
+// refusesTopic reports whether the topic does not exist, or the user may not use it.
+func refusesTopic(err error) bool {
+	return isAny(err, kerr.UnknownTopicOrPartition, kerr.UnknownTopicID, kerr.InvalidTopicException, kerr.TopicAuthorizationFailed)
+}
+
 // isBadRecord reports whether the broker rejected a batch because of its records.
 func isBadRecord(err error) bool {
 	return isAny(err, kerr.MessageTooLarge, kerr.RecordListTooLarge, kerr.InvalidRecord, kerr.InvalidTimestamp)

@@ -51,6 +51,8 @@ type sender struct {
 	// deadLetters is true for a location's sender. A dead letter gets the current time, so that it
 	// outlives the original.
 	deadLetters bool
+	// reply is as in mq.Target.
+	reply bool
 	// leaderEpochs holds each partition's leader epoch at the time of connecting.
 	leaderEpochs map[int32]int32
 	// life is canceled when the client is replaced. Messages not sent by then are never sent.
@@ -73,9 +75,12 @@ var _ mq.AsyncSender = (*sender)(nil)
 
 // Send implements mq.Broker.
 func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
-	s := &sender{topic: to.Queue, timeout: b.cfg.Servers.Timeout, monitor: b.newMonitor(), leaderEpochs: map[int32]int32{}}
+	s := &sender{topic: to.Queue, reply: to.Reply, timeout: b.cfg.Servers.Timeout, monitor: b.newMonitor(), leaderEpochs: map[int32]int32{}}
 	s.deadLetters = b.cfg.Group != ""
 	if err := s.inspect(ctx, b); err != nil {
+		if to.Reply && refusesTopic(err) {
+			err = to.Refused(err)
+		}
 		return nil, err
 	}
 	s.life, s.end = context.WithCancel(context.WithoutCancel(ctx))
@@ -291,6 +296,9 @@ func (s *sender) result(a attempt, err error) error {
 		return s.rejected(a.m, err)
 	}
 	wrapped := withRemedy(fmt.Errorf("message to topic %q: %w", s.topic, s.monitor.explain(err)))
+	if certain && s.reply && refusesTopic(err) {
+		return mq.Target{Reply: true}.Refused(wrapped)
+	}
 	if certain && isRefusal(err) {
 		refusal := sdk.Throttled(wrapped, time.Until(s.monitor.throttledUntil()))
 		s.refusal.Store(&refusal)
@@ -311,7 +319,7 @@ func (s *sender) rejected(m *mq.Message, err error) error {
 	err = fmt.Errorf("message to topic %q: %w", s.topic, err)
 	switch {
 	case errors.Is(err, kerr.InvalidRecord):
-		return sdk.Permanent(fmt.Errorf("%w; if the topic is compacted, set the record key in queue.header.%s", err, headerKey))
+		return sdk.Permanent(fmt.Errorf("%w; if the topic is compacted, give the port a key", err))
 	case errors.Is(err, kerr.InvalidTimestamp):
 		return sdk.Permanent(fmt.Errorf("%w; check the node's clock, and grant the user DescribeConfigs on the topic so that its limits are known", err))
 	case s.largest > 0 && int64(len(m.Body)+m.HeaderBytes()) > s.Largest():

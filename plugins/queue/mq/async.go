@@ -21,7 +21,7 @@ var _ sdk.AsyncSink = (*Sink)(nil)
 func (s *Sink) Start(_ context.Context, m *sdk.Message, done func(error)) (started bool) {
 	now, _ := s.out.current()
 	to, ok := now.(AsyncSender)
-	if !ok {
+	if !ok || s.IsReply(m) {
 		return false
 	}
 	out, err := s.withoutBody(m)

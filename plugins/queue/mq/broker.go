@@ -28,6 +28,10 @@ type Target struct {
 	Queue string
 	// Exchange and RoutingKey are set instead of Queue if an exchange routes the messages.
 	Exchange, RoutingKey string
+	// Topic means that an AMQP 1.0 address is a topic.
+	Topic bool
+	// Reply means that a request has named the target, which may be temporary; see [Target.Refused].
+	Reply bool
 }
 
 // Receiver is a connection to a queue. Its messages are held until they are accepted, rejected or
@@ -137,6 +141,9 @@ type Message struct {
 	Body       []byte
 	// Unfit, if set, is the reason why the body cannot be delivered.
 	Unfit error
+	// Truncated means that only the broker has the whole body. A suspension then rejects the message,
+	// so that the broker dead-letters the original.
+	Truncated bool
 	// Number is the broker's sequence number for the message, or 0. It distinguishes a
 	// redelivery from a copy.
 	Number int64

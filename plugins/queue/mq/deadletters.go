@@ -89,7 +89,7 @@ func (s *Source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
 	case m == nil:
 		return sdk.Delivery{}, sdk.Gone(fmt.Errorf("message %s is no longer in queue %q", key, s.cfg.DeadLetters))
 	}
-	return s.resumed(idOf(m), restore(m)), nil
+	return s.resumed(idOf(m), s.decoded(restore(m))), nil
 }
 
 // resumed returns the delivery of a dead letter's original message.

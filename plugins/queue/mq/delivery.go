@@ -22,6 +22,8 @@ type delivery struct {
 	ses  *session
 	m    *Message
 	item sdk.Item
+	// content is m as the runtime gets it.
+	content *Message
 	// formerKey is the key that earlier versions gave the message, if it differs.
 	formerKey string
 	// up is canceled once the broker may redeliver the message.
@@ -45,7 +47,8 @@ func (ses *session) delivery(m *Message) *delivery {
 	if m.Held != nil {
 		up = m.Held
 	}
-	return &delivery{ses: ses, m: m, item: itemOf(key, m), formerKey: formerKey, up: up}
+	content := ses.s.decoded(m)
+	return &delivery{ses: ses, m: m, content: content, item: itemOf(key, content), formerKey: formerKey, up: up}
 }
 
 func itemOf(key string, m *Message) sdk.Item {
@@ -55,6 +58,7 @@ func itemOf(key string, m *Message) sdk.Item {
 	}
 	maps.Copy(item.Context, m.Properties)
 	addTrace(item.Context)
+	noteBody(item.Context, m)
 	item.Dropped = m.dropped
 	item.Arrived = m.Arrived
 	item.StableID = m.StableID
@@ -84,12 +88,12 @@ func (m *Message) open(context.Context) (*sdk.Content, error) {
 // message that reaches their delivery limit.
 func (d *delivery) run(ctx context.Context, deliver sdk.Deliver) {
 	if d.ses.leases != nil {
-		_, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.m.open, Settle: d.settle, Offered: d.offered})
+		_, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.content.open, Settle: d.settle, Offered: d.offered})
 		d.endLease(ctx, err)
 		return
 	}
 	for {
-		v, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.m.open, Settle: d.settle, Offered: d.offered, FormerKey: d.formerKey, Fresh: d.m.Fresh})
+		v, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.content.open, Settle: d.settle, Offered: d.offered, FormerKey: d.formerKey, Fresh: d.m.Fresh})
 		if v == sdk.UseFormerKey {
 			d.item.Key, d.formerKey = d.formerKey, ""
 			continue
@@ -178,6 +182,9 @@ func (d *delivery) suspend(ctx context.Context) error {
 			return fmt.Errorf("dead letter: %w", err)
 		}
 		d.deadLettered = true
+	}
+	if d.m.Truncated {
+		return d.ses.in.Reject(ctx, d.m)
 	}
 	return d.ses.in.Accept(ctx, d.m)
 }

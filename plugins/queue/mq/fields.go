@@ -220,11 +220,16 @@ func (m *Message) untypeHeaders() {
 // Drop records that a part or property is not forwarded. A driver calls it on a received message
 // before returning it, or on an outgoing message before Publish or Start returns.
 func (m *Message) Drop(name, reason string) {
-	d := sdk.Dropped{Name: name, Reason: reason}
 	if m.origin == nil {
-		m.dropped = append(m.dropped, d)
-	} else if !slices.Contains(m.origin.Dropped(), d) { // Send may repeat the work of Start
-		m.origin.ReportDropped(name, reason)
+		m.dropped = append(m.dropped, sdk.Dropped{Name: name, Reason: reason})
+	} else {
+		reportDropped(m.origin, name, reason)
+	}
+}
+
+func reportDropped(m *sdk.Message, name, reason string) {
+	if !slices.Contains(m.Dropped(), sdk.Dropped{Name: name, Reason: reason}) { // Send may repeat the work of Start
+		m.ReportDropped(name, reason)
 	}
 }
 

@@ -30,10 +30,18 @@ const (
 
 // Context properties of a queue message. The standard properties are listed in fields.
 const (
-	propPrefix        = "queue."
-	propMessageID     = "queue.message_id"
-	propMessageIDType = "queue.message_id_type"
-	propDestination   = "queue.destination"
+	propPrefix         = "queue."
+	propMessageID      = "queue.message_id"
+	propMessageIDType  = "queue.message_id_type"
+	propDestination    = "queue.destination"
+	propCorrelationID  = "queue.correlation_id"
+	propReplyTo        = "queue.reply_to"
+	propReplyToGroupID = "queue.reply_to_group_id"
+	propTimeToLive     = "queue.time_to_live"
+	propExpiresAt      = "queue.expires_at"
+	propBodyKind       = "queue.body_kind"
+	// propContentType stands for the body's content type in a [Value].
+	propContentType = "queue.content_type"
 
 	// These prefixes are followed by a name. A type property holds the value's [TypeOf].
 	propHeader         = "queue.header."
@@ -91,6 +99,8 @@ func (m *Message) addProperty(name string, context map[string]string) {
 	header, isHeader := strings.CutPrefix(name, propHeader)
 	annotation, isAnnotation := strings.CutPrefix(name, propAnnotation)
 	switch {
+	case name == propDuplicateID:
+		m.Headers[headerDuplicateID] = context[name]
 	case isHeader && describesHop(header):
 	case isHeader && isBrokerHeader(header):
 		m.Drop("header "+header, noHistory)

@@ -16,6 +16,20 @@ type Encoder interface {
 	Encode(m *sdk.Message, include func(name string) bool) (*Message, error)
 }
 
+// Decoder is a Broker whose messages may need converting before the runtime gets them. Item keys
+// and dead letters are made from the original.
+type Decoder interface {
+	// Decode returns a converted copy of m, with Unfit set if the conversion fails.
+	Decode(m *Message) *Message
+}
+
+func (s *Source) decoded(m *Message) *Message {
+	if d, ok := s.broker.(Decoder); ok {
+		return d.Decode(m)
+	}
+	return m
+}
+
 // SizeChecker is a Sender that knows the exact size of a message.
 type SizeChecker interface {
 	// CheckSize returns an sdk.TooLarge error if m cannot have a body of this size.

@@ -21,7 +21,15 @@ type SinkConfig struct {
 	// Takes reports whether a context property is sent as a header.
 	Takes func(name string) bool
 	// Group returns the session ID for a message. If nil, the ID comes from the message's context.
+	//
+	// Deprecated: Use Composition.
 	Group func(m *sdk.Message) (string, error)
+	// Composition is sent regardless of Takes.
+	Composition Composition
+	// ReplyAddresses are the patterns of the reply-to addresses that replace To. Broker names their
+	// broker, for the history.
+	ReplyAddresses []string
+	Broker         string
 	// Timeout limits each connection attempt.
 	Timeout time.Duration
 	// Most is the maximum size of a message that the driver splits in memory, or 0 if it does
@@ -32,9 +40,10 @@ type SinkConfig struct {
 // Sink sends to one target. It does not implement sdk.Prober, because only some brokers can tell
 // whether they have received a message.
 type Sink struct {
-	cfg    SinkConfig
-	broker Broker
-	out    *publisher
+	cfg     SinkConfig
+	broker  Broker
+	out     *publisher
+	replies *replies
 }
 
 var (
@@ -44,30 +53,44 @@ var (
 
 // NewSink returns a sink that connects on the first send.
 func NewSink(b Broker, cfg SinkConfig) *Sink {
-	return &Sink{cfg: cfg, broker: b, out: newPublisher(b, cfg.To, cfg.Timeout)}
+	return &Sink{cfg: cfg, broker: b, out: newPublisher(b, cfg.To, cfg.Timeout), replies: newReplies(b, cfg.ReplyAddresses, cfg.Timeout)}
 }
 
 // Close implements sdk.Sink.
 func (s *Sink) Close() error {
 	s.out.close()
+	s.replies.close()
 	return closeBroker(s.broker)
 }
 
 // Send implements sdk.Sink.
 func (s *Sink) Send(ctx context.Context, m *sdk.Message) error {
+	if !s.IsReply(m) {
+		return s.send(ctx, m, s.out, s.cfg.Address)
+	}
+	to, err := s.replies.target(m)
+	if err != nil {
+		return err
+	}
+	p := s.replies.acquire(to)
+	defer s.replies.release(p)
+	return s.send(ctx, m, p.publisher, s.cfg.Broker+", reply-to address "+to.Queue)
+}
+
+func (s *Sink) send(ctx context.Context, m *sdk.Message, p *publisher, address string) error {
 	out, err := s.withoutBody(m)
 	if err != nil {
 		return err
 	}
-	to, err := s.out.sender(ctx)
+	to, err := p.sender(ctx)
 	if err != nil {
 		return err
 	}
 	if err := s.addBody(out, m.Body(), to); err != nil {
 		return err
 	}
-	if err = s.out.publish(ctx, out); err == nil {
-		s.Report(m, out.Answer)
+	if err = p.publish(ctx, out); err == nil {
+		m.ReportAnswer(address, out.Answer)
 	}
 	return err
 }
@@ -80,15 +103,35 @@ func (s *Sink) withoutBody(m *sdk.Message) (*Message, error) {
 	if n := len(m.Parts); n != 1 {
 		return nil, sdk.Permanent(fmt.Errorf("message has %d parts, but a queue message can hold only one; route it to another adapter", n))
 	}
-	if e, ok := s.broker.(Encoder); ok {
-		out, err := e.Encode(m, s.cfg.Takes)
-		return out, sdk.Permanent(err)
+	d := newDraft(m)
+	d.reviseInherited()
+	if len(s.cfg.ReplyAddresses) > 0 {
+		d.answerRequest()
 	}
-	out, err := encode(m, s.cfg.Takes)
+	if err := d.compose(s.cfg.Composition); err != nil {
+		return nil, sdk.Permanent(err)
+	}
+	encoder := encode
+	if e, ok := s.broker.(Encoder); ok {
+		encoder = e.Encode
+	}
+	out, err := encoder(d.message, s.includes)
 	if err == nil && s.cfg.Group != nil {
 		out.GroupID, err = s.cfg.Group(m)
 	}
-	return out, sdk.Permanent(err)
+	if err != nil {
+		return nil, sdk.Permanent(err)
+	}
+	// The SDK reads reports only from the original.
+	out.origin = m
+	for _, dropped := range d.message.Dropped() {
+		reportDropped(m, dropped.Name, dropped.Reason)
+	}
+	return out, nil
+}
+
+func (s *Sink) includes(property string) bool {
+	return s.cfg.Takes(property) || s.cfg.Composition.sets(property)
 }
 
 // addBody reads the content, unless it is too large.
@@ -192,7 +235,7 @@ func (o *publisher) publish(ctx context.Context, m *Message) error {
 	return to.Publish(ctx, m)
 }
 
-// sender returns the connection. Its errors are sdk.Disconnected.
+// sender returns the connection. Its errors are sdk.Disconnected, except for [Target.Refused].
 func (o *publisher) sender(ctx context.Context) (Sender, error) {
 	if now, _ := o.current(); now != nil {
 		return now, nil
@@ -214,7 +257,7 @@ func (o *publisher) sender(ctx context.Context) (Sender, error) {
 	}
 	o.replace(nil)
 	now, err := o.broker.Send(ctx, o.to)
-	if sdk.IsDisconnected(err) { // keep the driver's mark, such as sdk.Unreached
+	if sdk.IsDisconnected(err) || o.to.Reply && sdk.IsPermanent(err) { // keep the driver's mark, such as sdk.Unreached
 		return nil, err
 	}
 	if err != nil {

@@ -1,12 +1,12 @@
 package adapter
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
-
-	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/amqp091"
 	"github.com/fairlead-io/fairlead/plugins/queue/amqp10"
@@ -18,7 +18,7 @@ import (
 type amqpDriver struct {
 	// connect returns a broker that connects on first use.
 	connect func(c connection, servers mq.Servers, u brokerOptions) mq.Broker
-	// exchanges is true if the protocol supports exchanges.
+	// exchanges is true if the protocol supports exchanges. Otherwise it supports topics.
 	exchanges bool
 }
 
@@ -41,8 +41,9 @@ var amqp091Driver = &amqpDriver{exchanges: true, connect: func(c connection, ser
 var amqp10Driver = &amqpDriver{connect: func(c connection, servers mq.Servers, u brokerOptions) mq.Broker {
 	return amqp10.New(amqp10.Config{
 		Servers: servers, VirtualHost: c.VirtualHost, User: c.User, Password: c.Password.Reveal(),
-		Name: u.name, Queue: c.Queue, AllowLoss: c.AllowLoss, Note: u.note, Warn: u.warn,
+		Name: u.name, Queue: cmp.Or(c.Queue, c.Topic), Topic: c.Topic != "", AllowLoss: c.AllowLoss, Note: u.note, Warn: u.warn,
 		DeadLetters: u.deadLetters, KeepMessageID: u.keepID, Sessions: u.sessions, SessionIdle: u.idle,
+		Subscription: u.subscription, JSON: u.body == "json", AlwaysBytes: u.body == "bytes", Deduplicate: u.deduplicate,
 	})
 }}
 
@@ -60,16 +61,20 @@ type brokerOptions struct {
 	// a session that has no messages.
 	sessions int
 	idle     time.Duration
+	// subscription, body and deduplicate are the properties consumer, body and deduplicate.
+	subscription, body string
+	deduplicate        bool
 }
 
 // checkReceive implements driver.
 func (q *amqpDriver) checkReceive(p *receiveProperties) []error {
 	errs := append(q.problems(p.connection), unsupported(p.Broker, map[string]string{
-		"consumer": p.Consumer, "subject": p.Subject, "dead_letter_subject": p.DeadLetterSubject,
+		"subject": p.Subject, "dead_letter_subject": p.DeadLetterSubject,
 	})...)
-	if p.Queue == "" {
+	if p.Queue == "" && p.Topic == "" {
 		errs = append(errs, sdk.PropertyErrorf("queue", "is required"))
 	}
+	errs = append(errs, q.subscriptionProblems(p)...)
 	if p.SessionIdle.D() <= 0 {
 		errs = append(errs, sdk.PropertyErrorf("session_idle", "must be greater than 0s"))
 	}
@@ -80,6 +85,24 @@ func (q *amqpDriver) checkReceive(p *receiveProperties) []error {
 		errs = append(errs, sdk.PropertyErrorf("dead_letter_queue", "is the queue that this location reads; use a different queue"))
 	}
 	return errs
+}
+
+func (q *amqpDriver) subscriptionProblems(p *receiveProperties) []error {
+	if q.exchanges {
+		return unsupported(p.Broker, map[string]string{"consumer": p.Consumer})
+	}
+	var err error
+	switch isTopic := p.Topic != "" || strings.HasPrefix(p.Queue, amqp10.TopicPrefix); {
+	case p.Consumer != "" && !isTopic:
+		err = sdk.PropertyErrorf("consumer", "is not supported with queue, because it names a subscription to a topic; remove it, or set topic instead")
+	case strings.Contains(p.Consumer, "|"): // Artemis ignores the rest of the name
+		err = sdk.PropertyErrorf("consumer", "must not contain |")
+	case p.Topic != "" && p.Sessions > 0:
+		err = sdk.PropertyErrorf("sessions", "is not supported with topic; on Azure Service Bus, set queue: TOPIC/Subscriptions/NAME")
+	case p.Topic != "" && p.Consumer == "" && !p.AllowLoss:
+		err = sdk.PropertyErrorf("consumer", "is required, because only a durable subscription gets the messages published while the location is not connected; choose a name for it, or set allow_loss: true")
+	}
+	return []error{err}
 }
 
 // checkSend implements driver.
@@ -94,7 +117,7 @@ func (q *amqpDriver) checkSend(p *sendProperties) []error {
 	switch {
 	case p.Exchange != "" && p.Queue != "":
 		errs = append(errs, sdk.PropertyErrorf("exchange", "cannot be combined with queue; set either queue, or exchange and routing_key"))
-	case p.Exchange == "" && p.Queue == "":
+	case p.Exchange == "" && p.Queue == "" && p.Topic == "":
 		errs = append(errs, sdk.PropertyErrorf("queue", "is required"))
 	case p.Exchange == "" && p.RoutingKey != "":
 		errs = append(errs, sdk.PropertyErrorf("exchange", "is required when routing_key is set"))
@@ -103,7 +126,14 @@ func (q *amqpDriver) checkSend(p *sendProperties) []error {
 }
 
 func (q *amqpDriver) problems(c connection) []error {
-	return unsupported(c.Broker, map[string]string{"stream": c.Stream, "topic": c.Topic, "token": c.Token.Reveal(), "credentials_file": c.CredentialsFile})
+	errs := unsupported(c.Broker, map[string]string{"stream": c.Stream, "token": c.Token.Reveal(), "credentials_file": c.CredentialsFile})
+	switch {
+	case q.exchanges:
+		errs = append(errs, unsupported(c.Broker, map[string]string{"topic": c.Topic})...)
+	case c.Topic != "" && c.Queue != "":
+		errs = append(errs, sdk.PropertyErrorf("topic", "cannot be combined with queue; remove one of them"))
+	}
+	return errs
 }
 
 // broker returns the broker of an endpoint.
@@ -118,6 +148,7 @@ func (q *amqpDriver) broker(ctx context.Context, c connection, env sdk.Env, u br
 func (q *amqpDriver) openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
 	b, err := q.broker(ctx, p.connection, env, brokerOptions{
 		note: func(string) {}, deadLetters: p.DeadLetterQueue, sessions: p.Sessions, idle: p.SessionIdle.D(),
+		subscription: p.Consumer, body: p.Body,
 	})
 	if err != nil {
 		return nil, err
@@ -127,24 +158,16 @@ func (q *amqpDriver) openSource(ctx context.Context, p receiveProperties, env sd
 
 // openSink implements driver.
 func (q *amqpDriver) openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
-	b, err := q.broker(ctx, p.connection, env, brokerOptions{note: func(text string) { env.WarnAbout("publishers-blocked", text) }, keepID: p.KeepMessageID})
+	_, setsOwnID := p.SetHeaders[mq.HeaderArtemisID]
+	b, err := q.broker(ctx, p.connection, env, brokerOptions{
+		note:   func(text string) { env.WarnAbout("publishers-blocked", text) },
+		keepID: p.KeepMessageID, body: p.Body, deduplicate: p.Deduplicate && !setsOwnID,
+	})
 	if err != nil {
 		return nil, err
 	}
-	cfg := mq.SinkConfig{
-		To:      mq.Target{Queue: p.Queue, Exchange: p.Exchange, RoutingKey: p.RoutingKey},
-		Address: p.address(), Takes: p.selected().includes, Timeout: p.Timeout.D(),
-	}
-	if p.GroupID.String() != "" {
-		cfg.Group = func(m *sdk.Message) (string, error) {
-			id, err := uuid.Parse(m.ID) // the ID's timestamp makes the result the same on every attempt
-			if err != nil {
-				return "", err
-			}
-			return p.GroupID.ExpandText(m, time.Unix(id.Time().UnixTime()))
-		}
-	}
-	return mq.NewSink(b, cfg), nil
+	to := mq.Target{Queue: cmp.Or(p.Queue, p.Topic), Topic: p.Topic != "", Exchange: p.Exchange, RoutingKey: p.RoutingKey}
+	return mq.NewSink(b, p.sinkConfig(to)), nil
 }
 
 // unsupported returns an error for each of the given properties that is set.

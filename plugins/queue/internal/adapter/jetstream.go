@@ -54,7 +54,7 @@ func (jetStream) openSink(ctx context.Context, p sendProperties, env sdk.Env) (s
 	cfg.Warn = func(text string) { env.WarnAbout("stream", text) }
 	b := natsjs.New(ctx, cfg, env)
 	b.MonitorLosses()
-	sink := mq.SinkConfig{To: mq.Target{Queue: p.Subject}, Address: p.address(), Takes: p.selected().includes, Timeout: p.Timeout.D()}
+	sink := p.sinkConfig(mq.Target{Queue: p.Subject})
 	return &streamSink{mq.NewSink(b, sink), b}, nil
 }
 

@@ -88,7 +88,7 @@ func (k kafkaDriver) openSink(ctx context.Context, p sendProperties, env sdk.Env
 		return nil, err
 	}
 	cfg.Compression = p.Compression
-	sink := mq.SinkConfig{To: mq.Target{Queue: p.Topic}, Address: p.address(), Takes: p.selected().includes, Timeout: p.Timeout.D()}
+	sink := p.sinkConfig(mq.Target{Queue: p.Topic})
 	if p.Split != nil {
 		cfg.Split, cfg.Transactions, sink.Most = p.Split.Separator, transactionalID(env), kafka.MaxSplit
 	}
@@ -111,7 +111,7 @@ var (
 // previous process.
 func (s *topicSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	made, ok := idTime(m.ID)
-	if !ok {
+	if !ok || s.IsReply(m) {
 		return sdk.Unknown, nil
 	}
 	if err := s.Connect(ctx); err != nil {

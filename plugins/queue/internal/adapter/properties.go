@@ -17,8 +17,8 @@ import (
 type connection struct {
 	Broker          string       `json:"broker" reach:"4222" jsonschema:"required,minLength=1" jsonschema_description:"Comma-separated server URLs of one broker, without credentials. The scheme selects the protocol: nats://host:4222 or tls://host:4222 (NATS JetStream), amqp://host:5672 or amqps://host:5671 (AMQP 0-9-1, RabbitMQ), amqp1://host:5672 or amqps1://host:5671 (AMQP 1.0), kafka://host:9092 or kafkas://host:9093 (Kafka, without and with TLS). The value embedded: selects the node's built-in queue server."`
 	Stream          string       `json:"stream,omitempty" in_flight:"384" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Name of the JetStream stream that stores the messages. Required for JetStream."`
-	Queue           string       `json:"queue,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Queue to receive from or send to. Required for AMQP (unless a send port sets exchange) and for embedded:. An AMQP queue must already exist, and AMQP 1.0 also accepts a broker-specific address. An embedded queue is created on first use."`
-	Topic           string       `json:"topic,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Kafka topic to receive from or send to. Required for Kafka. The topic must already exist."`
+	Queue           string       `json:"queue,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Queue to receive from or send to. Required for AMQP (unless exchange or topic is set) and for embedded:. An AMQP queue must already exist, and AMQP 1.0 also accepts a broker-specific address. An embedded queue is created on first use."`
+	Topic           string       `json:"topic,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Topic to receive from or send to. Required for Kafka, where it must already exist. With AMQP 1.0, an alternative to queue."`
 	VirtualHost     string       `json:"virtual_host,omitempty" destination:"true" source:"true" jsonschema_description:"RabbitMQ virtual host. Default: /."`
 	User            string       `json:"user,omitempty" jsonschema_description:"User name for the broker. For Kafka, see also sasl_mechanism."`
 	Password        sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password for the broker. Requires user."`
@@ -46,11 +46,13 @@ func (c connection) servers(ctx context.Context) (mq.Servers, error) {
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	connection
+	composing
 	Subject         string       `json:"subject,omitempty" destination:"true" jsonschema:"minLength=1" jsonschema_description:"Subject to publish to. It must match one of the stream's subjects. Required for JetStream."`
 	Exchange        string       `json:"exchange,omitempty" destination:"true" jsonschema_description:"RabbitMQ exchange to publish to, as an alternative to queue. The exchange must already exist. AMQP 0-9-1 only."`
 	RoutingKey      string       `json:"routing_key,omitempty" destination:"true" jsonschema_description:"Routing key for messages published to exchange. AMQP 0-9-1 only."`
 	GroupID         sdk.Template `json:"group_id,omitzero" jsonschema_description:"Template for the session ID of each message, such as {{fairlead.location}}, for queues that use sessions. If unset, the message's queue.group_id property is used. AMQP 1.0 only."`
 	KeepMessageID   bool         `json:"keep_message_id,omitempty" jsonschema_description:"Send a message that came from a broker with its original message ID instead of Fairlead's, for example for request and reply. A broker that detects duplicates drops messages that share an ID. AMQP only."`
+	Deduplicate     bool         `json:"deduplicate" defaults:"0.7=true" jsonschema:"default=false" jsonschema_description:"Send the delivery ID as _AMQ_DUPL_ID, so that ActiveMQ Artemis drops a message that is sent again after a failure. It has no effect on other brokers."`
 	Create          bool         `json:"create" jsonschema:"default=false" jsonschema_description:"Create the stream if it does not exist, with file storage and subject as its only subject. An existing stream is never modified. JetStream only."`
 	DuplicateWindow sdk.Duration `json:"duplicate_window" jsonschema:"default=2m" jsonschema_description:"How long the stream remembers message IDs in order to drop duplicates. Applies only to a stream created by create: true. JetStream only."`
 	Split           *split       `json:"split,omitempty" jsonschema_description:"Split each message into several records, which are sent in one transaction. Use {} for one record per line. Kafka only."`
@@ -64,7 +66,7 @@ func (sendProperties) Writes() sdk.Writes { return sdk.Writes{Topic: "subject"} 
 // receiveProperties are the endpoint properties of a receive location.
 type receiveProperties struct {
 	connection
-	Consumer          string       `json:"consumer,omitempty" jsonschema:"minLength=1" jsonschema_description:"Name of the durable pull consumer (JetStream) or the consumer group (Kafka). Required for both; defaults to fairlead for embedded:. A JetStream consumer that you create is not modified, except that its inactive_threshold is removed. Members of a Kafka group share the partitions."`
+	Consumer          string       `json:"consumer,omitempty" jsonschema:"minLength=1" jsonschema_description:"Name of the durable pull consumer (JetStream) or the consumer group (Kafka). Required for both; defaults to fairlead for embedded:. With an AMQP 1.0 topic, the name of the durable subscription. A JetStream consumer that you create is not modified, except that its inactive_threshold is removed. Members of a Kafka group share the partitions."`
 	Create            bool         `json:"create" jsonschema:"default=true" jsonschema_description:"Start at the oldest message if the JetStream consumer does not exist or the Kafka group has no offsets. If false, the location waits until you create the consumer or set the offsets, so that a deleted consumer never causes old messages to be delivered again."`
 	Subject           string       `json:"subject,omitempty" jsonschema_description:"Receive only messages published to this subject. The wildcards * and > are allowed. JetStream only. Default: the whole stream."`
 	AckWait           sdk.Duration `json:"ack_wait" jsonschema:"default=60s" jsonschema_description:"How long the broker waits for a heartbeat before it redelivers a message. If the consumer is shared or you created it, this is how long a failed node's in-flight messages take to reach another node. Applies only when the consumer is created. JetStream only."`
@@ -76,6 +78,7 @@ type receiveProperties struct {
 	Batch             *batch       `json:"batch,omitempty" jsonschema_description:"Combine consecutive records of a partition into one message, for example {messages: 500, wait: 1s}. Kafka only."`
 	Sessions          int          `json:"sessions,omitempty" jsonschema:"minimum=1,maximum=1024" jsonschema_description:"Number of sessions to receive from concurrently. Order is preserved within each session. Required for Azure Service Bus queues that use sessions, and rejected for other queues. AMQP 1.0 only."`
 	SessionIdle       sdk.Duration `json:"session_idle" jsonschema:"default=10s" jsonschema_description:"How long to hold a session that has no messages before moving on to the next one. AMQP 1.0 only."`
+	Body              string       `json:"body,omitempty" jsonschema:"enum=json" jsonschema_description:"With json, a map or list, such as a JMS MapMessage or StreamMessage, is received as JSON. Text and bytes are unchanged. AMQP 1.0 only. Default: AMQP's encoding, which an AMQP 1.0 port restores."`
 	StableIDs         bool         `json:"stable_ids" defaults:"0.6=true" jsonschema:"default=false" jsonschema_description:"Derive each message ID from the queued message, so that it is the same after a restore. The time in the ID, and fairlead.received_at, is then when the message entered the queue. Applies only to embedded queues."`
 	MessageIDHeader   string       `json:"message_id_header,omitempty" jsonschema_description:"Header that uniquely identifies a message, for senders that do not set a message ID. AMQP only."`
 }
@@ -132,6 +135,7 @@ func (p sendProperties) Validate() error {
 	errs := append(p.connection.problems(), p.selected().check())
 	if d := driverOf(p.Broker); d != nil {
 		errs = append(errs, d.checkSend(&p)...)
+		errs = append(errs, p.compositionProblems()...)
 		if d != driver(amqp10Driver) {
 			errs = append(errs, unsupported(p.Broker, map[string]string{"group_id": p.GroupID.String()})...)
 		}
@@ -158,6 +162,9 @@ func (p receiveProperties) Validate() error {
 		}
 		if d != driver(kafkaDriver{}) && p.Batch != nil {
 			errs = append(errs, sdk.PropertyErrorf("batch", "is not supported by %s; remove it", schemeText(schemeOf(p.Broker))))
+		}
+		if d != driver(amqp10Driver) {
+			errs = append(errs, unsupported(p.Broker, map[string]string{"body": p.Body})...)
 		}
 		if d != driver(amqp10Driver) && p.Sessions != 0 {
 			errs = append(errs, sdk.PropertyErrorf("sessions", "is not supported by %s; remove it", schemeText(schemeOf(p.Broker))))

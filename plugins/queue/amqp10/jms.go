@@ -1,0 +1,88 @@
+package amqp10
+
+import (
+	"strings"
+	"unicode/utf8"
+
+	"github.com/Azure/go-amqp"
+
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+)
+
+// jmsProduct is a JMS broker that needs treatment of its own.
+type jmsProduct int
+
+const (
+	notActiveMQ jmsProduct = iota
+	artemis
+	classic
+)
+
+// productOf interprets the product name in a broker's open frame.
+func productOf(name string) jmsProduct {
+	switch {
+	case strings.Contains(name, "artemis"):
+		return artemis
+	case name == "ActiveMQ":
+		return classic
+	}
+	return notActiveMQ
+}
+
+// annotationJMSType tells a JMS client which class of message to create, without a look at the body.
+const annotationJMSType = "x-opt-jms-msg-type"
+
+// The values of annotationJMSType, from the AMQP JMS Mapping.
+const (
+	jmsEmpty int8 = iota
+	jmsObject
+	jmsMap
+	jmsBytes
+	jmsStream
+	jmsText
+)
+
+// correctJMSType replaces a class that cannot hold the body, as after a step.
+func correctJMSType(m *amqp.Message) {
+	class, ok := m.Annotations[annotationJMSType].(int8)
+	if !ok || fitsJMSType(m, class) {
+		return
+	}
+	if _, isText := m.Value.(string); isText {
+		m.Annotations[annotationJMSType] = jmsText
+	} else {
+		m.Annotations[annotationJMSType] = jmsBytes
+	}
+}
+
+func fitsJMSType(m *amqp.Message, class int8) bool {
+	switch m.Value.(type) {
+	case string:
+		return class == jmsText || class == jmsObject
+	case []byte:
+		return class == jmsBytes || class == jmsObject
+	}
+	if m.Data == nil { // no step writes a null, a map or a list
+		return true
+	}
+	switch class {
+	case jmsText:
+		return utf8.Valid(m.GetData())
+	case jmsObject:
+		return text(m.Properties.ContentType) == "application/x-java-serialized-object"
+	case jmsEmpty, jmsMap, jmsStream:
+		return len(m.GetData()) == 0
+	}
+	return true
+}
+
+// fitActiveMQ applies the port's settings that only ActiveMQ needs.
+func (b *broker) fitActiveMQ(m *mq.Message, product jmsProduct, deliveryID string) {
+	// A data section becomes a TextMessage if its content type is textual.
+	if b.cfg.AlwaysBytes && m.BodyKind == mq.BodyBytes {
+		m.BodyKind = mq.BodyBinaryValue
+	}
+	if b.cfg.Deduplicate && product == artemis {
+		m.SetDuplicateID(deliveryID, b.cfg.KeepMessageID)
+	}
+}

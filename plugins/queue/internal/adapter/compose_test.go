@@ -1,0 +1,45 @@
+package adapter
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+func TestCompositionsAndTopicsAreValidated(t *testing.T) {
+	port := func(properties string) error {
+		_, err := sdk.DecodeProperties[sendProperties]([]byte(`{"broker": "amqp1://b:1", "queue": "q", ` + properties + "}"))
+		return err
+	}
+	location := func(properties string) error {
+		_, err := sdk.DecodeProperties[receiveProperties]([]byte(`{"broker": "amqp1://b:1", "dead_letter_queue": "d", ` + properties + "}"))
+		return err
+	}
+	for _, c := range []struct {
+		err  error
+		want string
+	}{
+		{port(`"properties": {"priority": "{{queue.priority}}"}`), "<nil>"},
+		{port(`"properties": {"priority": 300}`), "properties.priority: must be between"},
+		{port(`"set_headers": {"n": "x"}, "header_types": {"n": "int32"}`), "set_headers.n: must be of the type int32"},
+		{port(`"header_types": {"n": "int32"}`), "is not in set_headers"},
+		{port(`"set_headers": {"JMSType": "x"}`), "set properties.type instead"},
+		{port(`"set_headers": {"Nats-Msg-Id": "x"}`), "is reserved"},
+		{port(`"set_headers": {"_AMQ_DUPL_ID": "x"}`), "would keep only the first"},
+		{port(`"key": "a", "group_id": "b"`), "same field"},
+		{port(`"broker": "embedded:", "reply_addresses": ["a"]`), "reply_addresses: is not supported"},
+		{port(`"topic": "t"`), "cannot be combined with queue"},
+		{location(`"topic": "t"`), "consumer: is required"},
+		{location(`"topic": "t", "allow_loss": true`), "<nil>"},
+		{location(`"queue": "topic://t"`), "<nil>"},
+		{location(`"queue": "topic://t", "consumer": "c"`), "<nil>"},
+		{location(`"queue": "q", "consumer": "c"`), "set topic instead"},
+		{location(`"broker": "amqp://b:1", "queue": "q", "body": "json"`), "body: is not supported"},
+	} {
+		if !strings.Contains(fmt.Sprint(c.err), c.want) {
+			t.Errorf("got %v, want %q", c.err, c.want)
+		}
+	}
+}

@@ -1,0 +1,162 @@
+package mq
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/transform"
+
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// Parts, responses and the results of steps inherit the properties of the message that was received.
+// Some of those are true only of that message. A location therefore notes which body they came
+// with, and a port revises them for any other message.
+
+const (
+	// propBodySum is the checksum of the received body. It is set only if a property depends on it.
+	propBodySum = "queue.body_sha256"
+	// propDuplicateID is the sender's ID for duplicate detection, once the delivery ID has replaced it.
+	propDuplicateID   = "queue.duplicate_id"
+	headerDuplicateID = headerOwn + "Original-Duplicate-Id"
+
+	// HeaderArtemisID is the property by which ActiveMQ Artemis drops repeats.
+	HeaderArtemisID = "_AMQ_DUPL_ID"
+)
+
+// statement is what a property says about its message.
+type statement int
+
+const (
+	// identifiesSend: the broker drops a message whose value it has seen.
+	identifiesSend statement = iota + 1
+	// identifiesSubject: the broker or a consumer keeps one message per value.
+	identifiesSubject
+	// measuresBody: a length or a checksum.
+	measuresBody
+	namesEncoding
+	namesContentType
+)
+
+// headerStatements has lowercase names.
+var headerStatements = map[string]statement{
+	"_amq_dupl_id": identifiesSend, "x-deduplication-header": identifiesSend,
+	"_amq_lvq_name": identifiesSubject, "ce_id": identifiesSubject, "ce-id": identifiesSubject,
+	"cloudevents_id": identifiesSubject, "cloudevents:id": identifiesSubject,
+	"content-length": measuresBody, "content-md5": measuresBody, "content-digest": measuresBody, "_amq_large_size": measuresBody,
+	"content-encoding": namesEncoding,
+	"content-type":     namesContentType,
+}
+
+// statementOf returns 0 for a property that any message may inherit.
+func statementOf(property string) statement {
+	if property == propPrefix+"content_encoding" {
+		return namesEncoding
+	}
+	header, ok := strings.CutPrefix(property, propHeader)
+	if !ok || describesHop(header) {
+		return 0
+	}
+	return headerStatements[strings.ToLower(header)]
+}
+
+// noteBody adds propBodySum to the context of a received message.
+func noteBody(context map[string]string, m *Message) {
+	if m.ContentType == claimType { // the properties describe the real body
+		return
+	}
+	for property := range context {
+		if s := statementOf(property); s != 0 && s != identifiesSubject {
+			sum := sha256.Sum256(m.Body)
+			context[propBodySum] = hex.EncodeToString(sum[:])
+			return
+		}
+	}
+}
+
+// reviseInherited corrects the properties that are not true of the draft's message.
+func (d *draft) reviseInherited() {
+	m, body := d.origin, d.origin.Body()
+	sum, part := m.Context[propBodySum], m.Context[itemcontext.Part]
+	isClaim := body.ContentType == claimType
+	newBody := sum != "" && sum != hex.EncodeToString(body.SHA256) && !isClaim
+	derived := part != "" || m.Context[itemcontext.ResponseOf] != "" || m.Context[propResendOf] != ""
+	onlyCopy := !newBody && !derived && m.DeliveryID() == m.ID
+
+	d.remove(propBodySum)
+	stale := map[string]bool{}
+	for property, value := range m.Context {
+		switch statementOf(property) {
+		case identifiesSend:
+			if !onlyCopy {
+				d.set(propDuplicateID, value)
+				d.setTyped(property, m.DeliveryID(), "")
+			}
+		case identifiesSubject:
+			if part != "" {
+				d.setTyped(property, value+"/"+part, "")
+			}
+		case measuresBody:
+			stale[property] = newBody
+		case namesEncoding:
+			stale[property] = newBody && !canHaveEncoding(body, value)
+		case namesContentType:
+			if newBody && body.ContentType != "" {
+				d.setTyped(property, body.ContentType, "")
+			}
+		}
+	}
+	for _, property := range slices.Sorted(maps.Keys(stale)) {
+		if stale[property] {
+			d.remove(property)
+			reportDropped(m, property, "it describes the content that was received, which has changed since")
+		}
+	}
+}
+
+// signatures are the first bytes of content with these encodings.
+var signatures = map[string]string{"gzip": "\x1f\x8b", "x-gzip": "\x1f\x8b", "zstd": "\x28\xb5\x2f\xfd", "zip": "PK", "bzip2": "BZh"}
+
+// canHaveEncoding reports whether a content encoding can still apply to a new body, as when a flow
+// decompresses, maps and compresses again. Some senders name a character set there.
+func canHaveEncoding(body *sdk.MessagePart, name string) bool {
+	name, _, _ = strings.Cut(strings.ToLower(name), ",")
+	name, _, _ = strings.Cut(name, ":") // Spring AMQP writes gzip:UTF-8
+	r, err := body.Open()
+	if err != nil {
+		return true // the send fails too
+	}
+	defer r.Close()
+	if signature, ok := signatures[name]; ok {
+		start, _ := io.ReadAll(io.LimitReader(r, int64(len(signature))))
+		return bytes.Equal(start, []byte(signature))
+	}
+	if name == "binary" || name == "identity" {
+		return true
+	}
+	_, err = io.Copy(io.Discard, transform.NewReader(r, encoding.UTF8Validator))
+	isUTF8 := err == nil
+	return isUTF8 == (name == "utf-8" || name == "utf8")
+}
+
+// IsPart reports whether an outgoing message was split from another.
+func (m *Message) IsPart() bool { return m.origin != nil && m.origin.Context[itemcontext.Part] != "" }
+
+// SetDuplicateID makes Artemis drop repeats of the result of [Message.Fit]. The sender's own ID stays
+// if keep is set, and otherwise moves to a header.
+func (m *Message) SetDuplicateID(deliveryID string, keep bool) {
+	if own := Text(m.Headers[HeaderArtemisID]); own != "" && own != deliveryID {
+		if keep {
+			return
+		}
+		m.Headers[headerDuplicateID] = own
+	}
+	m.Headers[HeaderArtemisID] = deliveryID
+}
