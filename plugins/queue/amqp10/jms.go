@@ -56,13 +56,10 @@ func correctJMSType(m *amqp.Message) {
 }
 
 func fitsJMSType(m *amqp.Message, class int8) bool {
-	switch m.Value.(type) {
-	case string:
+	if _, isText := m.Value.(string); isText {
 		return class == jmsText || class == jmsObject
-	case []byte:
-		return class == jmsBytes || class == jmsObject
 	}
-	if m.Data == nil { // no step writes a null, a map or a list
+	if m.Data == nil { // any other kind of body is the sender's own choice
 		return true
 	}
 	switch class {
