@@ -81,7 +81,7 @@ func (c *conn) checkExchange(ctx context.Context, name string) error {
 	}
 	return c.call(ctx, func() error {
 		if err := ch.ExchangeDeclarePassive(name, "direct", true, false, false, false, nil); err != nil {
-			return fmt.Errorf("exchange %q: %w", name, err)
+			return lookupError("exchange", name, err)
 		}
 		return ch.Close()
 	})

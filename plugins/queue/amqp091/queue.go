@@ -49,11 +49,19 @@ func (c *conn) findQueue(ctx context.Context, name string) (amqp.Queue, error) {
 	}
 	err = c.call(ctx, func() (err error) {
 		if q, err = ch.QueueDeclarePassive(name, true, false, false, false, nil); err != nil {
-			return fmt.Errorf("queue %q: %w", name, err)
+			return lookupError("queue", name, err)
 		}
 		return ch.Close()
 	})
 	return q, err
+}
+
+// lookupError explains the error of a passive declaration.
+func lookupError(kind, name string, err error) error {
+	if refusal, ok := errors.AsType[*amqp.Error](err); ok && refusal.Code == amqp.AccessRefused {
+		return fmt.Errorf("%s %q: %w; grant the user the configure permission on it, which RabbitMQ 4.2.6 and later can require to check that it exists", kind, name, err)
+	}
+	return fmt.Errorf("%s %q: %w", kind, name, err)
 }
 
 // declaration is how a queue was declared, as far as the broker reveals it.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -89,6 +91,13 @@ func (l *locks) remove(m *amqp.Message) (lost bool) {
 	lost = one.held.Err() != nil
 	one.lose()
 	return lost
+}
+
+// messages returns the messages whose locks are being renewed.
+func (l *locks) messages() []*amqp.Message {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Collect(maps.Keys(l.held))
 }
 
 // checkLost reports whether err means that the message's lock was lost and, if so, marks it as

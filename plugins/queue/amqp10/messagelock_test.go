@@ -2,13 +2,16 @@ package amqp10_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/Azure/go-amqp"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/plugins/queue/amqp10"
 	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -16,6 +19,14 @@ import (
 // lockedQueue starts a Service Bus-style queue without sessions, holding n messages with
 // one-second locks.
 func lockedQueue(t *testing.T, n int) (*sessionBroker, *queuetest.AMQPLocation) {
+	t.Helper()
+	b := lockingBroker(t, n)
+	return b, queuetest.StartAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, Properties: b.properties(map[string]any{
+		"allow_loss": true, "retry_delay": "50ms",
+	})})
+}
+
+func lockingBroker(t *testing.T, n int) *sessionBroker {
 	t.Helper()
 	b := newSessionBroker(t)
 	b.plain = true
@@ -27,9 +38,40 @@ func lockedQueue(t *testing.T, n int) (*sessionBroker, *queuetest.AMQPLocation) 
 			Data:        [][]byte{[]byte("x")},
 		})
 	}
-	return b, queuetest.StartAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, Properties: b.properties(map[string]any{
-		"allow_loss": true, "retry_delay": "50ms",
-	})})
+	return b
+}
+
+func TestOrderWithoutSessionsIsReported(t *testing.T) {
+	t.Parallel()
+	properties := lockingBroker(t, 1).properties(map[string]any{"allow_loss": true})
+	h := adaptertest.Start(t, queuetest.Adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Ordered: true, Properties: properties})
+	if note := h.WaitNote("in"); !strings.Contains(note, "set sessions") {
+		t.Errorf("the location reports %q", note)
+	}
+}
+
+func TestSearchLeavesNoLocks(t *testing.T) {
+	t.Parallel()
+	b := lockingBroker(t, 2)
+	b.mu.Lock()
+	b.keepsLocks = true
+	b.mu.Unlock()
+	servers, err := mq.ParseServers("amqp1://"+b.l.Addr().String(), "", time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for search := range 2 {
+		browser, err := amqp10.New(amqp10.Config{Servers: servers}).Shelf(t.Context(), "dead")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 2 {
+			if m, err := browser.Next(t.Context()); m == nil {
+				t.Errorf("search %d missed a message: %v", search+1, err)
+			}
+		}
+		browser.Close()
+	}
 }
 
 func (b *sessionBroker) awaitRenewals(t *testing.T, more int) {

@@ -30,6 +30,8 @@ type sessionBroker struct {
 	outcome, detach *described
 	// rabbit is the RabbitMQ version to impersonate. It requires plain.
 	rabbit string
+	// keepsLocks leaves unsettled messages locked after their link has ended.
+	keepsLocks bool
 	// oneSession closes a connection that begins a second session. settlesFirst refuses receiver
 	// settle mode second.
 	oneSession, settlesFirst bool
@@ -463,7 +465,7 @@ func (l *peerLink) release() {
 	}
 	delete(l.conn.b.locks, l.session)
 	for _, m := range l.conn.b.messages[l.session] {
-		m.out = false
+		m.out = m.out && l.conn.b.keepsLocks
 	}
 	l.session = ""
 	l.conn.b.grant()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/Azure/go-amqp"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
@@ -23,6 +24,7 @@ type receiver struct {
 	// barrier confirms acknowledgments if the peer does not. It may be nil.
 	barrier *mq.AckBarrier
 	locks   *locks
+	ordered bool
 	stopCh  chan struct{} // stops watch and lock renewal
 	wg      sync.WaitGroup
 
@@ -38,7 +40,7 @@ type receiver struct {
 
 // Receive implements mq.Broker. Without sessions, AMQP 1.0 cannot exclude other consumers, so an ordered
 // location relies on its limit of one message.
-func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, error) {
+func (b *broker) Receive(ctx context.Context, limit int, ordered bool) (mq.Receiver, error) {
 	c, err := b.dialAs(ctx, b.cfg.clientID())
 	if err != nil {
 		return nil, err
@@ -61,6 +63,7 @@ func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, e
 	if err != nil {
 		return nil, err
 	}
+	r.ordered = ordered
 	if err = r.link.IssueCredit(uint32(limit)); err != nil {
 		r.Close()
 		return nil, err
@@ -173,6 +176,9 @@ func (r *receiver) hold(m *amqp.Message) *mq.Message {
 	held, first := r.locks.add(m)
 	if out.Held = held; first {
 		r.wg.Go(func() { r.locks.renewLoop(r.stopCh) })
+	}
+	if first && r.ordered {
+		r.locks.warn("order", fmt.Sprintf("queue %q keeps a crashed node's message locked while later ones are delivered, so ordered: true does not hold across a failover; use a queue with sessions, and set sessions", r.queue))
 	}
 	return out
 }
@@ -303,6 +309,21 @@ func (r *receiver) Lost() <-chan struct{} { return r.c.c.Done() }
 // Close implements mq.Receiver and mq.Browser.
 func (r *receiver) Close() {
 	close(r.stopCh)
+	r.unlockMessages()
 	r.c.close()
 	r.wg.Wait()
+}
+
+// unlockMessages releases the messages that have a lock, which would outlast the connection.
+func (r *receiver) unlockMessages() {
+	const maxReleases = 256 // each waits for its confirmation
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { r.c.kill(ctx.Err()) })()
+	var releases errgroup.Group
+	releases.SetLimit(maxReleases)
+	for _, m := range r.locks.messages() {
+		releases.Go(func() error { return r.link.ReleaseMessage(ctx, m) })
+	}
+	_ = releases.Wait() // the remaining locks expire
 }
