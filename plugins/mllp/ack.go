@@ -70,10 +70,18 @@ func (h header) newACK(code, text string, now time.Time) []byte {
 	msh := strings.Join([]string{
 		"MSH", h[mshEncoding], h.field(mshReceivingApplication), h.field(mshReceivingFacility),
 		h.field(mshSendingApplication), h.field(mshSendingFacility), stamp, "", kind, rand.Text()[:maxControlID],
-		h.field(mshProcessingID), h.field(mshVersion), "", "", "", "", "", h.field(mshCharset),
+		h.fieldOrDefault(mshProcessingID), h.fieldOrDefault(mshVersion), "", "", "", "", "", h.field(mshCharset),
 	}, separator)
 	msa := strings.Join([]string{"MSA", code, h.field(mshControlID), text}, separator)
 	return []byte(strings.TrimRight(msh, separator) + "\r" + strings.TrimRight(msa, separator) + "\r")
+}
+
+// fieldOrDefault fills a field without which a receiver cannot parse the ACK.
+func (h header) fieldOrDefault(n int) string {
+	if h.field(n) != "" || strings.ContainsAny(defaultHeader[n], h[mshSeparator]+h[mshEncoding]) {
+		return h.field(n)
+	}
+	return defaultHeader[n]
 }
 
 // ack is a received message with an MSA segment: an ACK, or the response to a query.
