@@ -24,6 +24,9 @@ type cell struct {
 	value         string
 	// filled means that the cell has more than white space, or a formula whose result is unknown.
 	filled, formula, uncalculated bool
+	// streamed means that the row has the layout of Apache POI's streaming writer: a line break before
+	// its cells, or no shared texts. Only that writer stores 0.0 for a formula without a result.
+	streamed bool
 }
 
 func sheetPosition(sheet string) string { return fmt.Sprintf("sheet %.40q", sheet) }
@@ -73,6 +76,7 @@ const (
 type rowScanner struct {
 	texts                  []string
 	inData, inCell, stored bool
+	lineBreak              bool // in the current row, outside its cells
 	row, size              int
 	cells                  []cell
 	content                cellText
@@ -94,7 +98,10 @@ func (s *rowScanner) add(t *xmlscan.Token, depth int) (bool, error) {
 		return false, errLongRow
 	case t.Kind == xmlscan.Start && (starts(t, "row") != (depth == rowDepth) || starts(t, "c") && depth != cellDepth):
 		return false, damaged(errors.New("a row or cell is misplaced"))
+	case !s.inCell && string(t.Raw) == "\n":
+		s.lineBreak = true
 	case starts(t, "row"):
+		s.lineBreak = false
 		return false, s.startRow(attribute(t, "r"))
 	case starts(t, "c"):
 		return false, s.startCell(t)
@@ -148,6 +155,7 @@ func (s *rowScanner) endCell() error {
 	if c.kind != "str" && c.kind != "inlineStr" {
 		c.value = strings.TrimSpace(c.value)
 	}
+	c.streamed = s.lineBreak || len(s.texts) == 0
 	c.uncalculated = c.formula && c.value == "" && !(s.stored && c.isText())
 	if c.kind == "s" && c.value != "" {
 		i, err := strconv.Atoi(c.value)

@@ -3,6 +3,7 @@ package xlsx
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -68,11 +69,16 @@ func survey(book *workbook, sheet string, s settings) (*table, error) {
 	return t, err
 }
 
+// note tracks the formulas whose writer may have stored a zero in place of their result.
 func (t *table) note(row int, c cell) {
-	if c.formula && c.value != "0" {
+	if !c.formula || !t.book.recalculates && !c.streamed {
+		return
+	}
+	placeholder := c.value == "0" && t.book.recalculates || c.value == "0.0" && c.streamed
+	if !placeholder {
 		t.calculated = true
-	} else if c.formula && t.zeroFormula == nil {
-		t.zeroFormula = atCell(t.sheet, row, c.column, errUncalculated)
+	} else if t.zeroFormula == nil {
+		t.zeroFormula = atCell(t.sheet, row, c.column, fmt.Errorf("%w; if every result really is 0, set zero_formulas: keep", errUncalculated))
 	}
 }
 
@@ -86,7 +92,7 @@ func (t *table) records() int64 {
 // check returns an error if the settings do not describe the sheet.
 func (t *table) check() error {
 	switch {
-	case t.book.recalculates && !t.calculated && t.zeroFormula != nil: // libraries store 0 as a placeholder
+	case t.zeroFormula != nil && !t.calculated && t.ZeroFormulas != "keep":
 		return t.zeroFormula
 	case !t.Header:
 		return nil

@@ -34,6 +34,7 @@ type settings struct {
 	NumericHeader    bool     `json:"numeric_header,omitempty" defaults:"0.4=true" jsonschema_description:"Accept numbers and dates in the header below skip_rows. A sheet that lacks its title then loses its first record, unless a later step lists the columns."`
 	AsDisplayed      []string `json:"as_displayed,omitempty" jsonschema_description:"Columns to read as Excel displays them, which may round numbers. Use their names, or their letters with header: false."`
 	ErrorCells       string   `json:"error_cells" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a cell with an error such as #N/A fails the workbook, or is passed on as text, so that a later step can reject only its record."`
+	ZeroFormulas     string   `json:"zero_formulas" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a sheet fails if all its formulas are 0 and come from a library that stores 0 for a formula without a result. Use keep only if the sender calculates them."`
 	OnEmpty          string   `json:"on_empty" jsonschema:"enum=fail,enum=drop,default=fail" jsonschema_description:"Whether a workbook without records fails, or is dropped with a reason in its history."`
 	MaxUnpackedBytes int64    `json:"max_unpacked_bytes" jsonschema:"minimum=1,default=268435456" jsonschema_description:"Maximum unpacked size of a workbook in bytes. Its texts are held in memory."`
 }
