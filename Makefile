@@ -152,6 +152,7 @@ check: lint all $(GOTESTSUM)
 GATE_SERVERS := vsftpd sshd samba seaweedfs azurite rclone dovecot exim rabbitmq postgres mariadb nginx nginx-stream xml mono hl7
 servers: gate-servers
 	$(call servers,proftpd pureftpd pyftpd courier zeep nats kcat lftp archivers msi gnupg rabbitmq4 proton kdc pgtools pgbouncer postgres18 mysql minio languages prometheus haproxy helm keepalived msmq-relay openpyxl wine)
+	$(call servers,openapi-generator openapi-python)
 	$(call servers,cyrus postfix squid glewlwyd)
 
 gate-servers:

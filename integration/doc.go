@@ -14,6 +14,7 @@
 //	applications  named applications
 //	attention     alerts and the fixes that they suggest
 //	batches       send ports that gather messages into batches
+//	clients       API clients from OpenAPI Generator
 //	combinations  generated combinations of features and faults
 //	compat        the released Go API, commands, keys, routes and metrics
 //	connections   shared connection properties and certificate renewal

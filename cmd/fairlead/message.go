@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/internal/lib/errtext"
+	"github.com/fairlead-io/fairlead/internal/lib/timetext"
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -206,12 +207,7 @@ func parseLocalTime(text string) (time.Time, bool) {
 	case "yesterday":
 		text = time.Now().AddDate(0, 0, -1).Format(time.DateOnly)
 	}
-	for _, layout := range []string{time.RFC3339, time.DateTime, "2006-01-02 15:04", time.DateOnly} {
-		if t, err := time.ParseInLocation(layout, text, time.Local); err == nil {
-			return t, true
-		}
-	}
-	return time.Time{}, false
+	return timetext.ParseIn(text, time.Local)
 }
 
 func messageIDs(ctx context.Context, client *api.Client) ([]string, error) {

@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"strconv"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/timetext"
 )
 
 const (
@@ -86,8 +88,8 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 }
 
 func timeOf(name, v string) (time.Time, error) {
-	at, err := time.Parse(time.RFC3339, v)
-	if err != nil {
+	at, ok := timetext.ParseZoned(v)
+	if !ok {
 		return at, BadRequest("invalid %s=%q: must be an RFC 3339 time, such as 2026-03-29T01:30:00Z", name, v)
 	}
 	return at, nil

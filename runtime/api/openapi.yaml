@@ -109,7 +109,10 @@ paths:
         "200":
           description: Success.
           content:
-            text/plain: {}
+            text/plain:
+              schema:
+                type: string
+                format: binary
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
         "503": {$ref: '#/components/responses/Unavailable'}
@@ -128,7 +131,10 @@ paths:
         "200":
           description: Success.
           content:
-            application/yaml: {}
+            application/yaml:
+              schema:
+                type: string
+                format: binary
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
         "503": {$ref: '#/components/responses/Unavailable'}
@@ -211,7 +217,10 @@ paths:
               schema:
                 items: {$ref: '#/components/schemas/Event'}
                 type: array
-            text/event-stream: {}
+            text/event-stream:
+              schema:
+                type: string
+                format: binary
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
@@ -584,7 +593,10 @@ paths:
         "200":
           description: Success.
           content:
-            application/octet-stream: {}
+            application/octet-stream:
+              schema:
+                type: string
+                format: binary
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
@@ -2033,7 +2045,10 @@ paths:
               description: The `Coverage` as percent-encoded JSON, with at most ten gaps.
               schema: {type: string}
           content:
-            text/csv: {}
+            text/csv:
+              schema:
+                type: string
+                format: binary
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
@@ -2138,8 +2153,14 @@ paths:
               description: The content type that the sender declared, percent-encoded.
               schema: {type: string}
           content:
-            application/octet-stream: {}
-            text/plain: {}
+            application/octet-stream:
+              schema:
+                type: string
+                format: binary
+            text/plain:
+              schema:
+                type: string
+                format: binary
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
@@ -2299,7 +2320,10 @@ paths:
               description: The `Coverage` as percent-encoded JSON, with at most ten gaps.
               schema: {type: string}
           content:
-            text/csv: {}
+            text/csv:
+              schema:
+                type: string
+                format: binary
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
@@ -2427,7 +2451,7 @@ paths:
             Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Configuration'}
+              schema: {$ref: '#/components/schemas/DeployedConfiguration'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
         "503": {$ref: '#/components/responses/Unavailable'}
@@ -3178,7 +3202,10 @@ paths:
       requestBody:
         required: true
         content:
-          application/octet-stream: {}
+          application/octet-stream:
+            schema:
+              type: string
+              format: binary
       responses:
         "200":
           description: Success.
@@ -3439,7 +3466,10 @@ paths:
         "200":
           description: Success.
           content:
-            application/octet-stream: {}
+            application/octet-stream:
+              schema:
+                type: string
+                format: binary
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
@@ -3467,7 +3497,10 @@ paths:
         "200":
           description: Success.
           content:
-            application/octet-stream: {}
+            application/octet-stream:
+              schema:
+                type: string
+                format: binary
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
@@ -3530,7 +3563,7 @@ paths:
             Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/NewToken'}
+              schema: {$ref: '#/components/schemas/CreatedToken'}
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
@@ -4203,23 +4236,6 @@ components:
       type: object
       required: [done, skipped]
       description: CommandReply is the result of a MessageCommand.
-    Configuration:
-      properties:
-        version:
-          type: integer
-          format: int64
-          description: '`version` is 0 if nothing is deployed.'
-        deployment:
-          type: object
-          title: JSON value
-          description: '`deployment` has the keys of a deployment file, with their defaults. Secret values are replaced by three asterisks.'
-        queues:
-          items: {$ref: '#/components/schemas/QueueUse'}
-          type: array
-          description: '`queues` lists the embedded queues that the deployment uses, sorted by name.'
-      type: object
-      required: [version, deployment, queues]
-      description: Configuration is the current deployment in effect, without secrets.
     Counter:
       properties:
         name: {type: string}
@@ -4325,6 +4341,49 @@ components:
       type: object
       required: [complete]
       description: Coverage says whether an answer from the message history can lack messages, and why.
+    CreatedToken:
+      properties:
+        name: {type: string}
+        role: {type: string}
+        hosts:
+          items: {type: string}
+          type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
+        groups:
+          items: {type: string}
+          type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
+        locations:
+          items: {type: string}
+          type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
+        queues:
+          items: {type: string}
+          type: array
+          description: '`queues` lists the queues that an application may use: QUEUE, QUEUE:put or QUEUE:get.'
+        applications:
+          items: {type: string}
+          type: array
+          description: '`applications` lists the rights of the role limited: NAME:view, NAME:operate or NAME:deploy.'
+        made:
+          type: string
+          format: date-time
+        expires:
+          type: string
+          format: date-time
+          description: '`expires` is absent if the token does not expire.'
+        certificate:
+          type: boolean
+          description: '`certificate` is true if the client authenticates with a certificate instead of a secret.'
+        secret:
+          type: string
+          description: '`secret` goes into the header "Authorization: Bearer SECRET". Empty for a certificate.'
+        pem:
+          type: string
+          description: '`pem` holds the client certificate, followed by the CA certificates for verifying the nodes.'
+      type: object
+      required: [name, role, hosts, made, secret]
+      description: NewToken is a token with its secret or certificate.
     DataDir:
       properties:
         path: {type: string}
@@ -4481,6 +4540,23 @@ components:
       type: object
       required: [source]
       description: DeployRequest is the body of POST /v1/deployments.
+    DeployedConfiguration:
+      properties:
+        version:
+          type: integer
+          format: int64
+          description: '`version` is 0 if nothing is deployed.'
+        deployment:
+          type: object
+          title: JSON value
+          description: '`deployment` has the keys of a deployment file, with their defaults. Secret values are replaced by three asterisks.'
+        queues:
+          items: {$ref: '#/components/schemas/QueueUse'}
+          type: array
+          description: '`queues` lists the embedded queues that the deployment uses, sorted by name.'
+      type: object
+      required: [version, deployment, queues]
+      description: Configuration is the current deployment in effect, without secrets.
     Deployment:
       properties:
         version:
@@ -5393,49 +5469,6 @@ components:
       additionalProperties: false
       type: object
       description: MuteRequest mutes the alerts of one object. It needs either a duration or an end time.
-    NewToken:
-      properties:
-        name: {type: string}
-        role: {type: string}
-        hosts:
-          items: {type: string}
-          type: array
-          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
-        groups:
-          items: {type: string}
-          type: array
-          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
-        locations:
-          items: {type: string}
-          type: array
-          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
-        queues:
-          items: {type: string}
-          type: array
-          description: '`queues` lists the queues that an application may use: QUEUE, QUEUE:put or QUEUE:get.'
-        applications:
-          items: {type: string}
-          type: array
-          description: '`applications` lists the rights of the role limited: NAME:view, NAME:operate or NAME:deploy.'
-        made:
-          type: string
-          format: date-time
-        expires:
-          type: string
-          format: date-time
-          description: '`expires` is absent if the token does not expire.'
-        certificate:
-          type: boolean
-          description: '`certificate` is true if the client authenticates with a certificate instead of a secret.'
-        secret:
-          type: string
-          description: '`secret` goes into the header "Authorization: Bearer SECRET". Empty for a certificate.'
-        pem:
-          type: string
-          description: '`pem` holds the client certificate, followed by the CA certificates for verifying the nodes.'
-      type: object
-      required: [name, role, hosts, made, secret]
-      description: NewToken is a token with its secret or certificate.
     NodeReply:
       properties:
         node: {type: string}

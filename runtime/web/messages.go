@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/control/health"
+	"github.com/fairlead-io/fairlead/internal/lib/timetext"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
@@ -52,18 +53,13 @@ type search struct {
 	ResendPorts, RedirectPorts []api.PortStatus
 }
 
-// times lists the accepted time layouts: those of a browser's input field, and RFC 3339.
-var times = []string{"2006-01-02T15:04", "2006-01-02T15:04:05", time.RFC3339}
-
 // timeIn parses a time, in the given zone by default. It returns the zero time for an empty string.
 func timeIn(text string, zone *time.Location) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	for _, layout := range times {
-		if t, err := time.ParseInLocation(layout, text, zone); err == nil {
-			return t, nil
-		}
+	if t, ok := timetext.ParseIn(text, zone); ok {
+		return t, nil
 	}
 	return time.Time{}, api.BadRequest("%q is not a valid time; use the form 2026-03-29T01:30", text)
 }

@@ -144,7 +144,7 @@ func newOperation(route routes.Route, types *schemas) (*operation, error) {
 		// Content-Type header, which the server requires.
 		o.Body = &requestBody{Required: true, Content: map[string]media{jsonType: {types.request(route.Body)}}}
 		if route.Upload {
-			o.Body.Content = map[string]media{"application/octet-stream": {}}
+			o.Body.Content = map[string]media{"application/octet-stream": rawBody()}
 		}
 		if !route.FixedTimeout {
 			o.Parameters = append(o.Parameters, parameter{Ref: "#/components/parameters/timeout"})
@@ -158,6 +158,10 @@ func newOperation(route routes.Route, types *schemas) (*operation, error) {
 	return o, nil
 }
 
+// rawBody describes a body that is not JSON. Without a schema, generated clients discard it. Text is
+// binary too, because they decode only the media types that they know.
+func rawBody() media { return media{&jsonschema.Schema{Type: "string", Format: "binary"}} }
+
 func success(route routes.Route, types *schemas) response {
 	r := response{Description: "Success.", Headers: map[string]parameter{}, Content: map[string]media{}}
 	if route.Reply != nil || len(route.Media) == 0 {
@@ -165,7 +169,7 @@ func success(route routes.Route, types *schemas) response {
 		r.Headers[noQuorumHeader] = parameter{Ref: "#/components/headers/" + noQuorumHeader}
 	}
 	for _, kind := range route.Media {
-		r.Content[kind] = media{}
+		r.Content[kind] = rawBody()
 	}
 	for _, h := range route.Headers {
 		r.Headers[h.Name] = parameter{Description: h.Description, Schema: types.response(h.Type)}

@@ -85,7 +85,7 @@ func responseCell(o *operation) string {
 	content := o.Responses["200"].Content
 	for _, kind := range slices.Sorted(maps.Keys(content)) {
 		switch s := content[kind].Schema; {
-		case s == nil:
+		case kind != jsonType:
 			kinds = append(kinds, "`"+kind+"`")
 		case s.Type == "object" && s.Properties.Len() == 0 && s.AdditionalProperties == nil:
 			kinds = append(kinds, "`{}`")

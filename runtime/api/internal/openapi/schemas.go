@@ -1,6 +1,7 @@
 package openapi
 
 import (
+	"cmp"
 	"encoding/json"
 	"reflect"
 	"strings"
@@ -10,6 +11,10 @@ import (
 )
 
 const schemaPrefix = "#/components/schemas/"
+
+// schemaNames replaces the names of Go types that clash with OpenAPI Generator's own: its clients have
+// a class Configuration, and in Go a constructor NewToken for the schema Token.
+var schemaNames = map[string]string{"Configuration": "DeployedConfiguration", "NewToken": "CreatedToken"}
 
 // schemas converts Go types to JSON Schemas, and collects the named ones.
 type schemas struct {
@@ -54,6 +59,7 @@ func (s *schemas) reflect(v any, r jsonschema.Reflector) (*jsonschema.Schema, js
 		v = struct{}{}
 	}
 	r.Anonymous, r.LookupComment = true, s.comments.describe
+	r.Namer = func(t reflect.Type) string { return cmp.Or(schemaNames[t.Name()], t.Name()) }
 	r.Mapper = func(t reflect.Type) *jsonschema.Schema {
 		switch t {
 		case reflect.TypeFor[json.RawMessage]():

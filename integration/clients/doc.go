@@ -1,0 +1,2 @@
+// Package clients generates API clients from the OpenAPI document, and uses them.
+package clients
