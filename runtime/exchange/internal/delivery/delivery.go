@@ -100,6 +100,7 @@ func newDelivery(cfg *Config, job items.Job, h *halt, a *activity) *Delivery {
 	d.sends = fanOut{
 		cfg: cfg, journal: j, fate: fate, halt: h, ports: &cfg.Ports, activity: a,
 		runner: &d.runner, caller: &d.caller, responses: &d.responses, originals: job.Originals, backlog: job.Backlog,
+		freePorts: job.FreePorts,
 	}
 	return d
 }
@@ -136,9 +137,10 @@ func (d *Delivery) Run(ctx context.Context) items.Outcome {
 	smooth := err == nil && d.reader.stayed && !d.halt.waited.Load()
 	err = d.retryInLane(ctx, err)
 	d.end(ctx, err)
+	behind := errors.Is(err, errBehind) || d.job.BeforeTurn && errors.Is(err, errParked)
 	return items.Outcome{
 		Delivered: d.fate.isDelivered(), Attempts: d.activity.attempts, Smooth: smooth, Confirmed: err == nil,
-		RepeatNoticed: d.repeatNoticed, Behind: errors.Is(err, errBehind),
+		RepeatNoticed: d.repeatNoticed, Behind: behind,
 	}
 }
 

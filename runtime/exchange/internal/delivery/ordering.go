@@ -275,8 +275,8 @@ func (d *Delivery) orderKey() string {
 var errBehind = fmt.Errorf("waiting for an earlier version: %w", errEnded)
 
 // isBehindAt reports whether an earlier version may still need a port.
-func (d *Delivery) isBehindAt(port string) bool {
-	return d.job.BeforeTurn && !slices.Contains(d.job.FreePorts, port)
+func (f *fanOut) isBehindAt(port string) bool {
+	return f.freePorts != nil && !slices.Contains(f.freePorts, port)
 }
 
 // saveForTurn stores a file that waits for an earlier version, so that the next version cannot overwrite

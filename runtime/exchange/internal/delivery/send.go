@@ -51,10 +51,7 @@ func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
 	for i, port := range pending {
 		branches[i] = branch{port: port, m: m, stream: d.stream, inDoubt: d.fate.isInDoubt()}
 		tasks = append(tasks, func() {
-			errs[i] = errBehind
-			if !d.isBehindAt(port) {
-				errs[i] = d.sends.deliver(ctx, &branches[i])
-			}
+			errs[i] = d.sends.deliver(ctx, &branches[i])
 			d.sends.leaveUnusedMarker(ctx, fate.ProgressAt(port))
 		})
 	}
@@ -129,6 +126,8 @@ type fanOut struct {
 	originals []*pb.Fate
 	// backlog is items.Job.Backlog.
 	backlog bool
+	// freePorts is nil unless the message is sent before its turn; see items.Candidate.
+	freePorts []string
 	// settling decides which responses are detached.
 	settling settling.Response
 	// first means that no earlier delivery has sent any part of the message.
@@ -185,6 +184,9 @@ func (f *fanOut) capabilitiesIfReady(ctx context.Context, name string) ports.Cap
 // deliver sends the message through a branch's port and commits its arrival. If the port gives up, the
 // message goes to the backup port or the failed_to port.
 func (f *fanOut) deliver(ctx context.Context, b *branch) error {
+	if f.isBehindAt(b.port) {
+		return errBehind
+	}
 	if err := f.awaitSending(ctx, b.port); err != nil {
 		return err
 	}
@@ -284,6 +286,9 @@ func (f *fanOut) reroute(ctx context.Context, b *branch, s *portSend, err error)
 	}
 	b.port = next.GetTo()
 	b.inDoubt = false // only that port's own recorded progress can imply doubt
+	if sends && f.isBehindAt(b.port) {
+		return false, errBehind
+	}
 	return sends, nil
 }
 

@@ -181,7 +181,7 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 		m.redeliveries.finished(f, o)
 	}
 	m.endTurn(f, o)
-	if _, reoffered := m.flights.reoffered[key]; o.Behind && !reoffered {
+	if _, reoffered := m.flights.reoffered[key]; o.Behind && !reoffered && !m.Parking.isParked(key) {
 		waiting := f.Candidate
 		waiting.BeforeTurn = false
 		waiting.FreePorts = nil

@@ -69,6 +69,7 @@ func New(cfg Config, from Inherited) *Machine {
 // until the next event.
 func (m *Machine) Ready() []Effect {
 	m.Queues.serve()
+	m.restartFreed()
 	m.Parking.parkIdle()
 	m.ahead.passTurn()
 	m.admit()

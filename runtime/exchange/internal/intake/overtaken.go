@@ -53,7 +53,8 @@ func (o *overtaken) forget(key string) {
 
 // passedBy marks the earlier versions of an item whose delivery starts.
 func (o *overtaken) passedBy(job items.Job) {
-	if job.BeforeTurn || !job.Action.Sends() {
+	onlySaves := job.BeforeTurn && len(job.FreePorts) == 0
+	if onlySaves || !job.Action.Sends() {
 		return
 	}
 	for _, key := range slices.Clone(o.watched[job.Record]) {

@@ -192,6 +192,9 @@ func (p *parking) finished(f *flight, o items.Outcome) {
 		return
 	}
 	if parkedAs == nil {
+		if o.Behind && len(o.Attempts) > 0 { // starting over must not bring a retry forward either
+			p.parked[key] = item
+		}
 		return
 	}
 	item.entries = parkedAs
@@ -221,6 +224,15 @@ func (m *Machine) reloadParked() (items.Candidate, bool) {
 	if !ok {
 		return items.Candidate{}, false
 	}
+	lane := m.Parking.parked[key].Lane
+	m.requeueParked(key)
+	c, ok := m.lanes.take(lane, key)
+	c.Reloaded = true
+	return c, ok
+}
+
+// requeueParked moves a parked item from its ports' queues to its lane.
+func (m *Machine) requeueParked(key string) {
 	item := m.Parking.parked[key]
 	fate := m.Fates.ofAnyNode(key)
 	m.Queues.removeParked(item)
@@ -232,9 +244,6 @@ func (m *Machine) reloadParked() (items.Candidate, bool) {
 	default:
 		m.Store.enqueue(kept.Item{Item: item.Item, Message: fate.GetMessageId()})
 	}
-	c, ok := m.lanes.take(item.Lane, key)
-	c.Reloaded = true
-	return c, ok
 }
 
 func (s *queues) removeParked(item *parkedItem) {

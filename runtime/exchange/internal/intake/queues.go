@@ -153,6 +153,7 @@ func (m *Machine) Review(key string) {
 		return
 	}
 	m.ahead.parkFollowers()
+	m.records.review(key)
 	m.Parking.changed = true
 	if first := item.firstPerPort()[0]; first.failures == 0 {
 		m.noteWaiting(item.Candidate, first.Port)

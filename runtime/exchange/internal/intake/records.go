@@ -13,7 +13,7 @@ import (
 
 // The unfinished versions of a record form a line, and only the first may start. The others leave the
 // lanes, and return to them when their turn comes. An item that is alone in its record never waits.
-// A waiting version is sent to each port that has the previous version, so that no port delays another.
+// records_ports.go lets a waiting version go to some of its ports.
 //
 // A version keeps its place until it is delivered, suspended or gone, even while it is parked or back at
 // its source. Its fate names its record, so the next owner builds the same line.
@@ -39,6 +39,7 @@ type records struct {
 	// offers counts the brokers' messages that wait for their turn, and offerBytes is their size.
 	offers     int
 	offerBytes int64
+	toReview   map[string]bool // see restartFreed
 }
 
 // version is an item's place in the line of its record.
@@ -48,8 +49,10 @@ type version struct {
 	id      string // the message ID, if it has one
 	hadTurn bool
 	serial  uint64
-	// freePorts is the number of ports that were free when it last started before its turn.
-	freePorts int
+	// free has the ports that every earlier version has passed, and granted those with which it last started
+	// before its turn. exhausted means that it has done what it can there.
+	free, granted []string
+	exhausted     bool
 	// waiting is the candidate to queue at the version's turn. If it is nil, the source has to provide one.
 	waiting *items.Candidate
 	// awaySince is since when a broker has been expected to offer the item again.
@@ -82,6 +85,7 @@ func (r *records) join(key string, record items.RecordID, id string) *version {
 	v := &version{key: key, record: record, id: id, serial: r.serial}
 	r.lines[record] = slices.Insert(line, at, v)
 	r.byKey[key] = v
+	r.updateAround(v)
 	return v
 }
 
@@ -117,9 +121,11 @@ func (r *records) leave(key string) {
 	at := slices.Index(line, v)
 	line = slices.Delete(line, at, at+1)
 	r.lines[v.record] = line
+	r.updateFree(line, at)
 	if at > 0 {
 		return
 	}
+	r.review(line[0].key)
 	if next := line[0]; next.waiting != nil {
 		r.requeue(next)
 	} else if r.fates.Of(next.key).GetRecall() {
@@ -143,39 +149,10 @@ func (r *records) requeue(v *version) {
 	}
 }
 
-// requeueNext lets the version after an item check its ports again.
-func (r *records) requeueNext(key string) {
-	v := r.byKey[key]
-	if v == nil {
-		return
-	}
-	line := r.lines[v.record]
-	if next := slices.Index(line, v) + 1; next < len(line) {
-		r.requeue(line[next])
-	}
-}
-
-// freePorts returns the ports to which a waiting version may go. It must keep its key and its content
-// until its turn.
-func (r *records) freePorts(c items.Candidate, v *version) []string {
-	if r.cfg.Ordered || r.cfg.AtLeastOnce || r.cfg.isShared() {
-		return nil
-	}
-	if c.Kind == items.Pushed && (c.Content == nil || oncekey.Is(v.key)) {
-		return nil
-	}
-	line := r.lines[v.record]
-	previous := line[slices.Index(line, v)-1]
-	if f := r.fates.Of(previous.key); f.GetState() == pb.Fate_INTENDED {
-		return f.GetDelivered()
-	}
-	return nil
-}
-
 // track follows a change of an item's fate.
 func (r *records) track(key string, was, f *pb.Fate) {
-	if f.GetState() == pb.Fate_INTENDED && len(f.GetDelivered()) > len(was.GetDelivered()) {
-		r.requeueNext(key)
+	if v := r.byKey[key]; v != nil && f.GetState() == pb.Fate_INTENDED {
+		r.updateAround(v)
 	}
 	unchanged := was.GetState() == f.GetState() && was.GetMessageId() == f.GetMessageId()
 	if r.cfg.IgnoresRecords || unchanged {
@@ -245,16 +222,18 @@ func (m *Machine) awaitsTurn(c *items.Candidate) bool {
 	mayHoldLane := m.cfg.Ordered && fate != nil
 	if mayHoldLane || !r.isBehind(key) {
 		v.hadTurn = true
+		v.granted = nil
 		m.Backlog.clearReason(key, reasons.EarlierVersion)
 		return false
 	}
 	if i := m.Backlog.items[key]; i != nil {
 		m.Backlog.setReason(i, reasonEarlierVersion)
 	}
-	if free := r.freePorts(*c, v); len(free) > v.freePorts && !m.Parking.isParked(key) {
-		v.freePorts = len(free)
+	if r.maySendEarly(*c, v) && !m.Parking.isParked(key) {
+		v.granted = v.free
+		v.exhausted = false
 		c.BeforeTurn = true
-		c.FreePorts = free
+		c.FreePorts = v.free
 		return false
 	}
 	if r.maySave(*c, v) {
@@ -274,9 +253,12 @@ func (m *Machine) endTurn(f *flight, o items.Outcome) {
 	if m.overtaken.due[key] {
 		m.overtaken.mark(key)
 	}
-	if m.records.byKey[key] == nil {
+	v := m.records.byKey[key]
+	if v == nil {
 		return
 	}
+	v.exhausted = o.Behind && !m.Parking.isParked(key)
+	m.records.review(key)
 	switch {
 	case isDecided(m.Fates.byKey[key]), f.Reclaimed:
 	case m.cfg.Ordered && !m.Parking.isParked(key):

@@ -31,7 +31,7 @@ func (m *Machine) connect(from Inherited) {
 	}
 	m.records = &records{
 		cfg: cfg, emit: emit, lanes: m.lanes, fates: m.Fates, flights: m.flights, overtaken: m.overtaken,
-		lines: map[items.RecordID][]*version{}, byKey: map[string]*version{},
+		lines: map[items.RecordID][]*version{}, byKey: map[string]*version{}, toReview: map[string]bool{},
 	}
 	m.Removals = &removals{cfg: cfg, backlog: m.Backlog, fates: m.Fates, byKey: map[string]*removal{}}
 	m.Sharing = &sharing{

@@ -36,7 +36,7 @@ type Candidate struct {
 	// Serial orders the candidates that have waited for an earlier version. It is 0 for all others.
 	Serial uint64
 	// BeforeTurn means that the item must wait for an earlier version. It is read and stored, and sent only
-	// to FreePorts, which already have that version.
+	// to FreePorts, which every earlier version has passed.
 	BeforeTurn bool
 	FreePorts  []string
 	// Recalled means that the offer follows a recall, so it may be a copy such as a dead letter.

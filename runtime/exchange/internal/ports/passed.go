@@ -1,0 +1,40 @@
+package ports
+
+import (
+	"slices"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// Passed returns, sorted, the ports at which a newer version cannot overtake a message. Such a port has the
+// message, or is linked by backup or failed_to to one that has it and can no longer get it.
+func (s *Set) Passed(f *pb.Fate) []string {
+	hasMessage := func(port string) bool { return slices.Contains(f.GetDelivered(), port) }
+	passed := slices.Clone(f.GetDelivered())
+	for name, port := range s.All() {
+		if !port.Policy().HasFallback() {
+			continue
+		}
+		if linked := s.withFallbacks([]string{name}, nil); slices.ContainsFunc(linked, hasMessage) {
+			passed = append(passed, linked...)
+		}
+	}
+	possible := s.withFallbacks(f.GetPending(), f.GetDelivered())
+	passed = slices.DeleteFunc(passed, func(port string) bool { return slices.Contains(possible, port) })
+	slices.Sort(passed)
+	return slices.Compact(passed)
+}
+
+// withFallbacks returns the ports and those that can replace them, without going through the excluded ones.
+func (s *Set) withFallbacks(ports, excluded []string) []string {
+	all := slices.Clone(ports)
+	for i := 0; i < len(all); i++ {
+		policy := s.Policy(all[i])
+		for _, next := range []string{policy.Backup, policy.FailedTo} {
+			if next != "" && !slices.Contains(all, next) && !slices.Contains(excluded, next) {
+				all = append(all, next)
+			}
+		}
+	}
+	return all
+}
