@@ -82,6 +82,11 @@ func (g *guardedIntake) SendIsSlow(t *items.Ticket) {
 	g.lock().SendIsSlow(t)
 }
 
+func (g *guardedIntake) RemovalIsSlow(key string, bytes int64) {
+	defer g.unlock()
+	g.lock().RemovalIsSlow(key, bytes)
+}
+
 func (g *guardedIntake) IsPortFull(port string) bool {
 	defer g.unlock()
 	return g.lock().Queues.IsPortFull(port)

@@ -172,6 +172,8 @@ type Scheduler interface {
 	EndSend(*items.Ticket)
 	// SendIsSlow lets a limited send count as waiting.
 	SendIsSlow(*items.Ticket)
+	// RemovalIsSlow frees the slot of a delivered item that still holds this many bytes of memory.
+	RemovalIsSlow(key string, bytes int64)
 	IsPortFull(port string) bool
 	// Review reports a change in an item's items.Activity.
 	Review(key string)

@@ -42,8 +42,9 @@ type Delivery struct {
 	predecessors predecessors
 
 	// The origin sets these. call is nil unless the message takes response steps and routes.
-	skipsSteps bool
-	call       *call
+	skipsSteps          bool
+	yieldsDuringRemoval bool
+	call                *call
 	// repeated means that the message is a response that replaces an earlier one.
 	repeated bool
 

@@ -60,6 +60,7 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 		}
 		d.predecessors.succession = d.cfg.Succession // a broker offers a message to each of its consumers instead
 		d.copy.readOnce = true
+		d.yieldsDuringRemoval = true
 	case items.Pushed:
 		base.archives = base.archives || d.cfg.ArchiveSuspendedOffers && !d.cfg.ArchiveAll
 		d.origin = &pushedItem{wholeItem: base, job: &d.job, noticed: &d.repeatNoticed, original: !c.Recalled}

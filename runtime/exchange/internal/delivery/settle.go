@@ -11,6 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -60,6 +61,9 @@ func (d *Delivery) settle(ctx context.Context) error {
 func (d *Delivery) remove(ctx context.Context) error {
 	err := d.removeFile(ctx)
 	if err == nil {
+		if d.yieldsDuringRemoval {
+			d.reader.session.IfSlow(func() { d.yieldSlot(ctx) })
+		}
 		err = d.origin.Settle(ctx)
 	}
 	if err != nil {
@@ -77,6 +81,19 @@ func (d *Delivery) remove(ctx context.Context) error {
 		return err
 	}
 	return nil
+}
+
+// yieldSlot lets other items start while the adapter keeps trying to remove this one. Even an at-least-once
+// message gets a fate first, or a crash would repeat more than max_in_flight messages.
+func (d *Delivery) yieldSlot(ctx context.Context) {
+	if changes := d.missingChanges(); len(changes) > 0 && d.fate.commit(ctx, changes...) != nil {
+		return // the tenure has ended
+	}
+	d.reader.room.Free()
+	d.steps.room.Free()
+	d.responses.free()
+	inMemory := min(d.activity.size.Load(), spool.InlineMax)
+	d.cfg.Scheduler.RemovalIsSlow(d.journal.key(), inMemory)
 }
 
 // settleError converts the error in the source's reply to a verdict.

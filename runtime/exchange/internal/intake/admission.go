@@ -70,6 +70,9 @@ func (m *Machine) hasCapacity() bool {
 		idleLimit = max(idleLimit, maxWindow)
 	}
 	idle := min(len(m.Queues.yielded), idleLimit)
+	if !m.removing.isFull() {
+		idle += len(m.removing.sizes)
+	}
 	return len(m.flights.byKey)+len(m.Sharing.locking)-idle < m.cfg.MaxInFlight
 }
 
@@ -155,6 +158,7 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	f := m.flights.byKey[key]
 	k := m.Fates.byKey[key]
 	delete(m.flights.byKey, key)
+	m.endRemoval(key)
 	m.Backlog.broker.finished++
 	if k != nil && k.unsent {
 		k.unsent = !k.fate.HasUnconfirmedSend()

@@ -37,6 +37,7 @@ type Machine struct {
 	cfg          Config
 	effects      effects
 	reads        readFailures
+	removing     slowRemovals
 	schedule     *schedule
 	lanes        *lanes
 	records      *records
@@ -53,7 +54,7 @@ type Machine struct {
 
 // New returns a machine that waits for a handler.
 func New(cfg Config, from Inherited) *Machine {
-	m := &Machine{cfg: cfg, reads: readFailures{}}
+	m := &Machine{cfg: cfg, reads: readFailures{}, removing: slowRemovals{sizes: map[string]int64{}}}
 	m.connect(from)
 	for key, f := range from.Fates {
 		m.SetFate(key, f, f.GetState() == pb.Fate_INTENDED)

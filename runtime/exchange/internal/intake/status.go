@@ -155,6 +155,7 @@ func (m *Machine) Status() apitypes.LocationStatus {
 	if s.LastError != "" {
 		s.ErrorCode = cmp.Or(coded.Code, reasons.Other)
 		s.ErrorSubject = coded.Subject
+		s.LastError += m.removalHold()
 	} else {
 		s.Note = t.note
 		if s.State != "stopped" { // a stopped location with an error counts as blocked

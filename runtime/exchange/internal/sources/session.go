@@ -22,6 +22,8 @@ const (
 	// lastAnswerTimeout is how long to wait for a handler that is still running when the
 	// exchange stops.
 	lastAnswerTimeout = time.Second
+	// slowAfter is longer than a working source needs to remove an item.
+	slowAfter = 3 * time.Second
 	// openTimeout is how long a listener has to open a spooled response.
 	openTimeout = 30 * time.Second
 )
@@ -32,7 +34,12 @@ type Session struct {
 	link          ports.Link
 	replies       chan *adapterpb.FromAdapter
 	growth        atomic.Pointer[growing.Content] // the progress of the current read, if it is wanted
+	slow          func()                          // see IfSlow
 }
+
+// IfSlow makes the next request call f if its answer takes longer than slowAfter. f runs in the goroutine
+// that waits for the answer.
+func (s *Session) IfSlow(f func()) { s.slow = f }
 
 // Read returns the item's content. It fills in the location, key and inline limit of t.
 func (s *Session) Read(ctx context.Context, t *adapterpb.Take) (*adapterpb.Content, error) {
@@ -129,7 +136,13 @@ func (s *Session) send(ctx context.Context, m *adapterpb.ToAdapter) error {
 }
 
 func (s *Session) answer(ctx context.Context) (*adapterpb.FromAdapter, error) {
-	limit := time.NewTimer(AnswerTimeout)
+	slow := s.slow
+	s.slow = nil
+	timeout := AnswerTimeout
+	if slow != nil {
+		timeout = slowAfter
+	}
+	limit := time.NewTimer(timeout)
 	defer limit.Stop()
 	select {
 	case reply := <-s.replies:
@@ -137,6 +150,10 @@ func (s *Session) answer(ctx context.Context) (*adapterpb.FromAdapter, error) {
 	case <-s.link.Done():
 		return s.lastAnswer(fmt.Errorf("source handler exited: %w", ports.ErrInterrupted))
 	case <-limit.C:
+		if slow != nil {
+			slow()
+			return s.answer(ctx)
+		}
 		return nil, fmt.Errorf("source handler did not respond within %v: %w", AnswerTimeout, ports.ErrInterrupted)
 	case <-ctx.Done():
 		return s.lastAnswer(ctx.Err())
