@@ -20,7 +20,12 @@ func (s *Set) Passed(f *pb.Fate) []string {
 		}
 	}
 	possible := s.withFallbacks(f.GetPending(), f.GetDelivered())
-	passed = slices.DeleteFunc(passed, func(port string) bool { return slices.Contains(possible, port) })
+	isPending := func(port string) bool { return slices.Contains(f.GetPending(), port) }
+	passed = slices.DeleteFunc(passed, func(port string) bool {
+		// If a port's replacement gives up too, resuming the message starts at that port again.
+		mayReturn := !hasMessage(port) && slices.ContainsFunc(s.withFallbacks([]string{port}, f.GetDelivered()), isPending)
+		return mayReturn || slices.Contains(possible, port)
+	})
 	slices.Sort(passed)
 	return slices.Compact(passed)
 }
