@@ -352,3 +352,28 @@ func TestCanceledRetryDoesNotCountAsDelivered(t *testing.T) {
 		}
 	})
 }
+
+func TestMessageThatASharedBackupRefusedResumesAtEveryPort(t *testing.T) {
+	for name, c := range map[string]struct {
+		b    PortPolicy
+		want []string
+	}{
+		"backup of both":        {PortPolicy{Backup: "spare"}, []string{"a", "b"}},
+		"also a failed_to port": {PortPolicy{FailedTo: "errors"}, []string{"spare"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, "one")
+			w.location = func(l *Location) { l.Ports = []string{"a", "b"} }
+			ports := portPolicies{"a": {Backup: "spare"}, "b": c.b, "errors": {Backup: "spare"}, "spare": {}}
+			w.fail = func(string, *Message) error { return errInvalid }
+			w.term(0, ports)
+			w.fail = nil
+			w.resume("")
+			w.term(0, ports)
+			for _, port := range c.want {
+				w.want(name, port, "one")
+			}
+			w.wantLeft(name, 0)
+		})
+	}
+}

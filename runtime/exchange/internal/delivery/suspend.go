@@ -69,8 +69,9 @@ func (d *Delivery) suspendOn(ctx context.Context, err error) error {
 }
 
 // suspendUnsent suspends a message on which ports have given up. Resuming it starts at the
-// primary port again, unless the backup may have the message.
+// primary ports again, unless the backup may have the message.
 func (d *Delivery) suspendUnsent(ctx context.Context, why reasons.Reason) error {
+	var sharing []string // further primaries of one backup, which no redirect can bring back
 	for _, backup := range d.fate.current().GetPending() {
 		if p := d.fate.current().ProgressAt(backup); !p.IsUnsent() || p.GetResult().GetFate() != nil {
 			continue
@@ -79,34 +80,41 @@ func (d *Delivery) suspendUnsent(ctx context.Context, why reasons.Reason) error 
 		if err != nil {
 			continue
 		}
-		if primary := d.cfg.Ports.primaryOf(backup, d.fate.current(), routed); primary != "" {
-			if err := d.fate.commit(ctx, redirection(backup, primary)); err != nil {
+		if primaries := d.cfg.Ports.primariesOf(backup, d.fate.current(), routed); len(primaries) > 0 {
+			if err := d.fate.commit(ctx, redirection(backup, primaries[0])); err != nil {
 				return fmt.Errorf("suspend: %w", err)
 			}
+			sharing = append(sharing, primaries[1:]...)
 		}
 	}
-	return d.suspend(ctx, d.suspensionOf(ctx, why))
+	s := d.suspensionOf(ctx, why)
+	if len(sharing) > 0 && len(s.Missing) == 0 {
+		s.Missing = slices.Concat(d.fate.current().GetPending(), sharing)
+		slices.Sort(s.Missing)
+		s.Missing = slices.Compact(s.Missing)
+	}
+	return d.suspend(ctx, s)
 }
 
-// primaryOf returns the port for which a pending backup port is standing in, or "" if the
-// message was routed to the backup directly.
-func (p *Ports) primaryOf(backup string, fate *pb.Fate, routed []string) string {
-	if slices.Contains(routed, backup) {
-		return ""
+// primariesOf returns the ports for which a pending backup port is standing in. It returns none if the
+// backup needs the message anyway, because of a route or as a failed_to port.
+func (p *Ports) primariesOf(backup string, fate *pb.Fate, routed []string) (primaries []string) {
+	if slices.Contains(routed, backup) || fate.FailureAt(backup).GetFrom() != "" {
+		return nil
 	}
 	for _, primary := range routed {
 		if slices.Contains(fate.GetPending(), primary) || p.HasMessage(fate, primary) {
 			continue
 		}
 		port := primary
-		for hops := 0; port != "" && hops <= len(p.All()); hops++ {
+		for hops := 0; port != "" && port != backup && hops <= len(p.All()); hops++ {
 			port = p.Policy(port).Backup
-			if port == backup {
-				return primary
-			}
+		}
+		if port == backup {
+			primaries = append(primaries, primary)
 		}
 	}
-	return ""
+	return primaries
 }
 
 // suspend sets the item aside for an operator to resume or discard. It returns nil once that is
