@@ -62,7 +62,7 @@ func (w *recordWorld) poll(times int) {
 		l := &adapterpb.Listing{Location: "in", Final: true}
 		w.mu.Lock()
 		for _, key := range slices.Sorted(maps.Keys(w.items)) {
-			l.Items = append(l.Items, &adapterpb.Item{Key: key, Record: key[:1], Context: map[string]string{"file.path": key[:1], "version": key}})
+			l.Items = append(l.Items, &adapterpb.Item{Key: key, Record: key[:1], Kept: w.kept, Context: map[string]string{"file.path": key[:1], "version": key}})
 		}
 		w.mu.Unlock()
 		w.e.Handle(w.s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: l}})
@@ -290,4 +290,52 @@ func TestAPortThatIsDownHoldsNoVersionAtAnother(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestKeptFileThatIsPutBackIsDeliveredAgain(t *testing.T) {
+	for name, putBack := range map[string]func(*recordWorld){
+		"same owner": func(w *recordWorld) { w.write("a1") },
+		"new owner": func(w *recordWorld) {
+			w.moveTo("node-b")
+			w.write("a1")
+		},
+		"without a slot for a long time": func(w *recordWorld) {
+			w.setPortsDown(true)
+			w.write("b1")
+			w.write("a1")
+			w.poll(900)
+			w.setPortsDown(false)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRecords(t, func(l *Location) { l.MaxInFlight = 1 }, func(w *recordWorld) {
+				w.kept = true
+				w.write("a1")
+				w.write("a2")
+				putBack(w)
+				w.poll(60)
+				w.moveTo("node-a")
+				w.write("a2")
+				w.poll(900)
+				got := slices.DeleteFunc(w.contents("out"), func(key string) bool { return key == "b1" })
+				if want := []string{"a1", "a2", "a1", "a2"}; !slices.Equal(got, want) {
+					w.t.Errorf("%v arrived, want %v", got, want)
+				}
+			})
+		})
+	}
+}
+
+func TestFileThatIsPutBackFollowsItsUnfinishedReplacement(t *testing.T) {
+	withRecords(t, nil, func(w *recordWorld) {
+		w.kept = true
+		w.write("a1")
+		w.failSends("a2", errTryLater)
+		w.write("a2")
+		w.write("a1")
+		w.poll(30)
+		w.failSends("", nil)
+		w.poll(300)
+		w.wantArrivals("a1", "a2", "a1")
+	})
 }

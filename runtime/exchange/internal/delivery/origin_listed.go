@@ -23,6 +23,10 @@ type listedItem struct {
 func (o *listedItem) Retains() bool { return true }
 
 func (o *listedItem) Begin(ctx context.Context, a items.Action) (items.Action, error) {
+	if a == items.DeliverAgain {
+		o.journal.uncounted = true
+		return o.reuseKey(ctx, nil)
+	}
 	if a != items.CheckRemoval {
 		return a, nil
 	}

@@ -37,10 +37,6 @@ func (o mutableItem) Begin(ctx context.Context, a items.Action) (items.Action, e
 			return items.NoAction, ctx.Err()
 		}
 	}
-	if a == items.DeliverAgain {
-		o.journal.uncounted = true
-		return o.reuseKey(ctx, nil)
-	}
 	return o.listedItem.Begin(ctx, a)
 }
 

@@ -141,7 +141,7 @@ func (m *Machine) NextAction(c items.Candidate, fate *pb.Fate) items.Action {
 	case c.Kind != items.Listed:
 	case forgetting, m.Fates.skippedAs(c.Key()) != "": // it may have been queued during the hold
 		return items.NoAction
-	case c.Item.GetMutable() && m.Fates.hasLeft(c.Key()):
+	case c.Item.GetMutable() && m.Fates.hasLeft(c.Key()), m.Fates.replacementOf(c.Item, fate) != nil:
 		return items.DeliverAgain
 	default:
 		if r := m.Removals.of(c.Key()); r != nil && r.failed() {

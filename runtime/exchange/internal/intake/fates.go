@@ -19,6 +19,8 @@ type fateTable struct {
 	counts fateCounts
 	// partial has the path hashes of the split items that have unfinished parts, by key.
 	partial map[string]uint64
+	// lastSent has the newest version of each kept record that a port may have.
+	lastSent map[items.RecordID]*knownItem
 }
 
 // knownItem is an item's fate together with this owner's observations of the item.
@@ -81,6 +83,7 @@ func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool, now time.Time) *kn
 	}
 	k.noteState(f.GetState())
 	k.overtaken = k.overtaken && isUndelivered(f)
+	t.indexLastSent(k, f)
 	k.fate = f
 	k.inDoubt = inDoubt
 	k.absent = 0

@@ -136,6 +136,9 @@ func (m *Machine) listedItem(item *adapterpb.Item) {
 			k.listedMs = m.cfg.Now().UnixMilli()
 		}
 		m.Fates.rememberEntry(item)
+		if replacement := m.Fates.replacementOf(item, k.fate); replacement != nil {
+			replacement.absent = 0 // its fate is the evidence until this file is picked up
+		}
 	}
 	if skipped := m.Fates.skippedAs(key); skipped != "" {
 		s.addSkipped(skipped)

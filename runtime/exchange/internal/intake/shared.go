@@ -58,7 +58,7 @@ type ItemView struct {
 // isWanted reports whether a candidate seems to need this node, so that it is worth locking. Only its
 // lock holder checks a settled item that is listed again.
 func (m *Machine) isWanted(c items.Candidate, v ItemView) bool {
-	if v.Fate != nil && !v.Ours {
+	if v.Fate != nil && !v.Ours && m.Fates.replacementOf(c.Item, v.Fate) == nil {
 		resumedWithResponse := v.Fate.GetRecall() && v.Fate.GetResponseOn() != ""
 		if resumedWithResponse && !c.IsOffer() { // this node would only suspend it again
 			return false

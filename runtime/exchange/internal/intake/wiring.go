@@ -17,7 +17,7 @@ func (m *Machine) connect(from Inherited) {
 	m.lanes = &lanes{cfg: cfg, byKey: map[string]*lane{}, holding: map[string]*lane{}}
 	m.Fates = &fateTable{
 		cfg: cfg, source: m.Source,
-		byKey: make(map[string]*knownItem, len(from.Fates)),
+		byKey: make(map[string]*knownItem, len(from.Fates)), lastSent: map[items.RecordID]*knownItem{},
 	}
 	m.Holds = &holds{cfg: cfg, emit: emit, source: m.Source, stopped: from.Stopped, restored: from.Restored}
 	m.Gap = &gap{
