@@ -57,5 +57,5 @@ func (se *session) withMailbox(mailbox string, do func() error) error {
 	case hasCode(err, imap.ResponseCodeTryCreate) || !isServerReply(createErr):
 		return fmt.Errorf("create mailbox %s: %w", mailbox, createErr)
 	}
-	return err
+	return fmt.Errorf("%w; check the mailbox's rights and its full name, which may need a prefix such as INBOX. or INBOX/", err)
 }

@@ -181,3 +181,20 @@ func TestMissingTargetIsCreatedWithoutTryCreate(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestRefusedTargetIsNamed(t *testing.T) {
+	server := startScripted(t, func(s *scriptedServer) {
+		s.intercept = func(command string) ([]string, string) {
+			if strings.HasPrefix(command, "UID COPY") || strings.HasPrefix(command, "CREATE") {
+				return nil, "NO Invalid command."
+			}
+			return nil, ""
+		}
+	})
+	err := receiveFirst(t, newTestSource(t, mailtest.With(server.props, "after_delivery", "move", "move_to", "Done")))
+	for _, want := range []string{"move email to mailbox Done", "Invalid command", "INBOX."} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want it to mention %q", err, want)
+		}
+	}
+}

@@ -265,7 +265,7 @@ func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 		}
 		if s.props.CopyTo != "" {
 			if err := s.copy(se, r, s.props.CopyTo); err != nil {
-				return err
+				return fmt.Errorf("copy email to mailbox %s: %w", s.props.CopyTo, err)
 			}
 		}
 		switch s.props.AfterDelivery {
@@ -274,7 +274,9 @@ func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 		case afterDelete:
 			return se.confirmRemoval(r.uid, func() error { return s.remove(se, r.uid) })
 		case afterMove:
-			return se.confirmRemoval(r.uid, func() error { return s.move(se, r) })
+			if err := se.confirmRemoval(r.uid, func() error { return s.move(se, r) }); err != nil {
+				return fmt.Errorf("move email to mailbox %s: %w", s.props.MoveTo, err)
+			}
 		}
 		return nil
 	})
