@@ -56,8 +56,8 @@ func (l *list) location(s *api.LocationStatus) {
 		l.add(of, alert{
 			typ: typeItemsNotRemoved, id: "not removed", since: &g.Since,
 			title:  name + " still lists " + Count(g.Count, "delivered item"),
-			cause:  "the source confirmed the removal of " + example(g) + ", but still has it; it is not delivered again",
-			action: "check that the server lets this account delete or move items, and that these are the delivered ones before you remove them; for details", command: show,
+			cause:  "the source confirmed the removal of " + example(g) + ", but it was put back or never removed; it is not delivered again",
+			action: "to send a file again, give it a new name or modification time; if it was not put back, check that this account may delete or move items, and that these are the delivered ones before you remove them; for details", command: show,
 		})
 	}
 	l.warning(of, s.Warning)
