@@ -52,13 +52,14 @@ func (ses *session) delivery(m *Message) *delivery {
 }
 
 func itemOf(key string, m *Message) sdk.Item {
-	item := sdk.Item{Key: cmp.Or(m.Key, key), Record: cmp.Or(m.Record, m.GroupID), Context: m.Context, Size: int64(len(m.Body)), SizeIs: sdk.Exact}
+	item := sdk.Item{Key: cmp.Or(m.Key, key), Context: m.Context, Size: int64(len(m.Body)), SizeIs: sdk.Exact}
 	if item.Context == nil {
 		item.Context = decode(m)
 	}
 	maps.Copy(item.Context, m.Properties)
 	addTrace(item.Context)
 	noteBody(item.Context, m)
+	item.Record = recordOf(m, item.Context)
 	item.Dropped = m.dropped
 	item.Arrived = m.Arrived
 	item.StableID = m.StableID
