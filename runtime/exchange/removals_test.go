@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -190,6 +191,46 @@ func TestTruncatedListingsDoNotAccumulateSettledItems(t *testing.T) {
 		}
 		if n != 1 || w.fate("one") != pb.Fate_UNKNOWN {
 			t.Errorf("%d items are remembered and the fate is %v; want only the listed item", n, w.fate("one"))
+		}
+	})
+}
+
+// undeletable is a handler that never finishes a removal.
+type undeletable struct{ *source }
+
+func (u *undeletable) Send(_ context.Context, m *adapterpb.ToAdapter) error {
+	if take := m.GetTake(); take != nil {
+		u.w.mu.Lock()
+		defer u.w.mu.Unlock()
+		go u.e.Handle(u, u.take(take.GetKey()))
+	}
+	return nil
+}
+
+func TestUndeletableItemsHoldNoSlotUpToALimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		for i := range 1100 {
+			w.put(fmt.Sprint(i), "content")
+		}
+		w.location = func(l *Location) { l.AtLeastOnce, l.Quiet = true, true }
+		e, s := w.owner(map[string]PortPolicy{"out": {}})
+		defer e.Close()
+		handler := &undeletable{s}
+		e.Attach(handler, []string{"in"})
+		s.listFor(handler)
+		e.Handle(handler, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_EndpointState{EndpointState: &adapterpb.EndpointState{
+			Endpoint: "in", Receive: true, State: adapterpb.EndpointState_BACKING_OFF, Error: &adapterpb.Error{Text: "permission denied"},
+		}}})
+		time.Sleep(30 * time.Minute)
+		if n := len(w.arrivals("out")); n < 1000 || n > 1004 {
+			t.Errorf("%d items arrived, want 1,000 and at most max_in_flight more", n)
+		}
+		if got := w.fate("0"); got != pb.Fate_DELIVERED {
+			t.Errorf("a waiting item is %v in the ledger, so a crash would repeat it", got)
+		}
+		if locations, _ := e.States(); !strings.Contains(locations[0].LastError, "permission denied; no further items") {
+			t.Errorf("the error %q does not say that items wait", locations[0].LastError)
 		}
 	})
 }

@@ -32,6 +32,7 @@ import (
 // destination that records every arrival. It outlives owners and can cut one off at any step.
 type world struct {
 	checkKept func() error
+	spoolDir  string // default: a new directory for each exchange
 
 	inspecting bool // the latest read was for an operator
 
@@ -169,7 +170,11 @@ func (w *world) start(tenure ownership.Tenure, ports map[string]PortPolicy, edit
 	for key, f := range w.machine.State().GetLocations()["in"].GetFates() {
 		fates["in"][key] = proto.CloneOf(f)
 	}
-	spool, err := OpenSpool(w.t.TempDir(), 1<<30)
+	dir := w.spoolDir
+	if dir == "" {
+		dir = w.t.TempDir()
+	}
+	spool, err := OpenSpool(dir, 1<<30)
 	if err != nil {
 		w.t.Fatal(err)
 	}
