@@ -10,7 +10,7 @@ import (
 )
 
 // The simulation's invariants. They judge by what the source and the destinations have seen, and ask the
-// ledger only for an item's state and its overtaken mark. The caller holds the world's lock.
+// ledger only for an item's state, unconfirmed sends and overtaken mark. The caller holds the world's lock.
 
 // checkRemoval: nothing leaves its source until its destinations have it, unless an operator says so.
 func (s *simulation) checkRemoval(v *simVersion) {
@@ -139,9 +139,12 @@ func (s *simulation) holdsBack(v *simVersion, port string) bool {
 	return !slices.Contains(v.route, port) || !s.hasPassed(v, hop{port: port})
 }
 
-// hasPassed is isServed without the cases in which the message may still be at the port: backup_after
-// may not have applied, and a failed_to port takes no message that it gets anyway.
+// hasPassed is isServed without the cases in which the message may still be at the port: a crash may have lost the
+// confirmation, backup_after may not have applied, and a failed_to port takes no message that it gets anyway.
 func (s *simulation) hasPassed(v *simVersion, at hop) bool {
+	if slices.Contains(s.fateOf(v).UnconfirmedPorts(), at.port) {
+		return false
+	}
 	if v.arrived[at] {
 		next, responds := s.responseHop(at)
 		return !responds || s.hasPassed(v, next)
