@@ -31,7 +31,7 @@ func TestManualSelectsTheChangesThatApply(t *testing.T) {
 		{fifth, folder + ", ordered: true", nil},
 		{fifth, folder + ", delivery: at-least-once", []string{"`delivery: at-least-once`", versions}},
 		{fifth, folder + ", delivery: at-least-once, max_in_flight: 4", []string{versions}},
-		{fifth, `adapter: queue, endpoint: {broker: "embedded:", queue: a}`, []string{"JetStream locations", "Backlogs", "Suspended broker messages"}},
+		{fifth, `adapter: queue, endpoint: {broker: "embedded:", queue: a}`, []string{"Versions in a queue", "JetStream locations", "Backlogs", "Suspended broker messages"}},
 		{fifth, `adapter: queue, endpoint: {broker: "kafka://a", topic: a}`, []string{"AMQP and Kafka locations", "Backlogs", "Suspended broker messages", versions}},
 		{fifth, csv, []string{versions}},
 		{fifth, edit, []string{"Reading EDI and HL7", versions}},
