@@ -10,6 +10,8 @@ import (
 const (
 	// maxRewrites allows for a server that updates the time when an upload ends.
 	maxRewrites = 1
+	// idleListings is the number of further listings after which an unchanged file's upload has ended.
+	idleListings = 2
 	// rewriteAlertFor is how long the alert outlasts the latest rewrite.
 	rewriteAlertFor = time.Hour
 )
@@ -26,7 +28,21 @@ type waitingFile struct {
 	size            int64
 	modified, since time.Time
 	rewrites        int
+	unchanged       int // listings in a row
 	ready           bool
+	// inherited means that this version was in the first listing, so its wait has started again.
+	inherited bool
+}
+
+// isReplacedBy reports whether a changed file is a new version rather than the same upload.
+func (w waitingFile) isReplacedBy(l listed, wait time.Duration) bool {
+	switch {
+	case l.size < w.size: // an upload that continues never shrinks
+		return true
+	case l.size == w.size && w.unchanged >= idleListings:
+		return true
+	}
+	return w.inherited && l.modified.Sub(w.modified) > wait+shortWait // by the server's clock, its wait was over
 }
 
 func (r *rewrites) observe(items []sdk.Item, now time.Time) {
@@ -37,14 +53,16 @@ func (r *rewrites) observe(items []sdk.Item, now time.Time) {
 		}
 		l := item.Handle.(listed)
 		was, known := r.waiting[l.name]
-		is := waitingFile{size: l.size, modified: l.modified, since: now, rewrites: was.rewrites}
+		is := waitingFile{size: l.size, modified: l.modified, since: now, rewrites: was.rewrites, inherited: r.waiting == nil}
 		switch {
 		case known && l.size == was.size && !l.modified.After(was.modified):
 			is.since = was.since
+			is.inherited = was.inherited
+			is.unchanged = was.unchanged + 1
 			is.ready = now.Sub(was.since) >= item.StableFor
 		case !known, was.ready:
 			is.rewrites = 0
-		case l.size < was.size: // an upload that continues never shrinks
+		case was.isReplacedBy(l, item.StableFor):
 			is.rewrites += maxRewrites + 1
 		case l.size == was.size:
 			is.rewrites++
@@ -52,6 +70,7 @@ func (r *rewrites) observe(items []sdk.Item, now time.Time) {
 		if is.rewrites > max(was.rewrites, maxRewrites) {
 			r.alerted = now
 			r.warn(fmt.Sprintf("%s was rewritten before it had been unchanged for %v, so an earlier version may not have been delivered; "+
+				"the wait starts again whenever the location restarts; "+
 				"unless this was one upload, have the writer use unique names, or set a shorter stable_for", Text(l.name), item.StableFor))
 		}
 		waiting[l.name] = is

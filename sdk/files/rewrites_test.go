@@ -15,6 +15,8 @@ func TestFileThatKeepsBeingReplacedRaisesAnAlert(t *testing.T) {
 	}{
 		"replaced":                  {[]int64{5, 5, 5}, 2, true},
 		"replaced after its wait":   {[]int64{5, 5, 4, 4}, 4, false},
+		"replaced once while idle":  {[]int64{5, 5}, 3, true},
+		"upload that pauses":        {[]int64{1, 2}, 3, false},
 		"slow upload":               {[]int64{1, 2, 3, 4}, 2, false},
 		"time set at the end":       {[]int64{1, 2, 2}, 1, false},
 		"replaced by a smaller one": {[]int64{5, 4}, 2, true},
@@ -35,5 +37,17 @@ func TestFileThatKeepsBeingReplacedRaisesAnAlert(t *testing.T) {
 		if r.observe(nil, now.Add(rewriteAlertFor)); alert != "" {
 			t.Errorf("%s: the alert has not ended", name)
 		}
+	}
+}
+
+func TestFileReplacedDuringARestartedWaitRaisesAnAlert(t *testing.T) {
+	var alert string
+	r := rewrites{warn: func(text string) { alert = text }}
+	written := time.Now()
+	replaced := written.Add(50 * time.Second)
+	r.observe([]sdk.Item{{StableFor: longWait, Handle: listed{name: "a", size: 5, modified: written}}}, written.Add(25*time.Second))
+	r.observe([]sdk.Item{{StableFor: longWait, Handle: listed{name: "a", size: 9, modified: replaced}}}, replaced)
+	if alert == "" {
+		t.Error("a version that had been complete for 50s was replaced without an alert")
 	}
 }
