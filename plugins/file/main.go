@@ -19,6 +19,7 @@ package main
 import (
 	"context"
 	"path"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/internal/lib/localpath"
@@ -28,6 +29,10 @@ import (
 
 // version is a variable so that a build can override it with -X main.version.
 var version = product.Version
+
+// defaultWritePause is the max_write_pause that a defaults line stores in a deployment. A closed file
+// skips that wait. Any other value was chosen for a writer, which may close and reopen its file.
+const defaultWritePause = 30 * time.Second
 
 // adapter returns the definition used by main and the conformance tests.
 func adapter() sdk.Adapter {
@@ -56,7 +61,9 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 	f := newFolder(native(directory), l.Wait(env), env)
 	if p.StableForUnset && p.MaxWritePause > 0 {
 		f.writers = &writerDetector{}
-		l.Guarded = f.writers.covers
+		if p.MaxWritePause.D() == defaultWritePause {
+			l.Guarded = f.writers.covers
+		}
 	}
 	return files.NewSource(l, f, env)
 }

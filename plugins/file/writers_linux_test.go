@@ -12,14 +12,18 @@ import (
 )
 
 func TestOpenFileWaitsForItsWriter(t *testing.T) {
-	for _, claim := range []bool{false, true} {
+	for _, c := range []struct {
+		claim       bool
+		pause, wait time.Duration
+	}{{false, defaultWritePause, 2 * time.Second}, {true, defaultWritePause, 2 * time.Second}, {false, 20 * time.Second, 20 * time.Second}} {
+		claim := c.claim
 		dir := t.TempDir()
 		path := filepath.Join(dir, "a.csv")
 		writer, err := os.Create(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := sdk.DecodeProperties[receiveProperties](fmt.Appendf(nil, `{"directory": %q, "max_write_pause": "30s", "claim": %t}`, dir, claim))
+		p, err := sdk.DecodeProperties[receiveProperties](fmt.Appendf(nil, `{"directory": %q, "max_write_pause": "%v", "claim": %t}`, dir, c.pause, claim))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -28,8 +32,8 @@ func TestOpenFileWaitsForItsWriter(t *testing.T) {
 			t.Fatal(err)
 		}
 		items, err := src.List(t.Context())
-		if err != nil || len(items) != 1 || items[0].StableFor != 2*time.Second {
-			t.Fatalf("listed %v, %v; want one file that waits for 2s", items, err)
+		if err != nil || len(items) != 1 || items[0].StableFor != c.wait {
+			t.Fatalf("listed %v, %v; want one file that waits for %v", items, err, c.wait)
 		}
 		if _, err := src.Open(t.Context(), items[0]); !sdk.IsBusy(err) {
 			t.Fatalf("claim %t: reading an open file returned %v, want a busy error", claim, err)
