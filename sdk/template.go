@@ -59,7 +59,8 @@ var knownProperties = slices.Concat(
 )
 
 // FileContext returns the standard context properties for files, prefixed with the adapter's
-// name. Use it as the Context of an [Adapter].
+// name: name, path (below the location's directory), directory, size and modified. Use it as the
+// Context of an [Adapter].
 func FileContext(adapter string) []string {
 	return []string{adapter + ".name", adapter + ".path", adapter + ".directory", adapter + ".size", adapter + ".modified"}
 }
@@ -176,6 +177,9 @@ func checkElement(property, value string) error {
 	switch {
 	case value == "":
 		return fmt.Errorf("property %s is empty", property)
+	case strings.Contains(value, "/") && strings.HasSuffix(property, ".directory"):
+		return fmt.Errorf("property %s is %q, but a directory name must not contain a slash; to keep subfolders, use {{%s.path}} in the port's name",
+			property, value, strings.TrimSuffix(property, ".directory"))
 	case strings.ContainsAny(value, "/\\"):
 		return fmt.Errorf("property %s is %q, but a directory name must not contain a slash or backslash", property, value)
 	case strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r == 0x7f }):

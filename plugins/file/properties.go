@@ -60,7 +60,8 @@ func (p sendProperties) Validate() error {
 	if strings.HasPrefix(p.Name.String(), files.TemporaryPrefix) {
 		errs = append(errs, sdk.PropertyErrorf("name", "starts with %s, which is reserved for temporary files", files.TemporaryPrefix))
 	}
-	if p.Marker != "" && p.CreateDirectories && !p.Directory.Varies() {
+	oneDirectory := !p.Directory.Varies() && !files.KeepsSubfolders(p.Name)
+	if p.Marker != "" && p.CreateDirectories && oneDirectory {
 		errs = append(errs, sdk.PropertyErrorf("create_directories", "has no effect with marker, which requires the directory to exist; remove one of them"))
 	}
 	return errors.Join(errs...)

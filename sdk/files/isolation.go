@@ -19,14 +19,16 @@ func isolated(err error) error { return Counted(Refused(sdk.NotSent(errors.New(e
 
 // hasOwnDirectories reports whether a message's properties choose its directory. A date does not
 // count, because all current messages share it.
-func (k *sink) hasOwnDirectories() bool { return len(k.Directory.Properties()) > 0 }
+func (k *sink) hasOwnDirectories() bool {
+	return len(k.Directory.Properties()) > 0 || KeepsSubfolders(k.Name)
+}
 
 // isolate turns an outage into a failure of one message, if only that message's directory is at
 // fault. The fixed part of the directory must be available.
 func (k *sink) isolate(ctx context.Context, at place, err error) error {
 	outage := sdk.IsDisconnected(err) && !sdk.IsThrottled(err)
 	refused := outage && isRefusal(err) && !isInDoubt(err)
-	if !refused || !k.hasOwnDirectories() {
+	if !refused || !k.hasOwnDirectories() || at.Directory == k.Directory.String() {
 		return err
 	}
 	if _, ok := errors.AsType[portWideError](err); ok {

@@ -149,8 +149,12 @@ func (p Placement) Target(directory, name sdk.Template, m *sdk.Message) (Target,
 	if t.Directory, err = FinalDirectory(directory, m); err != nil {
 		return Target{}, err
 	}
-	if t.Name, err = FinalName(name, m); err != nil {
+	if t.Name, err = FinalPath(name, m); err != nil {
 		return Target{}, err
+	}
+	if folders, base := path.Split(t.Name); folders != "" {
+		t.Directory = path.Join(t.Directory, folders)
+		t.Name = base
 	}
 	t.Name = p.WithAttachmentName(t.Name, m)
 	if p.IfExists == ExistsRename {

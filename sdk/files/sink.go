@@ -143,6 +143,9 @@ type place struct {
 // placeOf returns the same place at every attempt. Its errors are permanent.
 func (k *sink) placeOf(m *sdk.Message) (place, error) {
 	target, err := k.Placement.Target(k.Directory, k.Name, m)
+	if err == nil && k.env.HoldsClaims {
+		_, err = FinalName(k.Name, m) // a claim cannot name a subfolder
+	}
 	if err == nil {
 		err = checkName(k.server, path.Join(target.Directory, target.Name))
 	}
@@ -151,7 +154,8 @@ func (k *sink) placeOf(m *sdk.Message) (place, error) {
 
 // fixedTemporary returns the directory for temporary files, and whether all messages share it.
 func (k *sink) fixedTemporary() (dir string, fixed bool) {
-	return cmp.Or(k.TemporaryDirectory, k.Directory.String()), k.TemporaryDirectory != "" || !k.Directory.Varies()
+	varies := k.Directory.Varies() || KeepsSubfolders(k.Name)
+	return cmp.Or(k.TemporaryDirectory, k.Directory.String()), k.TemporaryDirectory != "" || !varies
 }
 
 func isFirstAttempt(m *sdk.Message) bool { return !m.Attempted && !m.Redelivered }

@@ -23,7 +23,7 @@ func (r *Runner) nameAt(port string, o *steptrial.Output) (string, error) {
 		return ownName(o), nil
 	}
 	m := &sdk.Message{ID: o.ID(), Context: o.Context, Parts: []sdk.MessagePart{{Name: o.Name}}}
-	name, err := expand(name, m, files.FinalName)
+	name, err := expand(name, m, files.FinalPath)
 	naming := files.AttachmentNaming{AttachmentNames: p.Endpoint["attachment_names"] == true, NameUnset: p.Endpoint["name"] == nil}
 	name = naming.WithAttachmentName(name, m)
 	directory, _ := p.Endpoint["directory"].(string)

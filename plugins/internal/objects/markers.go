@@ -42,7 +42,8 @@ func (r *receipt) markerKey() string {
 // SharesMarkers is false if a cleanup job for one directory could miss the marker, or if each upload
 // needs its own to be identified.
 func (k *sink) SharesMarkers() bool {
-	return !k.Directory.Varies() && (k.service.DiscardsUploads || k.Name.Unique())
+	oneDirectory := !k.Directory.Varies() && !files.KeepsSubfolders(k.Name)
+	return oneDirectory && (k.service.DiscardsUploads || k.Name.Unique())
 }
 
 func (k *sink) Mark(ctx context.Context, batch string) error {

@@ -196,6 +196,9 @@ func (k *sink) lock(ctx context.Context, key string) (unlock func(), err error) 
 // keys returns the keys that a message may get, the preferred one first.
 func (k *sink) keys(m *sdk.Message) (keys []string, err error) {
 	target, err := files.Placement{IfExists: k.IfExists, AttachmentNaming: k.AttachmentNaming}.Target(k.Directory, k.Name, m)
+	if err == nil && k.env.HoldsClaims {
+		_, err = files.FinalName(k.Name, m) // a claim cannot name a subfolder
+	}
 	if err != nil {
 		return nil, err
 	}
