@@ -26,6 +26,14 @@ func TestSplitDropsOnlyProvenPartsAndRecordsThem(t *testing.T) {
 		},
 		{"attached image", "related", []string{html, logo + "\nContent-Disposition: attachment\n\nPNG"}, nil, "u1/2", "1 text/html (24 bytes): mail text"},
 		{"data without a name", "mixed", []string{"text/csv\n\n1,2", pdf}, nil, "u1/1 u1/2", ""},
+		{
+			"PDFs with any name", "mixed", []string{"application/pdf; name=Invoice\n\nPDF", "application/pdf; name=No.4711\n\nPDF", "application/pdf\n\nPDF"},
+			[]string{"*.pdf"}, "u1/1 u1/2 u1/3", "",
+		},
+		{
+			"other types only without an extension", "mixed", []string{"text/xml; name=order\n\n<a/>", "text/xml; name=a.xsd\n\n<a/>"},
+			[]string{"*.xml"}, "u1/1", "2 a.xsd (4 bytes): part_names",
+		},
 		{"filter", "mixed", []string{pdf, signature}, []string{"*.pdf"}, "u1/1", "2 a.p7s (3 bytes): part_names"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

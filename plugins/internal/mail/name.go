@@ -45,6 +45,20 @@ var extensions = map[string]string{
 	"message/rfc822": ".eml", "image/png": ".png", "image/jpeg": ".jpg", "image/gif": ".gif", "image/tiff": ".tif",
 }
 
+// namesToMatch returns the lowercase names under which part_names can select a part: its own, and
+// that with the extension of its declared type. Mail clients declare any text as text/plain, and a
+// spreadsheet as a ZIP or XML file, so only the type of a PDF outranks an extension.
+func namesToMatch(p parts.Part) []string {
+	name := strings.ToLower(fileName(p.Name))
+	extension := extensions[p.MediaType]
+	isDocument := strings.HasPrefix(p.MediaType, "application/") || extension == ".xml" || extension == ".csv"
+	lacksExtension := path.Ext(name) == "" && (p.Attached || name != "")
+	if extension == ".pdf" || isDocument && lacksExtension {
+		return []string{name, strings.TrimSuffix(name, extension) + extension}
+	}
+	return []string{name}
+}
+
 // nameParts gives each part a file name that is non-empty, deterministic and unique within the
 // email. The email's own parts are named first, so that unpacking does not rename them.
 func nameParts(top *parts.Mail, all []*leaf) {

@@ -40,7 +40,7 @@ const (
 // PartOptions holds the properties that control which parts of an email become messages, and how.
 type PartOptions struct {
 	Split       string   `json:"split" jsonschema:"enum=none,enum=attachments,enum=parts,default=none" jsonschema_description:"Deliver each attachment (attachments) or each MIME part (parts) as a separate single-part message. The email is settled once all of them are delivered. With none, each email is one message."`
-	PartNames   []string `json:"part_names,omitempty" jsonschema:"example=*.pdf" jsonschema_description:"Deliver only parts whose file name matches one of these patterns, such as *.pdf. Matching ignores case. Requires split. Default: any name."`
+	PartNames   []string `json:"part_names,omitempty" jsonschema:"example=*.pdf" jsonschema_description:"Deliver only parts whose file name matches one of these patterns, such as *.pdf. Matching ignores case. A PDF also matches as if its name ended in .pdf, and an XML, JSON, CSV, EDI or ZIP attachment without an extension as if it had one. Requires split. Default: any name."`
 	PartTypes   []string `json:"part_types,omitempty" jsonschema:"example=application/pdf" jsonschema_description:"Deliver only parts that have one of these content types, such as application/pdf or image/*. Requires split. Default: any type."`
 	PartMinSize int64    `json:"part_min_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Minimum size of a part to deliver, in bytes. Useful for skipping logos in signatures. Requires split."`
 	PartMaxSize int64    `json:"part_max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Maximum size of a part to deliver, in bytes. 0 means no limit. Requires split."`
@@ -126,8 +126,10 @@ func (d PartOptions) dropReason(p parts.Part) string {
 		return len(wanted) == 0 || slices.ContainsFunc(wanted, fits)
 	}
 	fitsName := func(pattern string) bool {
-		fits, _ := path.Match(strings.ToLower(pattern), strings.ToLower(fileName(p.Name)))
-		return fits
+		return slices.ContainsFunc(namesToMatch(p), func(name string) bool {
+			fits, _ := path.Match(strings.ToLower(pattern), name)
+			return fits
+		})
 	}
 	fitsType := func(wanted string) bool {
 		return isOfType(p.MediaType, wanted) || p.Guessed && p.MediaType == "text/xml" && isOfType("application/xml", wanted)
