@@ -31,15 +31,15 @@ send_ports:
 
 // This program runs a single node with one flow until it is interrupted.
 func Example() {
-	if err := runEmbedded(); err != nil {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := runEmbedded(ctx, nodeFile, deployment)
+	stop()
+	if err != nil {
 		log.Fatal(err)
 	}
 }
 
-func runEmbedded() (err error) {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-
+func runEmbedded(ctx context.Context, nodeFile, deployment string) (err error) {
 	file, err := config.ParseNode("node.yaml", []byte(nodeFile))
 	if err != nil {
 		return err
@@ -58,6 +58,9 @@ func runEmbedded() (err error) {
 		err = errors.Join(err, n.Stop(draining))
 	}()
 
+	if err := awaitReady(ctx, n); err != nil {
+		return err
+	}
 	if _, err := n.Deploy(ctx, api.DeployRequest{Source: deployment}); err != nil {
 		return err
 	}
@@ -66,5 +69,18 @@ func runEmbedded() (err error) {
 		return nil
 	case <-n.Done():
 		return n.Err()
+	}
+}
+
+// awaitReady waits until the node has formed its cluster. It accepts no deployment before that.
+func awaitReady(ctx context.Context, n *node.Node) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for {
+		err := n.Ready(ctx)
+		if err == nil || ctx.Err() != nil {
+			return err
+		}
+		time.Sleep(100 * time.Millisecond)
 	}
 }
