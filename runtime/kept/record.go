@@ -261,6 +261,9 @@ func (r *record) store(ctx context.Context, c Copy, h header) error {
 	if owner == 0 {
 		return fmt.Errorf("%w: %s", ErrFull, fullRemedy)
 	}
+	if err := r.cfg.Servers.checkSize(c.size()); err != nil {
+		return err
+	}
 	h.At = time.Now()
 	var content *adapterpb.Content
 	if c.size() <= maxSingleMessage {
@@ -322,7 +325,9 @@ func (r *record) publish(ctx context.Context, s *session, subject string, text [
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	}
+	attempts := 0
 	err = retry(ctx, func(ctx context.Context) error {
+		attempts++
 		ack, err := s.js.Publish(ctx, subject, text, jetstream.WithExpectLastSequenceForSubject(owner, ownerSubject(r.name)))
 		if err == nil {
 			sequence = ack.Sequence
@@ -331,6 +336,9 @@ func (r *record) publish(ctx context.Context, s *session, subject string, text [
 	})
 	if errors.Is(err, errRefused) {
 		r.setProblem("another node has taken over")
+	}
+	if err != nil && attempts > 1 && !errors.Is(err, ErrUnavailable) { // an earlier attempt may have stored it
+		return 0, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	return sequence, err
 }

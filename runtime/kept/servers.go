@@ -37,7 +37,9 @@ type ServersConfig struct {
 	Access func() (protocol.QueueAccess, error)
 	// Problem returns why the queue servers can store nothing at the moment, or "".
 	Problem func() string
-	Log     *slog.Logger
+	// Capacity, if set, returns the queue servers' size limit in bytes, or 0 if it is unknown.
+	Capacity func() int64
+	Log      *slog.Logger
 }
 
 // Servers is a node's connection to the queue servers, used by [Shared] stores. It connects when
@@ -181,6 +183,17 @@ func retry(ctx context.Context, try func(context.Context) error) error {
 			return fmt.Errorf("%w: %w", ErrUnavailable, err)
 		}
 	}
+}
+
+// checkSize refuses content that cannot fit. Uploading it would fill the servers for everyone else.
+func (s *Servers) checkSize(size int64) error {
+	if size <= maxSingleMessage || s.cfg.Capacity == nil {
+		return nil
+	}
+	if limit := s.cfg.Capacity(); limit > 0 && size > limit {
+		return fmt.Errorf("%w: the content has %d bytes, and the queue servers hold %d; raise queue_server.max_bytes or free up disk space", ErrFull, size, limit)
+	}
+	return nil
 }
 
 const fullRemedy = "the queue servers are full: raise queue_server.max_bytes, free up disk space, or check that all queues have consumers"

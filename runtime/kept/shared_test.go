@@ -295,6 +295,15 @@ func TestFullQueueServerIsReported(t *testing.T) {
 	}
 }
 
+func TestContentAboveTheCapacityIsNotUploaded(t *testing.T) {
+	n := startQueueServer(t, 1<<30).node(t).awaitReady(t)
+	n.cfg.Servers.cfg.Capacity = func() int64 { return pieceSize }
+	err := n.put(t, "large", false, inline(strings.Repeat("x", pieceSize+1)))
+	if !errors.Is(err, ErrFull) || n.Has("record", "large") {
+		t.Errorf("got %v, want ErrFull and no item", err)
+	}
+}
+
 // setLimit limits the account, as the queue server's quota does; -1: no limit.
 func (q *queueServer) setLimit(t *testing.T, limit int64) {
 	t.Helper()

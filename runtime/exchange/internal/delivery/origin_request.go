@@ -113,7 +113,8 @@ func ReportAmbiguous(ctx context.Context, cfg *Config, c items.Candidate, id str
 	c.Kind = items.Accepted
 	d := New(cfg, items.Job{Candidate: c}, nil)
 	d.journal.id = id
-	return d.fate.reportAmbiguous(ctx)
+	return d.fate.report(ctx, "delivery-inferred", "", "an identical request counted as a repeat of this message, and was not delivered; "+
+		"if it was a new message, resend this one")
 }
 
 // StoreRequest writes a new request to the shared store, which queues it. It then calls finished, and
@@ -128,11 +129,17 @@ func StoreRequest(ctx context.Context, cfg *Config, c items.Candidate, session *
 	if err == nil {
 		err = cfg.Store.Add(ctx, kept.Copy{Record: cfg.Store.Record, Message: d.journal.id, Item: c.Item, Content: content})
 	}
+	mayBeStored := cfg.Store.Has(c.Key()) // before a repeat can store it
 	finished()
 	switch {
 	case err == nil:
 		o.answer(ctx, adapterpb.Verdict_VERDICT_DELIVERED, "")
 	case content == nil:
+		o.answer(ctx, adapterpb.Verdict_VERDICT_RETRY, err.Error())
+	case !mayBeStored:
+		cfg.Observers.Status.SetError(err)
+		d.journal.recordReceived(d.reader.message(content), "")
+		o.recordRefusal(nil, err.Error())
 		o.answer(ctx, adapterpb.Verdict_VERDICT_RETRY, err.Error())
 	default: // the store may have it although it has not said so
 		cfg.Observers.Status.SetError(err)
@@ -223,11 +230,15 @@ func (o *awaitedRequest) refuse(ctx context.Context, v adapterpb.Verdict, reason
 			return fmt.Errorf("forget the refused request: %w", err)
 		}
 	}
+	o.recordRefusal(was, reason)
+	o.answer(ctx, v, reason)
+	return nil
+}
+
+func (o *request) recordRefusal(was *pb.Fate, reason string) {
 	o.journal.log().Info("request refused", "reason", reason)
 	o.journal.countFailed()
 	o.fate.recordAbandoned("discarded", "the sender was told that the request failed: "+reason, was, apitypes.OutcomeDiscarded)
-	o.answer(ctx, v, reason)
-	return nil
 }
 
 // End answers a sender that is still waiting, and makes sure that the content of an unfinished

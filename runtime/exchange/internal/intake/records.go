@@ -67,6 +67,9 @@ func (r *records) recordOf(c items.Candidate) items.RecordID {
 	if v := r.byKey[c.Key()]; v != nil { // a correction has only its fate's record
 		return v.record
 	}
+	if c.Kind == items.Accepted && !r.cfg.StoresFirst { // its sender was not told of success
+		return 0
+	}
 	return items.RecordOf(c)
 }
 
