@@ -171,7 +171,7 @@ func Polled[P any](open func(ctx context.Context, p P, env Env) (PolledSource, e
 	k.openPolled = func(ctx context.Context, properties []byte, env Env) (PolledSource, error) {
 		p, err := decodeSource[P](properties, env)
 		if err != nil {
-			return nil, err
+			return nil, Permanent(err)
 		}
 		return open(ctx, p, env)
 	}
@@ -184,7 +184,7 @@ func Pushed[P any](open func(ctx context.Context, p P, env Env) (PushedSource, e
 	k.openPushed = func(ctx context.Context, properties []byte, env Env) (PushedSource, error) {
 		p, err := decodeSource[P](properties, env)
 		if err != nil {
-			return nil, err
+			return nil, Permanent(err)
 		}
 		return open(ctx, p, env)
 	}
@@ -214,7 +214,7 @@ func Sends[P any](open func(ctx context.Context, p P, env Env) (Sink, error), op
 	k.open = func(ctx context.Context, properties []byte, env Env) (Sink, error) {
 		p, err := DecodeProperties[P](properties)
 		if err != nil {
-			return nil, err
+			return nil, Permanent(err)
 		}
 		return open(ctx, p, env)
 	}

@@ -28,6 +28,7 @@ type opening struct {
 	scope    *scope
 	endpoint *endpoint
 	watches  *watchList
+	listens  bool
 
 	// Exactly one of these holds the result.
 	location location
@@ -115,6 +116,9 @@ func readyOf(all ...*opening) *adapterpb.Ready {
 			})
 		}
 		r.Interfaces = append(r.Interfaces, o.interfaces()...)
+		if o.location != nil && o.listens {
+			r.RequestFinishers = append(r.RequestFinishers, name)
+		}
 		if o.port != nil && o.port.streams {
 			r.Followers = append(r.Followers, name)
 		}
@@ -145,14 +149,11 @@ func (s *session) open(o *opening) {
 		o.port = nil
 		o.err = errClosed
 	}
-	if o.err != nil {
-		s.log.Error("endpoint rejected", "endpoint", o.config.GetName(), "error", errorText(o.err))
-	}
 }
 
 func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	if o.scope == nil {
-		return nil, nil, errors.New("duplicate endpoint name")
+		return nil, nil, Permanent(errors.New("duplicate endpoint name"))
 	}
 	c := s.config
 	ec := o.config
@@ -168,6 +169,7 @@ func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	ctx, o.watches = withWatchList(ctx)
 	if ec.GetReceive() {
 		l, err = s.openLocation(ctx, e, ec, env)
+		o.listens = err == nil && s.adapter.Receive.receiver().listens
 	} else {
 		p, err = s.openPort(ctx, e, ec, env)
 	}
@@ -255,7 +257,7 @@ func (s *session) closeEndpoint(name string, l location, p *port) {
 
 func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.Endpoint, env Env) (l location, err error) {
 	if s.adapter.Receive == nil {
-		return nil, fmt.Errorf("adapter %s cannot receive", s.adapter.Name)
+		return nil, Permanent(fmt.Errorf("adapter %s cannot receive", s.adapter.Name))
 	}
 	k := s.adapter.Receive.receiver()
 	env.listeners = &s.listeners
@@ -284,7 +286,7 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 
 func (s *session) openPort(ctx context.Context, e *endpoint, ec *adapterpb.Endpoint, env Env) (p *port, err error) {
 	if s.adapter.Send == nil {
-		return nil, fmt.Errorf("adapter %s cannot send", s.adapter.Name)
+		return nil, Permanent(fmt.Errorf("adapter %s cannot send", s.adapter.Name))
 	}
 	k := s.adapter.Send.sender()
 	err = e.recoverPanic("open", func() error {
@@ -294,7 +296,7 @@ func (s *session) openPort(ctx context.Context, e *endpoint, ec *adapterpb.Endpo
 		}
 		if _, probes := sink.(Prober); probes && !k.probes {
 			_ = sink.Close()
-			return errors.New("the sink implements sdk.Prober, but the adapter does not declare it; pass sdk.Probes() to sdk.Sends")
+			return Permanent(errors.New("the sink implements sdk.Prober, but the adapter does not declare it; pass sdk.Probes() to sdk.Sends"))
 		}
 		f, ok := sink.(StreamingSink)
 		p = &port{endpoint: e, sink: sink, streams: ok && f.Follows()}

@@ -51,9 +51,11 @@
 //
 // # Listeners
 //
-// Required: [Pushed] with the option [Listens], and an [Intake] that submits each request.
+// Required: [Pushed] with the option [Listens], and an [Intake] that submits each request. See the
+// example of [Intake].
 //
-// Optional: [Listen] opens a TCP port whose connections are guarded.
+// Optional: [Listen] opens a TCP port whose connections are guarded. A [Buffer] holds content
+// while it arrives.
 //
 // # Property tags
 //

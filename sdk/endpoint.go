@@ -58,6 +58,8 @@ type endpoint struct {
 
 	// pausing is used by locations only; ports are never paused.
 	pausing *pauseState
+	// begun is used by listeners only.
+	begun begunRequests
 
 	throttle throttle
 	// widened means that the runtime has sent a Widen message, so it is new enough to understand

@@ -54,10 +54,10 @@ func (a archive) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error)
 
 func (a archive) Close() error { return a.client.Close() }
 
-// This sink can tell whether an interrupted send has arrived.
-func ExampleProber() {
-	sdk.Serve(sdk.Adapter{
-		Name: "archive", Version: "1.0.0", Summary: "Stores messages in a document archive.",
-		Send: sdk.Sends(openArchive, sdk.Probes(), sdk.OnePart()),
-	})
+var archiveAdapter = sdk.Adapter{
+	Name: "archive", Version: "1.0.0", Summary: "Stores messages in a document archive.",
+	Send: sdk.Sends(openArchive, sdk.Probes(), sdk.OnePart()),
 }
+
+// This sink can tell whether an interrupted send has arrived.
+func ExampleProber() { sdk.Serve(archiveAdapter) }

@@ -29,7 +29,7 @@ type jobQueue struct{ client brokerClient }
 
 func openJobs(_ context.Context, p jobProperties, env sdk.Env) (sdk.Queue, error) {
 	if env.Ordered {
-		return nil, errors.New("ordered delivery is not supported: a requeued message goes to the back")
+		return nil, sdk.Permanent(errors.New("ordered delivery is not supported: a requeued message goes to the back"))
 	}
 	return jobQueue{newBrokerClient(p.Address, p.Queue)}, nil
 }
@@ -60,10 +60,10 @@ func (q jobQueue) Next(ctx context.Context) (sdk.Delivery, error) {
 
 func (q jobQueue) Close() error { return q.client.Close() }
 
-// This adapter receives messages from a broker's queue.
-func ExamplePulled() {
-	sdk.Serve(sdk.Adapter{
-		Name: "jobs", Version: "1.0.0", Summary: "Receives messages from a job queue.",
-		Receive: sdk.Pulled(openJobs),
-	})
+var jobAdapter = sdk.Adapter{
+	Name: "jobs", Version: "1.0.0", Summary: "Receives messages from a job queue.",
+	Receive: sdk.Pulled(openJobs),
 }
+
+// This adapter receives messages from a broker's queue.
+func ExamplePulled() { sdk.Serve(jobAdapter) }

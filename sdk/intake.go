@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"math/rand/v2"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,14 +18,20 @@ import (
 
 // Intake connects a listener to the runtime. A listener is a [PushedSource] whose senders wait for
 // an answer, and which has no copy of an item once it has answered. Declare it with [Listens], use
-// Run as the source's Run method, and call Submit for each request. The zero value is ready to use,
-// and safe for concurrent use.
+// Run as the source's Run method, and call Begin and Submit for each request. The zero value is
+// ready to use, and safe for concurrent use.
 type Intake struct {
-	deliver atomic.Pointer[Deliver]
+	run atomic.Pointer[intakeRun] // nil outside Run
 
 	mu        sync.Mutex
 	startedCh chan struct{} // closed by the first Run
 	starting  sync.Once
+}
+
+// intakeRun is one call to Intake.Run.
+type intakeRun struct {
+	deliver Deliver
+	begun   *begunRequests
 }
 
 // Listens declares that a pushed source is a listener; see [Intake] and [Listen]. Name the property
@@ -36,8 +43,12 @@ func Listens() Option { return func(o *options) { o.listens = true } }
 
 // Run accepts requests until ctx is done. It is called again after a pause.
 func (i *Intake) Run(ctx context.Context, deliver Deliver) error {
-	i.deliver.Store(&deliver)
-	defer i.deliver.CompareAndSwap(&deliver, nil)
+	run := &intakeRun{deliver: deliver, begun: &begunRequests{}}
+	if r, ok := ctx.Value(runKey{}).(*pushRun); ok { // a test may call Run without a session
+		run.begun = &r.l.begun
+	}
+	i.run.Store(run)
+	defer i.run.CompareAndSwap(run, nil)
 	i.starting.Do(func() { close(i.started()) })
 	<-ctx.Done()
 	return nil
@@ -59,7 +70,7 @@ func (i *Intake) started() chan struct{} {
 
 // Accepting reports whether the location is running. While it is paused or draining, Submit
 // returns [Unavailable] immediately.
-func (i *Intake) Accepting() bool { return i.deliver.Load() != nil }
+func (i *Intake) Accepting() bool { return i.run.Load() != nil }
 
 // Request is a message whose sender waits for an answer.
 type Request struct {
@@ -74,7 +85,8 @@ type Request struct {
 	// Ambiguous means that a request with a known key may be a new, identical message. It still
 	// counts as a repeat, and the runtime records a delivery-inferred notice for the earlier message.
 	Ambiguous bool
-	// Timeout is how long the sender waits for its answer. Default: one minute.
+	// Timeout is how long the sender waits for its answer, from the call to Submit. It includes
+	// the time to read and store the content. Default: one minute.
 	Timeout time.Duration
 	// Sender, if not nil, is canceled when the sender disconnects. A request that is waiting for a
 	// slot or a port then gets [Unavailable]. Submit still waits for one that is being sent. If
@@ -83,6 +95,9 @@ type Request struct {
 	// Feed names the sender, if it relies on order. A feed's requests are delivered in the order in
 	// which they were accepted, even if the location stores them first.
 	Feed string
+	// Record is as in [Item], for a stored request without a Feed. If it is empty, a request with the
+	// property ADAPTER.name is a version of the file with that name and ADAPTER.path.
+	Record string
 	// LargeResponse allows a response above [MaxResponseBytes]. The listener must then use
 	// [Response.Reader] and call [Answer.Close].
 	LargeResponse bool
@@ -104,8 +119,9 @@ const (
 	// Rejected means that the message cannot be delivered as it is. No port has it, unless
 	// [Answer].Partial is set.
 	Rejected
-	// Unavailable means that this request had no effect, because the location is paused or full, or
-	// a port is down or busy. The sender should repeat it later. See also [Answer].Partial.
+	// Unavailable means that this request had no effect, because the location is paused or full, it
+	// cannot store the request, or a port is down or busy. The sender should repeat it later. See
+	// also [Answer].Partial.
 	Unavailable
 	// Conflict means that the key was used for other content. This request had no effect.
 	Conflict
@@ -115,6 +131,19 @@ const (
 	// Repeating the request is safe only if it has a key.
 	Undecided
 )
+
+var outcomeNames = map[Outcome]string{
+	Accepted: "accepted", Rejected: "rejected", Unavailable: "unavailable",
+	Conflict: "conflict", InProgress: "in-progress", Undecided: "undecided",
+}
+
+// String returns the outcome's name, such as "accepted".
+func (o Outcome) String() string {
+	if name, ok := outcomeNames[o]; ok {
+		return name
+	}
+	return strconv.Itoa(int(o))
+}
 
 // Answer is the runtime's answer to a [Request].
 type Answer struct {
@@ -163,8 +192,8 @@ var errInFlight = errors.New("is already being delivered")
 // Submit passes a request to the runtime and waits for the answer. If ctx ends first, the message
 // may still be delivered.
 func (i *Intake) Submit(ctx context.Context, r Request) Answer {
-	deliver := i.deliver.Load()
-	if deliver == nil {
+	run := i.run.Load()
+	if run == nil {
 		return Answer{Outcome: Unavailable, Reason: "the receive location is not accepting requests"}
 	}
 	if r.Timeout <= 0 {
@@ -185,8 +214,8 @@ func (i *Intake) Submit(ctx context.Context, r Request) Answer {
 	}
 	ctx, cancel := context.WithDeadline(ctx, state.deadline.Add(answerGrace))
 	defer cancel()
-	_, err := (*deliver)(ctx, Delivery{
-		Item: Item{Key: key, Context: r.Context, Size: r.Size, Dropped: r.Dropped}, Open: r.Open,
+	_, err := run.deliver(ctx, Delivery{
+		Item: Item{Key: key, Record: r.Record, Context: r.Context, Size: r.Size, Dropped: r.Dropped}, Open: r.Open,
 		Settle: func(context.Context, Verdict) error { return nil }, request: state,
 	})
 	a := state.result(err)

@@ -10,12 +10,12 @@ import (
 // the address may be a floating one that is not on this machine yet.
 //
 // Call it in the open function, unless [Env].Examining is set, so that the port is ready when the
-// location reports that it is running. The previous owner may still hold the port for a moment, so
-// retry quickly after an error. The listener outlives ctx.
+// location reports that it is running. Return its error, which is [Unreached]: the runtime then
+// calls the open function again until the port is free. The listener outlives ctx.
 func Listen(ctx context.Context, address string) (net.Listener, error) {
 	l, err := (&net.ListenConfig{Control: allowForeignAddress}).Listen(ctx, "tcp", address)
 	if err != nil {
-		return nil, err
+		return nil, Unreached(err)
 	}
 	return &guardedListener{Listener: l, ctx: ctx, closedCh: make(chan struct{})}, nil
 }

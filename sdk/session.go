@@ -140,6 +140,8 @@ func (s *session) handle(m *adapterpb.ToAdapter) error {
 			Pong: &adapterpb.Pong{Number: k.Ping.GetNumber(), Metrics: s.currentMetrics()}}})
 	case *adapterpb.ToAdapter_Drain:
 		s.drain()
+	case *adapterpb.ToAdapter_FinishRequests:
+		s.finishRequests(k.FinishRequests.GetLocation())
 	case *adapterpb.ToAdapter_Poll:
 		if l := s.location(k.Poll.GetLocation()); l != nil {
 			l.poll()

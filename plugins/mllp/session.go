@@ -45,19 +45,7 @@ func (s *source) serve(conn net.Conn) error {
 		} else if err != nil {
 			return err
 		}
-		if !c.readWithin(s.props.Timeout.D()) {
-			return errors.New("the location stopped while a message was arriving")
-		}
-		message, err := readMessage(r, s.props.MaxSize)
-		if errors.Is(err, errTooLarge) {
-			return c.refuseOversized(message)
-		} else if errors.Is(err, errNoFinalCR) && c.ctx.Err() == nil {
-			// The byte may be inside a message that was cut off, so ask for the message again.
-			return errors.Join(err, c.acknowledge(headerForRefusal(message), rejected, "Frame must end with 0x1C 0x0D", nil))
-		} else if err != nil && !errors.Is(err, errFrameBytes) { // handle refuses those
-			return err
-		}
-		if err := c.handle(message); err != nil {
+		if err := c.receive(r); err != nil {
 			return err
 		}
 	}
@@ -66,6 +54,26 @@ func (s *source) serve(conn net.Conn) error {
 		return errors.New("the location stopped while a message was waiting")
 	}
 	return nil
+}
+
+// receive reads and handles a message whose frame has started. An error closes the connection.
+func (c *session) receive(r *bufio.Reader) error {
+	end, _ := c.intake.Begin() // even a refusal needs the message's header, so Submit decides
+	defer end()
+	if !c.readWithin(c.props.Timeout.D()) {
+		return errors.New("the location stopped while a message was arriving")
+	}
+	message, err := readMessage(r, c.props.MaxSize)
+	switch {
+	case errors.Is(err, errTooLarge):
+		return c.refuseOversized(message)
+	case errors.Is(err, errNoFinalCR) && c.ctx.Err() == nil:
+		// The byte may be inside a message that was cut off, so ask for the message again.
+		return errors.Join(err, c.acknowledge(headerForRefusal(message), rejected, "Frame must end with 0x1C 0x0D", nil))
+	case err != nil && !errors.Is(err, errFrameBytes): // handle refuses those
+		return err
+	}
+	return c.handle(message)
 }
 
 // readWithin sets the read deadline. It returns false if the source is closed. The order keeps it

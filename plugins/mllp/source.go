@@ -32,10 +32,9 @@ type source struct {
 	warnings *rate.Limiter
 
 	// ctx ends at Close, so that connections survive a pause.
-	ctx       context.Context
-	cancel    context.CancelFunc
-	tasks     sync.WaitGroup
-	listening bool // used only by openSource and Run
+	ctx    context.Context
+	cancel context.CancelFunc
+	tasks  sync.WaitGroup
 }
 
 var _ sdk.Examiner = (*source)(nil)
@@ -53,30 +52,21 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Push
 		return nil, err
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	if !env.Examining {
-		_ = s.listen(ctx) // Run tries again and reports the error
+	if env.Examining {
+		return s, nil
 	}
+	l, err := sdk.Listen(ctx, p.Listen)
+	if err != nil {
+		s.cancel()
+		return nil, fmt.Errorf("%w; check that the address belongs to this node and that the port is free", err)
+	}
+	s.tasks.Go(func() { s.accept(l) })
 	return s, nil
 }
 
 // Run implements sdk.PushedSource.
 func (s *source) Run(ctx context.Context, deliver sdk.Deliver) error {
-	if err := s.listen(ctx); err != nil {
-		return sdk.Unreached(fmt.Errorf("%w; check that the address belongs to this node and that the port is free", err))
-	}
 	return s.intake.Run(ctx, deliver)
-}
-
-// listen opens the port, unless it is open.
-func (s *source) listen(ctx context.Context) error {
-	if s.listening {
-		return nil
-	}
-	l, err := sdk.Listen(ctx, s.props.Listen)
-	if s.listening = err == nil; s.listening {
-		s.tasks.Go(func() { s.accept(l) })
-	}
-	return err
 }
 
 // Close implements sdk.PushedSource. It waits for ACKs that are being written.

@@ -8,15 +8,12 @@ import (
 	"sync"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/internal/contract/spooldir"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 )
 
-const (
-	// The ledger's reserve is a sixteenth of the disk, up to maxReserve.
-	maxReserve = 32 << 20
-	// maxHeadroom limits the space that a backlog leaves for messages in transit.
-	maxHeadroom = 256 << 20
-)
+// maxHeadroom limits the space that a backlog leaves for messages in transit.
+const maxHeadroom = 256 << 20
 
 // ErrNoSpace means that a write does not fit in the disk budget.
 var ErrNoSpace = reasons.Mark(reasons.NoSpace, errors.New("not enough disk space"))
@@ -46,7 +43,7 @@ func (c Class) limit(pool, reserve int64) int64 {
 	case Backlog:
 		return max(pool-reserve-headroom, pool/4)
 	default:
-		return max(pool-reserve, pool/2)
+		return spooldir.Limit(pool, reserve)
 	}
 }
 
@@ -108,7 +105,7 @@ func (b *Budget) limitLocked(c Class, used, want int64) int64 {
 func (b *Budget) measure() (free, reserve int64, known bool) {
 	available, total, known := b.space(b.dir)
 	if b.hasLedger {
-		reserve = int64(min(total/16, maxReserve))
+		reserve = spooldir.Reserve(total)
 	}
 	return int64(available), reserve, known
 }
@@ -160,6 +157,10 @@ func (c *Claim) Release() {
 func NoSpace(size int64, dir string) error {
 	return fmt.Errorf("%w for %s in %s; free up space or enlarge the disk", ErrNoSpace, humanize.Bytes(float64(size)), dir)
 }
+
+// Space returns how many bytes this process may still write to dir, and the size of its file
+// system. ok is false if that is unknown.
+func Space(dir string) (free, total uint64, ok bool) { return spooldir.Space(dir) }
 
 // Usage returns the size of the files below dir. It skips those that it cannot read.
 func Usage(dir string) (bytes int64) {

@@ -2,7 +2,4 @@
 
 package datadir
 
-// Space reports that free space is unknown on this platform.
-func Space(string) (free, total uint64, ok bool) { return 0, 0, false }
-
 func onDifferentDisks(_, _ string) bool { return false }

@@ -27,14 +27,21 @@ type Period struct {
 }
 
 // Counts reports whether an item with the given name counts toward the rule.
-func (r *Rule) Counts(name string) bool {
-	if r.spec.Name == "" {
+func (r *Rule) Counts(name string) bool { return matches(r.spec.Name, name) }
+
+// CountsIgnoringCase is Counts for a location that matches names in any case.
+func (r *Rule) CountsIgnoringCase(name string) bool {
+	return matches(strings.ToLower(r.spec.Name), strings.ToLower(name))
+}
+
+func matches(pattern, name string) bool {
+	if pattern == "" {
 		return true
 	}
-	if ok, err := path.Match(r.spec.Name, name); ok && err == nil {
+	if ok, err := path.Match(pattern, name); ok && err == nil {
 		return true
 	}
-	ok, err := path.Match(r.spec.Name, path.Base(name))
+	ok, err := path.Match(pattern, path.Base(name))
 	return ok && err == nil
 }
 

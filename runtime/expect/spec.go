@@ -13,7 +13,7 @@ import (
 
 // Spec is a rule as written in a deployment.
 type Spec struct {
-	Name     string       `json:"name,omitempty" jsonschema_description:"Pattern for the item names to count, as shown by fairlead message list: * matches any characters, ? one character, [a-z] a range. Default: all items."`
+	Name     string       `json:"name,omitempty" jsonschema_description:"Pattern for the item names to count, as shown by fairlead message list: * matches any characters, ? one character, [a-z] a range. Case is ignored if the location has ignore_case. Default: all items."`
 	AtLeast  int          `json:"at_least,omitempty" jsonschema:"minimum=1,maximum=1000000" jsonschema_description:"Minimum number of items. Default: 1."`
 	By       string       `json:"by,omitempty" jsonschema_description:"Time of day by which the items must arrive, such as 06:30. Items are counted from midnight, or from since."`
 	Since    string       `json:"since,omitempty" jsonschema_description:"With by: time of day at which counting starts. A time later than by refers to the previous day. Default: 00:00."`

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/internal/crashes"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -21,6 +20,7 @@ type openEndpoints struct {
 	p              Process
 	link           *crashes.Link // to p, for the exchange and the ports
 	reconfigurable bool
+	reopens        bool // a rejected endpoint can be opened again
 	// ctx is canceled when the process exits.
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -41,12 +41,27 @@ func (e Endpoint) id() endpointID { return endpointID{e.Name, e.Receive} }
 type openEndpoint struct {
 	Endpoint
 	// stopOpening cancels the attempts to open the endpoint and waits for their goroutine.
-	stopOpening func()
-	closed      chan struct{} // receives the adapter's Closed; capacity 1
+	stopOpening  func()
+	answered     chan *adapterpb.Error // receives the adapter's answer to Open; capacity 1
+	closed       chan struct{}         // receives the adapter's Closed; capacity 1
+	finished     chan struct{}         // closed by markFinished, at the adapter's RequestsFinished
+	markFinished func()
 
 	// openEndpoints.mu guards the fields below.
 	opening, closing bool
-	err              error // why the endpoint is not open yet
+	closeSent        bool             // a Close has no answer yet
+	err              error            // why the adapter has not answered Open yet
+	rejection        *adapterpb.Error // why the adapter did not open the endpoint, or nil
+	// finishes means that the location supports FinishRequests, and finishing that it was sent.
+	finishes, finishing bool
+}
+
+func newOpenEndpoint(spec Endpoint) *openEndpoint {
+	finished := make(chan struct{})
+	return &openEndpoint{
+		Endpoint: spec, stopOpening: func() {}, answered: make(chan *adapterpb.Error, 1), closed: make(chan struct{}, 1),
+		finished: finished, markFinished: sync.OnceFunc(func() { close(finished) }),
+	}
 }
 
 // attachEndpoints connects the endpoints that a process was started with.
@@ -62,31 +77,32 @@ func attachEndpoints(r *runner, p Process, endpoints []Endpoint) *openEndpoints 
 	}
 	o := &openEndpoints{r: r, p: p, link: r.crashes.Link(p), reconfigurable: ready.GetReconfigurable(), byID: map[endpointID]*openEndpoint{}}
 	o.ctx, o.cancel = context.WithCancel(r.h.ctx)
-	for _, e := range endpoints {
-		o.byID[e.id()] = &openEndpoint{Endpoint: e, stopOpening: func() {}, closed: make(chan struct{}, 1)}
+	o.reopens = r.spec.Resolve != nil && (o.reconfigurable || ready.GetReopens())
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, spec := range endpoints {
+		e := newOpenEndpoint(spec)
+		o.byID[e.id()] = e
+		o.applyAnswerLocked(e, ready)
+		if o.retries(e.rejection) {
+			o.startOpeningLocked(e)
+		}
 	}
-	o.attach(ready, endpoints...)
 	return o
 }
 
-func (o *openEndpoints) attach(ready *adapterpb.Ready, endpoints ...Endpoint) {
+func (o *openEndpoints) attach(ready *adapterpb.Ready, e Endpoint) {
 	cfg := &o.r.h.cfg
-	for _, e := range endpoints {
-		switch {
-		case !e.Receive:
-			cfg.Ports.Attach(o.link, e.Name, exchange.PortLimits{
-				MaxInFlight: e.MaxInFlight, Rate: e.Rate, Ordered: e.Ordered, Follows: slices.Contains(ready.GetFollowers(), e.Name),
-				Stages: slices.Contains(ready.GetStagers(), e.Name), Destination: e.Destination,
-				SharesMarkers: slices.Contains(ready.GetBatchStagers(), e.Name), StagesAhead: slices.Contains(ready.GetAheadStagers(), e.Name),
-				ChecksConnection: slices.Contains(ready.GetConnectionCheckers(), e.Name),
-			})
-		case cfg.Exchange != nil:
-			cfg.Exchange.Attach(o.link, []string{e.Name})
-		}
-	}
-	for _, s := range ready.GetRejected() {
-		o.r.log.Error("endpoint rejected", "endpoint", s.GetEndpoint(), "error", s.GetError().GetText())
-		o.forwardState(s)
+	switch {
+	case !e.Receive:
+		cfg.Ports.Attach(o.link, e.Name, exchange.PortLimits{
+			MaxInFlight: e.MaxInFlight, Rate: e.Rate, Ordered: e.Ordered, Follows: slices.Contains(ready.GetFollowers(), e.Name),
+			Stages: slices.Contains(ready.GetStagers(), e.Name), Destination: e.Destination,
+			SharesMarkers: slices.Contains(ready.GetBatchStagers(), e.Name), StagesAhead: slices.Contains(ready.GetAheadStagers(), e.Name),
+			ChecksConnection: slices.Contains(ready.GetConnectionCheckers(), e.Name),
+		})
+	case cfg.Exchange != nil:
+		cfg.Exchange.Attach(o.link, []string{e.Name})
 	}
 }
 
@@ -120,9 +136,11 @@ func (o *openEndpoints) receive(m *adapterpb.FromAdapter) {
 	case *adapterpb.FromAdapter_Closed:
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		if e := o.byID[endpointID{k.Closed.GetEndpoint(), k.Closed.GetReceive()}]; e != nil && e.closing && len(e.closed) == 0 {
+		if e := o.byID[endpointID{k.Closed.GetEndpoint(), k.Closed.GetReceive()}]; e != nil && e.closeSent && len(e.closed) == 0 {
 			e.closed <- struct{}{}
 		}
+	case *adapterpb.FromAdapter_RequestsFinished:
+		o.requestsFinished(k.RequestsFinished.GetLocation())
 	default:
 		o.forward(m)
 	}
@@ -139,7 +157,8 @@ func (o *openEndpoints) forward(m *adapterpb.FromAdapter) {
 	}
 }
 
-func (o *openEndpoints) forwardState(s *adapterpb.EndpointState) {
+func (o *openEndpoints) forwardState(e *openEndpoint, state adapterpb.EndpointState_State, err *adapterpb.Error) {
+	s := &adapterpb.EndpointState{Endpoint: e.Name, Receive: e.Receive, State: state, Error: err}
 	o.forward(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_EndpointState{EndpointState: s}})
 }
 
@@ -172,74 +191,6 @@ func (o *openEndpoints) update(ctx context.Context, endpoints []Endpoint) error 
 	return errors.Join(errs...)
 }
 
-// open opens an endpoint in the background.
-func (o *openEndpoints) open(spec Endpoint) {
-	ctx, cancel := context.WithCancel(o.ctx)
-	done := make(chan struct{})
-	e := &openEndpoint{Endpoint: spec, opening: true, closed: make(chan struct{}, 1), stopOpening: func() { cancel(); <-done }}
-	o.mu.Lock()
-	o.byID[e.id()] = e
-	o.mu.Unlock()
-	go func() { // ends with stopOpening
-		defer close(done)
-		for failures := 0; ctx.Err() == nil; failures++ {
-			if !o.r.h.awaitPrecondition(ctx, func(error) {}) {
-				return
-			}
-			err := o.requestOpen(ctx, spec)
-			if err == nil {
-				break
-			}
-			o.notOpened(ctx, e, err)
-			pause.For(ctx, backoff(failures))
-		}
-		if timeout := o.r.h.startTimeout(); pause.For(ctx, timeout) {
-			o.notOpened(ctx, e, fmt.Errorf("the adapter did not open the endpoint within %v", timeout))
-		}
-	}()
-}
-
-func (o *openEndpoints) requestOpen(ctx context.Context, e Endpoint) error {
-	ctx, cancel := context.WithTimeout(ctx, o.r.h.startTimeout())
-	defer cancel()
-	e.ExplicitReads = o.r.explicitReads.Load()
-	resolved, err := o.r.spec.Resolve(ctx, e)
-	if err != nil {
-		return err
-	}
-	return o.p.Send(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Open{Open: &adapterpb.Open{Endpoint: resolved}}})
-}
-
-// notOpened reports an endpoint that is still opening as rejected. It does not count against the
-// restart policy: one bad endpoint must not move its neighbors to another node.
-func (o *openEndpoints) notOpened(ctx context.Context, e *openEndpoint, err error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if !e.opening || e.closing || ctx.Err() != nil {
-		return
-	}
-	e.err = err
-	o.attach(&adapterpb.Ready{Rejected: []*adapterpb.EndpointState{{
-		Endpoint: e.Name, Receive: e.Receive, State: adapterpb.EndpointState_REJECTED, Error: &adapterpb.Error{Text: err.Error()},
-	}}}, e.Endpoint)
-}
-
-// opened attaches an endpoint before its next message is handled.
-func (o *openEndpoints) opened(m *adapterpb.Opened) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	e := o.byID[endpointID{m.GetEndpoint(), m.GetReceive()}]
-	if e == nil || !e.opening || e.closing || o.r.stopping() {
-		return
-	}
-	if e.err != nil {
-		o.forwardState(&adapterpb.EndpointState{Endpoint: e.Name, Receive: e.Receive, State: adapterpb.EndpointState_IDLE})
-	}
-	e.opening, e.err = false, nil
-	o.attach(m.GetReady(), e.Endpoint)
-	o.r.log.Info("endpoint opened", "endpoint", e.Name)
-}
-
 // close returns nil once the endpoint has stopped all activity.
 func (o *openEndpoints) close(ctx context.Context, e *openEndpoint) error {
 	o.mu.Lock()
@@ -249,7 +200,7 @@ func (o *openEndpoints) close(ctx context.Context, e *openEndpoint) error {
 	if !e.Receive {
 		o.r.h.cfg.Ports.Retire(ctx, o.link, e.Name)
 	}
-	if err := o.requestClose(e); err != nil {
+	if err := o.requestClose(o.ctx, e); err != nil {
 		return fmt.Errorf("%w: endpoint %s did not close: %w", ErrRestartNeeded, e.Name, err)
 	}
 	o.r.h.warnings.forget(e.Name, e.Receive)
@@ -262,26 +213,40 @@ func (o *openEndpoints) close(ctx context.Context, e *openEndpoint) error {
 	return nil
 }
 
-func (o *openEndpoints) requestClose(e *openEndpoint) error {
-	ctx, cancel := context.WithTimeout(o.ctx, stopTimeout)
+// requestClose sends Close and waits for the answer. It does not repeat an unanswered Close, because
+// the repeat could reach the adapter after the next Open.
+func (o *openEndpoints) requestClose(ctx context.Context, e *openEndpoint) error {
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
-	err := o.p.Send(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Close{Close: &adapterpb.Close{Endpoint: e.Name, Receive: e.Receive}}})
-	if err != nil {
-		return err
+	if !o.swapCloseSent(e, true) {
+		err := o.p.Send(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Close{Close: &adapterpb.Close{Endpoint: e.Name, Receive: e.Receive}}})
+		if err != nil {
+			o.swapCloseSent(e, false)
+			return err
+		}
 	}
 	select {
 	case <-e.closed:
+		o.swapCloseSent(e, false)
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
+func (o *openEndpoints) swapCloseSent(e *openEndpoint, sent bool) (was bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	was = e.closeSent
+	e.closeSent = sent
+	return was
+}
+
 func (o *openEndpoints) pending() (all []PendingEndpoint) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, e := range o.byID {
-		if e.opening {
+		if e.opening && e.rejection == nil {
 			all = append(all, PendingEndpoint{Name: e.Name, Receive: e.Receive, Err: e.err})
 		}
 	}

@@ -49,7 +49,7 @@ func (h *Host) Update(ctx context.Context, adapter string, endpoints []Endpoint)
 	return open.update(ctx, endpoints)
 }
 
-// PendingEndpoint is an endpoint that Update has not opened yet.
+// PendingEndpoint is an endpoint that its adapter has neither opened nor rejected yet.
 type PendingEndpoint struct {
 	Name    string
 	Receive bool

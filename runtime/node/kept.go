@@ -33,3 +33,11 @@ func (n *Node) sweepKept(ctx context.Context) {
 		}
 	}
 }
+
+// queueCapacity implements kept.ServersConfig.Capacity.
+func (n *Node) queueCapacity() int64 {
+	if s := n.queues.Status(); s != nil {
+		return int64(s.MaxBytes)
+	}
+	return 0
+}

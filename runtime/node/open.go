@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/internal/contract/logins"
+	"github.com/fairlead-io/fairlead/internal/contract/spooldir"
 	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
@@ -67,7 +68,7 @@ func (n *Node) openStores(context.Context) (err error) {
 	if n.journal, err = floatingip.OpenJournal(dir, n.log); err != nil {
 		return fmt.Errorf("node.data_dir: %w", err)
 	}
-	if n.spool, err = exchange.OpenSpool(filepath.Join(dir, "spool"), spoolBudget); err != nil {
+	if n.spool, err = exchange.OpenSpool(n.spoolDir(), spoolBudget); err != nil {
 		return err
 	}
 	if n.remoteSpool, err = exchange.OpenSpool(filepath.Join(dir, "spool-remote"), spoolBudget); err != nil {
@@ -88,6 +89,9 @@ func (n *Node) openStores(context.Context) (err error) {
 	}
 	return n.openAdapters(budget)
 }
+
+// spoolDir returns the directory for the large content that this node and its adapters receive.
+func (n *Node) spoolDir() string { return filepath.Join(n.cfg.File.Node.DataDir, "spool") }
 
 // runDir returns the directory for the sockets to the adapter processes.
 func (n *Node) runDir() string { return filepath.Join(n.cfg.File.Node.DataDir, "run") }
@@ -260,16 +264,17 @@ func (n *Node) openGroups() {
 		Ledger: n.ledger, Deployed: n.deployed, Membership: n.membership, Adapters: n.adapters, Copies: n.copies, Log: n.log,
 	})
 	n.onStop(n.queues.Start())
-	n.keptServers = kept.NewServers(kept.ServersConfig{Access: n.queues.Access, Problem: n.queues.Problem, Log: n.log})
+	n.keptServers = kept.NewServers(kept.ServersConfig{Access: n.queues.Access, Problem: n.queues.Problem, Capacity: n.queueCapacity, Log: n.log})
 	n.onStop(func(context.Context) error { n.keptServers.Close(); return nil })
 	var inherit []*os.File
 	if n.lock.file != nil {
 		inherit = append(inherit, n.lock.file)
 	}
+	env := append(n.queues.Env(), spooldir.Env+"="+n.spoolDir())
 	n.launcher = processes.New(processes.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Succession: n.succession,
 		Resolver: n.resolver(), Commands: n.cfg.File.Secrets, Debug: n.cfg.Debug, Logins: n.logins,
-		RuntimeDir: n.runDir(), Inherit: inherit, Env: n.queues.Env(), QueueServer: n.queues.Runs, Log: n.log,
+		RuntimeDir: n.runDir(), Inherit: inherit, Env: env, QueueServer: n.queues.Runs, Log: n.log,
 	})
 	n.onStop(func(context.Context) error { n.launcher.Close(); return nil })
 	n.onStop(n.launcher.FollowStarts())

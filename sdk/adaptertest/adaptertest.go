@@ -35,6 +35,8 @@
 // picked up, and in-flight items finish), recalling suspended items before and after a restart,
 // content sent inline with an offer, and ordering.
 //
+// For a listener, use [Listener] instead of [Source].
+//
 // To write your own tests, use [Start]. It returns the driver that the checks use, with a method
 // for each request that the runtime can make.
 //

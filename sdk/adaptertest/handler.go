@@ -79,6 +79,7 @@ type Handler struct {
 	ready     *adapterpb.Ready
 	session   context.Context // of an in-process adapter
 	drained   bool
+	finished  bool // a location has sent RequestsFinished
 	pongs     map[uint64]bool
 	exit      *int
 	items     map[string]map[string]*adapterpb.Item

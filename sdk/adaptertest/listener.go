@@ -18,8 +18,9 @@ type Request struct {
 	Remember    time.Duration
 	// Timeout is the time that the sender had left when the request was offered.
 	Timeout time.Duration
-	// Ambiguous is as in [sdk.Request].
-	Ambiguous bool
+	// Ambiguous, Feed and Record are as in [sdk.Request].
+	Ambiguous    bool
+	Feed, Record string
 }
 
 // NextRequest waits for the oldest request of a location that it has not returned yet.
@@ -35,7 +36,7 @@ func (h *Handler) NextRequest(location string) Request {
 	})
 	r := o.GetItem().GetRequest()
 	return Request{
-		Item: item(o.GetItem()), Location: location, Fingerprint: r.GetFingerprint(), Ambiguous: r.GetAmbiguous(),
+		Item: item(o.GetItem()), Location: location, Fingerprint: r.GetFingerprint(), Ambiguous: r.GetAmbiguous(), Feed: r.GetFeed(), Record: o.GetItem().GetRecord(),
 		Remember: time.Duration(r.GetRememberMs()) * time.Millisecond, Timeout: time.Duration(o.GetTimeoutMs()) * time.Millisecond,
 	}
 }

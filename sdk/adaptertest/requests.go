@@ -53,6 +53,8 @@ func (h *Handler) note(m *adapterpb.FromAdapter) {
 		h.answer("close", k.Closed.GetEndpoint(), "", m)
 	case *adapterpb.FromAdapter_Drained:
 		h.drained = true
+	case *adapterpb.FromAdapter_RequestsFinished:
+		h.finished = true
 	case *adapterpb.FromAdapter_Pong:
 		h.pongs[k.Pong.GetNumber()] = true
 	case *adapterpb.FromAdapter_EndpointState:

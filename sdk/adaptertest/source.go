@@ -13,7 +13,7 @@ import (
 const location = "conformance-location"
 
 // Source runs the conformance checks for an adapter's receiving side. Each check is a subtest
-// with its own fixture.
+// with its own fixture. For a listener, use [Listener].
 func Source(t *testing.T, c SourceCase) {
 	t.Helper()
 	hasAdapter := c.Launch != nil || c.Adapter.Receive != nil

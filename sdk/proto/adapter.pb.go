@@ -301,7 +301,7 @@ func (x Mark_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Mark_Action.Descriptor instead.
 func (Mark_Action) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{64, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{66, 0}
 }
 
 type EndpointState_State int32
@@ -359,7 +359,7 @@ func (x EndpointState_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EndpointState_State.Descriptor instead.
 func (EndpointState_State) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{70, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{72, 0}
 }
 
 type Error_Kind int32
@@ -421,7 +421,7 @@ func (x Error_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Kind.Descriptor instead.
 func (Error_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{76, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{78, 0}
 }
 
 type Error_Check int32
@@ -470,7 +470,7 @@ func (x Error_Check) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Check.Descriptor instead.
 func (Error_Check) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{76, 1}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{78, 1}
 }
 
 type DescribeRequest struct {
@@ -1666,6 +1666,7 @@ type ToAdapter struct {
 	//	*ToAdapter_Widen
 	//	*ToAdapter_Listeners
 	//	*ToAdapter_Mark
+	//	*ToAdapter_FinishRequests
 	Kind          isToAdapter_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1906,6 +1907,15 @@ func (x *ToAdapter) GetMark() *Mark {
 	return nil
 }
 
+func (x *ToAdapter) GetFinishRequests() *FinishRequests {
+	if x != nil {
+		if x, ok := x.Kind.(*ToAdapter_FinishRequests); ok {
+			return x.FinishRequests
+		}
+	}
+	return nil
+}
+
 type isToAdapter_Kind interface {
 	isToAdapter_Kind()
 }
@@ -1998,6 +2008,10 @@ type ToAdapter_Mark struct {
 	Mark *Mark `protobuf:"bytes,26,opt,name=mark,proto3,oneof"`
 }
 
+type ToAdapter_FinishRequests struct {
+	FinishRequests *FinishRequests `protobuf:"bytes,27,opt,name=finish_requests,json=finishRequests,proto3,oneof"`
+}
+
 func (*ToAdapter_Configure) isToAdapter_Kind() {}
 
 func (*ToAdapter_Lease) isToAdapter_Kind() {}
@@ -2041,6 +2055,8 @@ func (*ToAdapter_Widen) isToAdapter_Kind() {}
 func (*ToAdapter_Listeners) isToAdapter_Kind() {}
 
 func (*ToAdapter_Mark) isToAdapter_Kind() {}
+
+func (*ToAdapter_FinishRequests) isToAdapter_Kind() {}
 
 // ToAdapterFrame holds messages in the order in which they were sent.
 type ToAdapterFrame struct {
@@ -2157,6 +2173,7 @@ type FromAdapter struct {
 	//	*FromAdapter_SourceFull
 	//	*FromAdapter_SenderLeft
 	//	*FromAdapter_Backlog
+	//	*FromAdapter_RequestsFinished
 	Kind          isFromAdapter_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2397,6 +2414,15 @@ func (x *FromAdapter) GetBacklog() *Backlog {
 	return nil
 }
 
+func (x *FromAdapter) GetRequestsFinished() *RequestsFinished {
+	if x != nil {
+		if x, ok := x.Kind.(*FromAdapter_RequestsFinished); ok {
+			return x.RequestsFinished
+		}
+	}
+	return nil
+}
+
 type isFromAdapter_Kind interface {
 	isFromAdapter_Kind()
 }
@@ -2489,6 +2515,10 @@ type FromAdapter_Backlog struct {
 	Backlog *Backlog `protobuf:"bytes,31,opt,name=backlog,proto3,oneof"`
 }
 
+type FromAdapter_RequestsFinished struct {
+	RequestsFinished *RequestsFinished `protobuf:"bytes,32,opt,name=requests_finished,json=requestsFinished,proto3,oneof"`
+}
+
 func (*FromAdapter_Ready) isFromAdapter_Kind() {}
 
 func (*FromAdapter_Listing) isFromAdapter_Kind() {}
@@ -2532,6 +2562,8 @@ func (*FromAdapter_SourceFull) isFromAdapter_Kind() {}
 func (*FromAdapter_SenderLeft) isFromAdapter_Kind() {}
 
 func (*FromAdapter_Backlog) isFromAdapter_Kind() {}
+
+func (*FromAdapter_RequestsFinished) isFromAdapter_Kind() {}
 
 // Configure lists the endpoints that this handler starts with. It is sent first, once.
 type Configure struct {
@@ -2909,7 +2941,8 @@ func (x *Endpoint) GetHoldsClaims() bool {
 // Ready answers Configure.
 type Ready struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Endpoints that cannot work as configured, with the reason. The others run normally.
+	// Endpoints that did not open, with the reason. The others run normally. Unless the error is
+	// PERMANENT, the runtime retries with Close and Open, if reconfigurable or reopens is set.
 	Rejected []*EndpointState `protobuf:"bytes,1,rep,name=rejected,proto3" json:"rejected,omitempty"`
 	// Send ports that accept streamed content; see Growth.
 	Followers []string `protobuf:"bytes,2,rep,name=followers,proto3" json:"followers,omitempty"`
@@ -2927,8 +2960,12 @@ type Ready struct {
 	Interfaces []string `protobuf:"bytes,7,rep,name=interfaces,proto3" json:"interfaces,omitempty"`
 	// Send ports that honor Probe.connection_only.
 	ConnectionCheckers []string `protobuf:"bytes,12,rep,name=connection_checkers,json=connectionCheckers,proto3" json:"connection_checkers,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The adapter supports Close and Open for the endpoints that it has rejected.
+	Reopens bool `protobuf:"varint,13,opt,name=reopens,proto3" json:"reopens,omitempty"`
+	// Locations that answer FinishRequests.
+	RequestFinishers []string `protobuf:"bytes,14,rep,name=request_finishers,json=requestFinishers,proto3" json:"request_finishers,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Ready) Reset() {
@@ -3013,6 +3050,20 @@ func (x *Ready) GetInterfaces() []string {
 func (x *Ready) GetConnectionCheckers() []string {
 	if x != nil {
 		return x.ConnectionCheckers
+	}
+	return nil
+}
+
+func (x *Ready) GetReopens() bool {
+	if x != nil {
+		return x.Reopens
+	}
+	return false
+}
+
+func (x *Ready) GetRequestFinishers() []string {
+	if x != nil {
+		return x.RequestFinishers
 	}
 	return nil
 }
@@ -3124,6 +3175,97 @@ func (x *Opened) GetReady() *Ready {
 	return nil
 }
 
+// FinishRequests precedes the drain of a listener. The location refuses new requests, and still
+// offers those that have begun to arrive.
+type FinishRequests struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FinishRequests) Reset() {
+	*x = FinishRequests{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinishRequests) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinishRequests) ProtoMessage() {}
+
+func (x *FinishRequests) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinishRequests.ProtoReflect.Descriptor instead.
+func (*FinishRequests) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *FinishRequests) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+// RequestsFinished answers FinishRequests once those requests have their answers.
+type RequestsFinished struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RequestsFinished) Reset() {
+	*x = RequestsFinished{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RequestsFinished) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RequestsFinished) ProtoMessage() {}
+
+func (x *RequestsFinished) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RequestsFinished.ProtoReflect.Descriptor instead.
+func (*RequestsFinished) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *RequestsFinished) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
 // Close removes an endpoint: the adapter starts no new work for it, finishes or cancels its work
 // in flight, and releases its connections. The endpoint may be unknown, rejected or still opening.
 type Close struct {
@@ -3136,7 +3278,7 @@ type Close struct {
 
 func (x *Close) Reset() {
 	*x = Close{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3148,7 +3290,7 @@ func (x *Close) String() string {
 func (*Close) ProtoMessage() {}
 
 func (x *Close) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3303,7 @@ func (x *Close) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Close.ProtoReflect.Descriptor instead.
 func (*Close) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{28}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Close) GetEndpoint() string {
@@ -3190,7 +3332,7 @@ type Closed struct {
 
 func (x *Closed) Reset() {
 	*x = Closed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3202,7 +3344,7 @@ func (x *Closed) String() string {
 func (*Closed) ProtoMessage() {}
 
 func (x *Closed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3215,7 +3357,7 @@ func (x *Closed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Closed.ProtoReflect.Descriptor instead.
 func (*Closed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{29}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Closed) GetEndpoint() string {
@@ -3244,7 +3386,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3256,7 +3398,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3269,7 +3411,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{30}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Lease) GetDeadlineNs() int64 {
@@ -3289,7 +3431,7 @@ type Poll struct {
 
 func (x *Poll) Reset() {
 	*x = Poll{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3301,7 +3443,7 @@ func (x *Poll) String() string {
 func (*Poll) ProtoMessage() {}
 
 func (x *Poll) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3314,7 +3456,7 @@ func (x *Poll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Poll.ProtoReflect.Descriptor instead.
 func (*Poll) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{31}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Poll) GetLocation() string {
@@ -3337,7 +3479,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3349,7 +3491,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3362,7 +3504,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Pause) GetLocation() string {
@@ -3392,7 +3534,7 @@ type Recall struct {
 
 func (x *Recall) Reset() {
 	*x = Recall{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3404,7 +3546,7 @@ func (x *Recall) String() string {
 func (*Recall) ProtoMessage() {}
 
 func (x *Recall) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3417,7 +3559,7 @@ func (x *Recall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recall.ProtoReflect.Descriptor instead.
 func (*Recall) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Recall) GetLocation() string {
@@ -3446,7 +3588,7 @@ type Recalled struct {
 
 func (x *Recalled) Reset() {
 	*x = Recalled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3458,7 +3600,7 @@ func (x *Recalled) String() string {
 func (*Recalled) ProtoMessage() {}
 
 func (x *Recalled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3471,7 +3613,7 @@ func (x *Recalled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recalled.ProtoReflect.Descriptor instead.
 func (*Recalled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Recalled) GetLocation() string {
@@ -3536,7 +3678,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3548,7 +3690,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3561,7 +3703,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Item) GetKey() string {
@@ -3671,7 +3813,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3683,7 +3825,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3696,7 +3838,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Request) GetFingerprint() uint64 {
@@ -3755,7 +3897,7 @@ type SenderLeft struct {
 
 func (x *SenderLeft) Reset() {
 	*x = SenderLeft{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3767,7 +3909,7 @@ func (x *SenderLeft) String() string {
 func (*SenderLeft) ProtoMessage() {}
 
 func (x *SenderLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3780,7 +3922,7 @@ func (x *SenderLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SenderLeft.ProtoReflect.Descriptor instead.
 func (*SenderLeft) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SenderLeft) GetLocation() string {
@@ -3826,7 +3968,7 @@ type Response struct {
 
 func (x *Response) Reset() {
 	*x = Response{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3838,7 +3980,7 @@ func (x *Response) String() string {
 func (*Response) ProtoMessage() {}
 
 func (x *Response) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +3993,7 @@ func (x *Response) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Response.ProtoReflect.Descriptor instead.
 func (*Response) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Response) GetContentType() string {
@@ -3929,7 +4071,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3941,7 +4083,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3954,7 +4096,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Listing) GetLocation() string {
@@ -4025,7 +4167,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4037,7 +4179,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4050,7 +4192,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Checkpoint) GetLocation() string {
@@ -4105,7 +4247,7 @@ type Checkpointed struct {
 
 func (x *Checkpointed) Reset() {
 	*x = Checkpointed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4117,7 +4259,7 @@ func (x *Checkpointed) String() string {
 func (*Checkpointed) ProtoMessage() {}
 
 func (x *Checkpointed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4130,7 +4272,7 @@ func (x *Checkpointed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpointed.ProtoReflect.Descriptor instead.
 func (*Checkpointed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Checkpointed) GetLocation() string {
@@ -4181,7 +4323,7 @@ type SetPosition struct {
 
 func (x *SetPosition) Reset() {
 	*x = SetPosition{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4193,7 +4335,7 @@ func (x *SetPosition) String() string {
 func (*SetPosition) ProtoMessage() {}
 
 func (x *SetPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4206,7 +4348,7 @@ func (x *SetPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPosition.ProtoReflect.Descriptor instead.
 func (*SetPosition) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SetPosition) GetLocation() string {
@@ -4242,7 +4384,7 @@ type PositionSet struct {
 
 func (x *PositionSet) Reset() {
 	*x = PositionSet{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4254,7 +4396,7 @@ func (x *PositionSet) String() string {
 func (*PositionSet) ProtoMessage() {}
 
 func (x *PositionSet) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4267,7 +4409,7 @@ func (x *PositionSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PositionSet.ProtoReflect.Descriptor instead.
 func (*PositionSet) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PositionSet) GetLocation() string {
@@ -4306,7 +4448,7 @@ type LeftOut struct {
 
 func (x *LeftOut) Reset() {
 	*x = LeftOut{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4318,7 +4460,7 @@ func (x *LeftOut) String() string {
 func (*LeftOut) ProtoMessage() {}
 
 func (x *LeftOut) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4331,7 +4473,7 @@ func (x *LeftOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut.ProtoReflect.Descriptor instead.
 func (*LeftOut) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *LeftOut) GetLocation() string {
@@ -4372,7 +4514,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4384,7 +4526,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4397,7 +4539,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Backlog) GetLocation() string {
@@ -4454,7 +4596,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4466,7 +4608,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4479,7 +4621,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Offer) GetLocation() string {
@@ -4552,7 +4694,7 @@ type Widen struct {
 
 func (x *Widen) Reset() {
 	*x = Widen{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4564,7 +4706,7 @@ func (x *Widen) String() string {
 func (*Widen) ProtoMessage() {}
 
 func (x *Widen) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4577,7 +4719,7 @@ func (x *Widen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Widen.ProtoReflect.Descriptor instead.
 func (*Widen) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Widen) GetLocation() string {
@@ -4606,7 +4748,7 @@ type SourceFull struct {
 
 func (x *SourceFull) Reset() {
 	*x = SourceFull{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4618,7 +4760,7 @@ func (x *SourceFull) String() string {
 func (*SourceFull) ProtoMessage() {}
 
 func (x *SourceFull) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4631,7 +4773,7 @@ func (x *SourceFull) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceFull.ProtoReflect.Descriptor instead.
 func (*SourceFull) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SourceFull) GetLocation() string {
@@ -4669,7 +4811,7 @@ type Take struct {
 
 func (x *Take) Reset() {
 	*x = Take{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4681,7 +4823,7 @@ func (x *Take) String() string {
 func (*Take) ProtoMessage() {}
 
 func (x *Take) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4694,7 +4836,7 @@ func (x *Take) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Take.ProtoReflect.Descriptor instead.
 func (*Take) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Take) GetLocation() string {
@@ -4770,7 +4912,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4782,7 +4924,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4795,7 +4937,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Content) GetLocation() string {
@@ -4866,7 +5008,7 @@ type Dropped struct {
 
 func (x *Dropped) Reset() {
 	*x = Dropped{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4878,7 +5020,7 @@ func (x *Dropped) String() string {
 func (*Dropped) ProtoMessage() {}
 
 func (x *Dropped) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4891,7 +5033,7 @@ func (x *Dropped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dropped.ProtoReflect.Descriptor instead.
 func (*Dropped) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{51}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Dropped) GetName() string {
@@ -4927,7 +5069,7 @@ type Reading struct {
 
 func (x *Reading) Reset() {
 	*x = Reading{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4939,7 +5081,7 @@ func (x *Reading) String() string {
 func (*Reading) ProtoMessage() {}
 
 func (x *Reading) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4952,7 +5094,7 @@ func (x *Reading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reading.ProtoReflect.Descriptor instead.
 func (*Reading) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{52}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Reading) GetLocation() string {
@@ -5011,7 +5153,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5023,7 +5165,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5036,7 +5178,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Part) GetName() string {
@@ -5134,7 +5276,7 @@ type ReadFailed struct {
 
 func (x *ReadFailed) Reset() {
 	*x = ReadFailed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5146,7 +5288,7 @@ func (x *ReadFailed) String() string {
 func (*ReadFailed) ProtoMessage() {}
 
 func (x *ReadFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5159,7 +5301,7 @@ func (x *ReadFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadFailed.ProtoReflect.Descriptor instead.
 func (*ReadFailed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{54}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ReadFailed) GetLocation() string {
@@ -5204,7 +5346,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5216,7 +5358,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5229,7 +5371,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{55}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Settle) GetLocation() string {
@@ -5292,7 +5434,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5304,7 +5446,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5317,7 +5459,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Answer) GetMessageId() string {
@@ -5373,7 +5515,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5385,7 +5527,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5398,7 +5540,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{57}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Settled) GetLocation() string {
@@ -5460,7 +5602,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5472,7 +5614,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5485,7 +5627,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Message) GetId() string {
@@ -5569,7 +5711,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5581,7 +5723,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5594,7 +5736,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{59}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Send) GetCall() uint64 {
@@ -5673,7 +5815,7 @@ type Publish struct {
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5685,7 +5827,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5698,7 +5840,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{60}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Publish) GetCall() uint64 {
@@ -5751,7 +5893,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5763,7 +5905,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5776,7 +5918,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{61}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Abort) GetCall() uint64 {
@@ -5813,7 +5955,7 @@ type Release struct {
 
 func (x *Release) Reset() {
 	*x = Release{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5825,7 +5967,7 @@ func (x *Release) String() string {
 func (*Release) ProtoMessage() {}
 
 func (x *Release) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5838,7 +5980,7 @@ func (x *Release) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Release.ProtoReflect.Descriptor instead.
 func (*Release) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{62}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Release) GetCall() uint64 {
@@ -5878,7 +6020,7 @@ type Staging struct {
 
 func (x *Staging) Reset() {
 	*x = Staging{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5890,7 +6032,7 @@ func (x *Staging) String() string {
 func (*Staging) ProtoMessage() {}
 
 func (x *Staging) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5903,7 +6045,7 @@ func (x *Staging) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Staging.ProtoReflect.Descriptor instead.
 func (*Staging) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{63}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Staging) GetMarker() string {
@@ -5943,7 +6085,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5955,7 +6097,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5968,7 +6110,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{64}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Mark) GetCall() uint64 {
@@ -6028,7 +6170,7 @@ type Resolved struct {
 
 func (x *Resolved) Reset() {
 	*x = Resolved{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6040,7 +6182,7 @@ func (x *Resolved) String() string {
 func (*Resolved) ProtoMessage() {}
 
 func (x *Resolved) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6053,7 +6195,7 @@ func (x *Resolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolved.ProtoReflect.Descriptor instead.
 func (*Resolved) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{65}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Resolved) GetCall() uint64 {
@@ -6136,7 +6278,7 @@ type Growth struct {
 
 func (x *Growth) Reset() {
 	*x = Growth{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6148,7 +6290,7 @@ func (x *Growth) String() string {
 func (*Growth) ProtoMessage() {}
 
 func (x *Growth) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6161,7 +6303,7 @@ func (x *Growth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Growth.ProtoReflect.Descriptor instead.
 func (*Growth) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{66}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Growth) GetCall() uint64 {
@@ -6220,7 +6362,7 @@ type Sent struct {
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6232,7 +6374,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6245,7 +6387,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{67}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Sent) GetCall() uint64 {
@@ -6335,7 +6477,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6347,7 +6489,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6360,7 +6502,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{68}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Probe) GetCall() uint64 {
@@ -6406,7 +6548,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6418,7 +6560,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6431,7 +6573,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{69}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Probed) GetCall() uint64 {
@@ -6489,7 +6631,7 @@ type EndpointState struct {
 
 func (x *EndpointState) Reset() {
 	*x = EndpointState{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6501,7 +6643,7 @@ func (x *EndpointState) String() string {
 func (*EndpointState) ProtoMessage() {}
 
 func (x *EndpointState) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6514,7 +6656,7 @@ func (x *EndpointState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointState.ProtoReflect.Descriptor instead.
 func (*EndpointState) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{70}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *EndpointState) GetEndpoint() string {
@@ -6554,7 +6696,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6566,7 +6708,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6579,7 +6721,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{71}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{73}
 }
 
 type Drained struct {
@@ -6590,7 +6732,7 @@ type Drained struct {
 
 func (x *Drained) Reset() {
 	*x = Drained{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6602,7 +6744,7 @@ func (x *Drained) String() string {
 func (*Drained) ProtoMessage() {}
 
 func (x *Drained) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6615,7 +6757,7 @@ func (x *Drained) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drained.ProtoReflect.Descriptor instead.
 func (*Drained) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{72}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{74}
 }
 
 // Ping requests a Pong with the same number from the handler's main loop.
@@ -6628,7 +6770,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6640,7 +6782,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6653,7 +6795,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{73}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -6675,7 +6817,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6687,7 +6829,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6700,7 +6842,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{74}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -6734,7 +6876,7 @@ type Metric struct {
 
 func (x *Metric) Reset() {
 	*x = Metric{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6746,7 +6888,7 @@ func (x *Metric) String() string {
 func (*Metric) ProtoMessage() {}
 
 func (x *Metric) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6759,7 +6901,7 @@ func (x *Metric) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metric.ProtoReflect.Descriptor instead.
 func (*Metric) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{75}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Metric) GetEndpoint() string {
@@ -6828,7 +6970,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[76]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6840,7 +6982,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[76]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6853,7 +6995,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{76}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Error) GetKind() Error_Kind {
@@ -6937,7 +7079,7 @@ type CheckResponse_Problem struct {
 
 func (x *CheckResponse_Problem) Reset() {
 	*x = CheckResponse_Problem{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6949,7 +7091,7 @@ func (x *CheckResponse_Problem) String() string {
 func (*CheckResponse_Problem) ProtoMessage() {}
 
 func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6993,7 +7135,7 @@ type Examination_Step struct {
 
 func (x *Examination_Step) Reset() {
 	*x = Examination_Step{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7005,7 +7147,7 @@ func (x *Examination_Step) String() string {
 func (*Examination_Step) ProtoMessage() {}
 
 func (x *Examination_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7055,7 +7197,7 @@ type Examination_Item struct {
 
 func (x *Examination_Item) Reset() {
 	*x = Examination_Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7067,7 +7209,7 @@ func (x *Examination_Item) String() string {
 func (*Examination_Item) ProtoMessage() {}
 
 func (x *Examination_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7115,7 +7257,7 @@ type Examination_Rejected struct {
 
 func (x *Examination_Rejected) Reset() {
 	*x = Examination_Rejected{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7127,7 +7269,7 @@ func (x *Examination_Rejected) String() string {
 func (*Examination_Rejected) ProtoMessage() {}
 
 func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7186,7 +7328,7 @@ type LeftOut_Group struct {
 
 func (x *LeftOut_Group) Reset() {
 	*x = LeftOut_Group{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[86]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7198,7 +7340,7 @@ func (x *LeftOut_Group) String() string {
 func (*LeftOut_Group) ProtoMessage() {}
 
 func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[86]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7211,7 +7353,7 @@ func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut_Group.ProtoReflect.Descriptor instead.
 func (*LeftOut_Group) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46, 0}
 }
 
 func (x *LeftOut_Group) GetReason() string {
@@ -7392,7 +7534,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bRejected\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +
-	"\x05names\x18\x03 \x03(\tR\x05names\"\xce\t\n" +
+	"\x05names\x18\x03 \x03(\tR\x05names\"\x9e\n" +
+	"\n" +
 	"\tToAdapter\x12>\n" +
 	"\tconfigure\x18\x01 \x01(\v2\x1e.fairlead.adapter.v1.ConfigureH\x00R\tconfigure\x122\n" +
 	"\x05lease\x18\x02 \x01(\v2\x1a.fairlead.adapter.v1.LeaseH\x00R\x05lease\x12/\n" +
@@ -7416,13 +7559,13 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\fset_position\x18\x19 \x01(\v2 .fairlead.adapter.v1.SetPositionH\x00R\vsetPosition\x122\n" +
 	"\x05widen\x18\x15 \x01(\v2\x1a.fairlead.adapter.v1.WidenH\x00R\x05widen\x12>\n" +
 	"\tlisteners\x18\x18 \x01(\v2\x1e.fairlead.adapter.v1.ListenersH\x00R\tlisteners\x12/\n" +
-	"\x04mark\x18\x1a \x01(\v2\x19.fairlead.adapter.v1.MarkH\x00R\x04markB\x06\n" +
+	"\x04mark\x18\x1a \x01(\v2\x19.fairlead.adapter.v1.MarkH\x00R\x04mark\x12N\n" +
+	"\x0ffinish_requests\x18\x1b \x01(\v2#.fairlead.adapter.v1.FinishRequestsH\x00R\x0efinishRequestsB\x06\n" +
 	"\x04kind\"L\n" +
 	"\x0eToAdapterFrame\x12:\n" +
 	"\bmessages\x18\x01 \x03(\v2\x1e.fairlead.adapter.v1.ToAdapterR\bmessages\"P\n" +
 	"\x10FromAdapterFrame\x12<\n" +
-	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\xb8\n" +
-	"\n" +
+	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\x8e\v\n" +
 	"\vFromAdapter\x122\n" +
 	"\x05ready\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ReadyH\x00R\x05ready\x128\n" +
 	"\alisting\x18\x02 \x01(\v2\x1c.fairlead.adapter.v1.ListingH\x00R\alisting\x122\n" +
@@ -7451,7 +7594,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"sourceFull\x12B\n" +
 	"\vsender_left\x18\x1e \x01(\v2\x1f.fairlead.adapter.v1.SenderLeftH\x00R\n" +
 	"senderLeft\x128\n" +
-	"\abacklog\x18\x1f \x01(\v2\x1c.fairlead.adapter.v1.BacklogH\x00R\abacklogB\x06\n" +
+	"\abacklog\x18\x1f \x01(\v2\x1c.fairlead.adapter.v1.BacklogH\x00R\abacklog\x12T\n" +
+	"\x11requests_finished\x18  \x01(\v2%.fairlead.adapter.v1.RequestsFinishedH\x00R\x10requestsFinishedB\x06\n" +
 	"\x04kind\"\xe2\x02\n" +
 	"\tConfigure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
@@ -7485,7 +7629,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x13granted_directories\x18\n" +
 	" \x03(\tR\x12grantedDirectories\x12%\n" +
 	"\x0econfined_paths\x18\v \x03(\tR\rconfinedPaths\x12!\n" +
-	"\fholds_claims\x18\f \x01(\bR\vholdsClaims\"\xc2\x02\n" +
+	"\fholds_claims\x18\f \x01(\bR\vholdsClaims\"\x89\x03\n" +
 	"\x05Ready\x12>\n" +
 	"\brejected\x18\x01 \x03(\v2\".fairlead.adapter.v1.EndpointStateR\brejected\x12\x1c\n" +
 	"\tfollowers\x18\x02 \x03(\tR\tfollowers\x12\x18\n" +
@@ -7496,13 +7640,19 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\n" +
 	"interfaces\x18\a \x03(\tR\n" +
 	"interfaces\x12/\n" +
-	"\x13connection_checkers\x18\f \x03(\tR\x12connectionCheckers\"A\n" +
+	"\x13connection_checkers\x18\f \x03(\tR\x12connectionCheckers\x12\x18\n" +
+	"\areopens\x18\r \x01(\bR\areopens\x12+\n" +
+	"\x11request_finishers\x18\x0e \x03(\tR\x10requestFinishers\"A\n" +
 	"\x04Open\x129\n" +
 	"\bendpoint\x18\x01 \x01(\v2\x1d.fairlead.adapter.v1.EndpointR\bendpoint\"p\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x120\n" +
-	"\x05ready\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ReadyR\x05ready\"=\n" +
+	"\x05ready\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ReadyR\x05ready\",\n" +
+	"\x0eFinishRequests\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\".\n" +
+	"\x10RequestsFinished\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\"=\n" +
 	"\x05Close\x12\x1a\n" +
 	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
 	"\areceive\x18\x02 \x01(\bR\areceive\">\n" +
@@ -7889,7 +8039,7 @@ func file_sdk_proto_adapter_proto_rawDescGZIP() []byte {
 }
 
 var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 90)
+var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
 var file_sdk_proto_adapter_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: fairlead.adapter.v1.Verdict
 	(Arrival)(0),                  // 1: fairlead.adapter.v1.Arrival
@@ -7926,206 +8076,210 @@ var file_sdk_proto_adapter_proto_goTypes = []any{
 	(*Ready)(nil),                 // 32: fairlead.adapter.v1.Ready
 	(*Open)(nil),                  // 33: fairlead.adapter.v1.Open
 	(*Opened)(nil),                // 34: fairlead.adapter.v1.Opened
-	(*Close)(nil),                 // 35: fairlead.adapter.v1.Close
-	(*Closed)(nil),                // 36: fairlead.adapter.v1.Closed
-	(*Lease)(nil),                 // 37: fairlead.adapter.v1.Lease
-	(*Poll)(nil),                  // 38: fairlead.adapter.v1.Poll
-	(*Pause)(nil),                 // 39: fairlead.adapter.v1.Pause
-	(*Recall)(nil),                // 40: fairlead.adapter.v1.Recall
-	(*Recalled)(nil),              // 41: fairlead.adapter.v1.Recalled
-	(*Item)(nil),                  // 42: fairlead.adapter.v1.Item
-	(*Request)(nil),               // 43: fairlead.adapter.v1.Request
-	(*SenderLeft)(nil),            // 44: fairlead.adapter.v1.SenderLeft
-	(*Response)(nil),              // 45: fairlead.adapter.v1.Response
-	(*Listing)(nil),               // 46: fairlead.adapter.v1.Listing
-	(*Checkpoint)(nil),            // 47: fairlead.adapter.v1.Checkpoint
-	(*Checkpointed)(nil),          // 48: fairlead.adapter.v1.Checkpointed
-	(*SetPosition)(nil),           // 49: fairlead.adapter.v1.SetPosition
-	(*PositionSet)(nil),           // 50: fairlead.adapter.v1.PositionSet
-	(*LeftOut)(nil),               // 51: fairlead.adapter.v1.LeftOut
-	(*Backlog)(nil),               // 52: fairlead.adapter.v1.Backlog
-	(*Offer)(nil),                 // 53: fairlead.adapter.v1.Offer
-	(*Widen)(nil),                 // 54: fairlead.adapter.v1.Widen
-	(*SourceFull)(nil),            // 55: fairlead.adapter.v1.SourceFull
-	(*Take)(nil),                  // 56: fairlead.adapter.v1.Take
-	(*Content)(nil),               // 57: fairlead.adapter.v1.Content
-	(*Dropped)(nil),               // 58: fairlead.adapter.v1.Dropped
-	(*Reading)(nil),               // 59: fairlead.adapter.v1.Reading
-	(*Part)(nil),                  // 60: fairlead.adapter.v1.Part
-	(*ReadFailed)(nil),            // 61: fairlead.adapter.v1.ReadFailed
-	(*Settle)(nil),                // 62: fairlead.adapter.v1.Settle
-	(*Answer)(nil),                // 63: fairlead.adapter.v1.Answer
-	(*Settled)(nil),               // 64: fairlead.adapter.v1.Settled
-	(*Message)(nil),               // 65: fairlead.adapter.v1.Message
-	(*Send)(nil),                  // 66: fairlead.adapter.v1.Send
-	(*Publish)(nil),               // 67: fairlead.adapter.v1.Publish
-	(*Abort)(nil),                 // 68: fairlead.adapter.v1.Abort
-	(*Release)(nil),               // 69: fairlead.adapter.v1.Release
-	(*Staging)(nil),               // 70: fairlead.adapter.v1.Staging
-	(*Mark)(nil),                  // 71: fairlead.adapter.v1.Mark
-	(*Resolved)(nil),              // 72: fairlead.adapter.v1.Resolved
-	(*Growth)(nil),                // 73: fairlead.adapter.v1.Growth
-	(*Sent)(nil),                  // 74: fairlead.adapter.v1.Sent
-	(*Probe)(nil),                 // 75: fairlead.adapter.v1.Probe
-	(*Probed)(nil),                // 76: fairlead.adapter.v1.Probed
-	(*EndpointState)(nil),         // 77: fairlead.adapter.v1.EndpointState
-	(*Drain)(nil),                 // 78: fairlead.adapter.v1.Drain
-	(*Drained)(nil),               // 79: fairlead.adapter.v1.Drained
-	(*Ping)(nil),                  // 80: fairlead.adapter.v1.Ping
-	(*Pong)(nil),                  // 81: fairlead.adapter.v1.Pong
-	(*Metric)(nil),                // 82: fairlead.adapter.v1.Metric
-	(*Error)(nil),                 // 83: fairlead.adapter.v1.Error
-	nil,                           // 84: fairlead.adapter.v1.StepConfig.FilesEntry
-	nil,                           // 85: fairlead.adapter.v1.StepResult.ContextEntry
-	(*CheckResponse_Problem)(nil), // 86: fairlead.adapter.v1.CheckResponse.Problem
-	(*Examination_Step)(nil),      // 87: fairlead.adapter.v1.Examination.Step
-	(*Examination_Item)(nil),      // 88: fairlead.adapter.v1.Examination.Item
-	(*Examination_Rejected)(nil),  // 89: fairlead.adapter.v1.Examination.Rejected
-	nil,                           // 90: fairlead.adapter.v1.Item.ContextEntry
-	nil,                           // 91: fairlead.adapter.v1.Response.ContextEntry
-	nil,                           // 92: fairlead.adapter.v1.Response.SummaryEntry
-	(*LeftOut_Group)(nil),         // 93: fairlead.adapter.v1.LeftOut.Group
-	nil,                           // 94: fairlead.adapter.v1.Content.ContextEntry
-	nil,                           // 95: fairlead.adapter.v1.Reading.ContextEntry
-	nil,                           // 96: fairlead.adapter.v1.Message.ContextEntry
+	(*FinishRequests)(nil),        // 35: fairlead.adapter.v1.FinishRequests
+	(*RequestsFinished)(nil),      // 36: fairlead.adapter.v1.RequestsFinished
+	(*Close)(nil),                 // 37: fairlead.adapter.v1.Close
+	(*Closed)(nil),                // 38: fairlead.adapter.v1.Closed
+	(*Lease)(nil),                 // 39: fairlead.adapter.v1.Lease
+	(*Poll)(nil),                  // 40: fairlead.adapter.v1.Poll
+	(*Pause)(nil),                 // 41: fairlead.adapter.v1.Pause
+	(*Recall)(nil),                // 42: fairlead.adapter.v1.Recall
+	(*Recalled)(nil),              // 43: fairlead.adapter.v1.Recalled
+	(*Item)(nil),                  // 44: fairlead.adapter.v1.Item
+	(*Request)(nil),               // 45: fairlead.adapter.v1.Request
+	(*SenderLeft)(nil),            // 46: fairlead.adapter.v1.SenderLeft
+	(*Response)(nil),              // 47: fairlead.adapter.v1.Response
+	(*Listing)(nil),               // 48: fairlead.adapter.v1.Listing
+	(*Checkpoint)(nil),            // 49: fairlead.adapter.v1.Checkpoint
+	(*Checkpointed)(nil),          // 50: fairlead.adapter.v1.Checkpointed
+	(*SetPosition)(nil),           // 51: fairlead.adapter.v1.SetPosition
+	(*PositionSet)(nil),           // 52: fairlead.adapter.v1.PositionSet
+	(*LeftOut)(nil),               // 53: fairlead.adapter.v1.LeftOut
+	(*Backlog)(nil),               // 54: fairlead.adapter.v1.Backlog
+	(*Offer)(nil),                 // 55: fairlead.adapter.v1.Offer
+	(*Widen)(nil),                 // 56: fairlead.adapter.v1.Widen
+	(*SourceFull)(nil),            // 57: fairlead.adapter.v1.SourceFull
+	(*Take)(nil),                  // 58: fairlead.adapter.v1.Take
+	(*Content)(nil),               // 59: fairlead.adapter.v1.Content
+	(*Dropped)(nil),               // 60: fairlead.adapter.v1.Dropped
+	(*Reading)(nil),               // 61: fairlead.adapter.v1.Reading
+	(*Part)(nil),                  // 62: fairlead.adapter.v1.Part
+	(*ReadFailed)(nil),            // 63: fairlead.adapter.v1.ReadFailed
+	(*Settle)(nil),                // 64: fairlead.adapter.v1.Settle
+	(*Answer)(nil),                // 65: fairlead.adapter.v1.Answer
+	(*Settled)(nil),               // 66: fairlead.adapter.v1.Settled
+	(*Message)(nil),               // 67: fairlead.adapter.v1.Message
+	(*Send)(nil),                  // 68: fairlead.adapter.v1.Send
+	(*Publish)(nil),               // 69: fairlead.adapter.v1.Publish
+	(*Abort)(nil),                 // 70: fairlead.adapter.v1.Abort
+	(*Release)(nil),               // 71: fairlead.adapter.v1.Release
+	(*Staging)(nil),               // 72: fairlead.adapter.v1.Staging
+	(*Mark)(nil),                  // 73: fairlead.adapter.v1.Mark
+	(*Resolved)(nil),              // 74: fairlead.adapter.v1.Resolved
+	(*Growth)(nil),                // 75: fairlead.adapter.v1.Growth
+	(*Sent)(nil),                  // 76: fairlead.adapter.v1.Sent
+	(*Probe)(nil),                 // 77: fairlead.adapter.v1.Probe
+	(*Probed)(nil),                // 78: fairlead.adapter.v1.Probed
+	(*EndpointState)(nil),         // 79: fairlead.adapter.v1.EndpointState
+	(*Drain)(nil),                 // 80: fairlead.adapter.v1.Drain
+	(*Drained)(nil),               // 81: fairlead.adapter.v1.Drained
+	(*Ping)(nil),                  // 82: fairlead.adapter.v1.Ping
+	(*Pong)(nil),                  // 83: fairlead.adapter.v1.Pong
+	(*Metric)(nil),                // 84: fairlead.adapter.v1.Metric
+	(*Error)(nil),                 // 85: fairlead.adapter.v1.Error
+	nil,                           // 86: fairlead.adapter.v1.StepConfig.FilesEntry
+	nil,                           // 87: fairlead.adapter.v1.StepResult.ContextEntry
+	(*CheckResponse_Problem)(nil), // 88: fairlead.adapter.v1.CheckResponse.Problem
+	(*Examination_Step)(nil),      // 89: fairlead.adapter.v1.Examination.Step
+	(*Examination_Item)(nil),      // 90: fairlead.adapter.v1.Examination.Item
+	(*Examination_Rejected)(nil),  // 91: fairlead.adapter.v1.Examination.Rejected
+	nil,                           // 92: fairlead.adapter.v1.Item.ContextEntry
+	nil,                           // 93: fairlead.adapter.v1.Response.ContextEntry
+	nil,                           // 94: fairlead.adapter.v1.Response.SummaryEntry
+	(*LeftOut_Group)(nil),         // 95: fairlead.adapter.v1.LeftOut.Group
+	nil,                           // 96: fairlead.adapter.v1.Content.ContextEntry
+	nil,                           // 97: fairlead.adapter.v1.Reading.ContextEntry
+	nil,                           // 98: fairlead.adapter.v1.Message.ContextEntry
 }
 var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	19,  // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
 	19,  // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
 	9,   // 2: fairlead.adapter.v1.Description.steps:type_name -> fairlead.adapter.v1.StepDescription
-	84,  // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
-	83,  // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
-	65,  // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
-	60,  // 6: fairlead.adapter.v1.ProcessRequest.request:type_name -> fairlead.adapter.v1.Part
+	86,  // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
+	85,  // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
+	67,  // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
+	62,  // 6: fairlead.adapter.v1.ProcessRequest.request:type_name -> fairlead.adapter.v1.Part
 	16,  // 7: fairlead.adapter.v1.ProcessResponse.results:type_name -> fairlead.adapter.v1.StepResult
 	2,   // 8: fairlead.adapter.v1.StepResult.kind:type_name -> fairlead.adapter.v1.StepResult.Kind
-	60,  // 9: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
-	85,  // 10: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
+	62,  // 9: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
+	87,  // 10: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
 	17,  // 11: fairlead.adapter.v1.StepResult.format:type_name -> fairlead.adapter.v1.Format
 	18,  // 12: fairlead.adapter.v1.StepResult.records:type_name -> fairlead.adapter.v1.RecordCounts
-	86,  // 13: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
+	88,  // 13: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
 	31,  // 14: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	87,  // 15: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
-	88,  // 16: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
-	89,  // 17: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
+	89,  // 15: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
+	90,  // 16: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
+	91,  // 17: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
 	28,  // 18: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
-	37,  // 19: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
-	38,  // 20: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
-	56,  // 21: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
-	62,  // 22: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
-	66,  // 23: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
-	75,  // 24: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
-	78,  // 25: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
-	80,  // 26: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
-	39,  // 27: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
-	40,  // 28: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
-	73,  // 29: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
-	67,  // 30: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
-	68,  // 31: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
-	69,  // 32: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
+	39,  // 19: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
+	40,  // 20: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
+	58,  // 21: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
+	64,  // 22: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
+	68,  // 23: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
+	77,  // 24: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
+	80,  // 25: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
+	82,  // 26: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
+	41,  // 27: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
+	42,  // 28: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
+	75,  // 29: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
+	69,  // 30: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
+	70,  // 31: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
+	71,  // 32: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
 	33,  // 33: fairlead.adapter.v1.ToAdapter.open:type_name -> fairlead.adapter.v1.Open
-	35,  // 34: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
-	48,  // 35: fairlead.adapter.v1.ToAdapter.checkpointed:type_name -> fairlead.adapter.v1.Checkpointed
-	49,  // 36: fairlead.adapter.v1.ToAdapter.set_position:type_name -> fairlead.adapter.v1.SetPosition
-	54,  // 37: fairlead.adapter.v1.ToAdapter.widen:type_name -> fairlead.adapter.v1.Widen
+	37,  // 34: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
+	50,  // 35: fairlead.adapter.v1.ToAdapter.checkpointed:type_name -> fairlead.adapter.v1.Checkpointed
+	51,  // 36: fairlead.adapter.v1.ToAdapter.set_position:type_name -> fairlead.adapter.v1.SetPosition
+	56,  // 37: fairlead.adapter.v1.ToAdapter.widen:type_name -> fairlead.adapter.v1.Widen
 	29,  // 38: fairlead.adapter.v1.ToAdapter.listeners:type_name -> fairlead.adapter.v1.Listeners
-	71,  // 39: fairlead.adapter.v1.ToAdapter.mark:type_name -> fairlead.adapter.v1.Mark
-	24,  // 40: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
-	27,  // 41: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
-	32,  // 42: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
-	46,  // 43: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
-	53,  // 44: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
-	57,  // 45: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
-	61,  // 46: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
-	64,  // 47: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
-	74,  // 48: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
-	76,  // 49: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
-	77,  // 50: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
-	79,  // 51: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
-	81,  // 52: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
-	41,  // 53: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
-	59,  // 54: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
-	51,  // 55: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
-	72,  // 56: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
-	34,  // 57: fairlead.adapter.v1.FromAdapter.opened:type_name -> fairlead.adapter.v1.Opened
-	36,  // 58: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
-	47,  // 59: fairlead.adapter.v1.FromAdapter.checkpoint:type_name -> fairlead.adapter.v1.Checkpoint
-	50,  // 60: fairlead.adapter.v1.FromAdapter.position_set:type_name -> fairlead.adapter.v1.PositionSet
-	55,  // 61: fairlead.adapter.v1.FromAdapter.source_full:type_name -> fairlead.adapter.v1.SourceFull
-	44,  // 62: fairlead.adapter.v1.FromAdapter.sender_left:type_name -> fairlead.adapter.v1.SenderLeft
-	52,  // 63: fairlead.adapter.v1.FromAdapter.backlog:type_name -> fairlead.adapter.v1.Backlog
-	31,  // 64: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
-	29,  // 65: fairlead.adapter.v1.Configure.listeners:type_name -> fairlead.adapter.v1.Listeners
-	30,  // 66: fairlead.adapter.v1.Listeners.deployed:type_name -> fairlead.adapter.v1.Listener
-	77,  // 67: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
-	31,  // 68: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	32,  // 69: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
-	83,  // 70: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
-	90,  // 71: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
-	43,  // 72: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
-	91,  // 73: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
-	60,  // 74: fairlead.adapter.v1.Response.spooled:type_name -> fairlead.adapter.v1.Part
-	92,  // 75: fairlead.adapter.v1.Response.summary:type_name -> fairlead.adapter.v1.Response.SummaryEntry
-	42,  // 76: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
-	42,  // 77: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
-	83,  // 78: fairlead.adapter.v1.Checkpointed.error:type_name -> fairlead.adapter.v1.Error
-	83,  // 79: fairlead.adapter.v1.PositionSet.error:type_name -> fairlead.adapter.v1.Error
-	93,  // 80: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
-	42,  // 81: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
-	57,  // 82: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	94,  // 83: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
-	60,  // 84: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
-	58,  // 85: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
-	95,  // 86: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
-	60,  // 87: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
-	17,  // 88: fairlead.adapter.v1.Part.format:type_name -> fairlead.adapter.v1.Format
-	83,  // 89: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
-	0,   // 90: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
-	63,  // 91: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
-	45,  // 92: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
-	83,  // 93: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	96,  // 94: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
-	60,  // 95: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
-	70,  // 96: fairlead.adapter.v1.Message.staging:type_name -> fairlead.adapter.v1.Staging
-	65,  // 97: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
-	65,  // 98: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
-	3,   // 99: fairlead.adapter.v1.Mark.action:type_name -> fairlead.adapter.v1.Mark.Action
-	1,   // 100: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
-	83,  // 101: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
-	83,  // 102: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
-	58,  // 103: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
-	45,  // 104: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
-	65,  // 105: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
-	1,   // 106: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	83,  // 107: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
-	4,   // 108: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	83,  // 109: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	82,  // 110: fairlead.adapter.v1.Pong.metrics:type_name -> fairlead.adapter.v1.Metric
-	5,   // 111: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	6,   // 112: fairlead.adapter.v1.Error.check:type_name -> fairlead.adapter.v1.Error.Check
-	7,   // 113: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	20,  // 114: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	22,  // 115: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	24,  // 116: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	25,  // 117: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	10,  // 118: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
-	10,  // 119: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
-	12,  // 120: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
-	14,  // 121: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
-	8,   // 122: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	21,  // 123: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	23,  // 124: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	27,  // 125: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	26,  // 126: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	21,  // 127: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
-	11,  // 128: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
-	13,  // 129: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
-	15,  // 130: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
-	122, // [122:131] is the sub-list for method output_type
-	113, // [113:122] is the sub-list for method input_type
-	113, // [113:113] is the sub-list for extension type_name
-	113, // [113:113] is the sub-list for extension extendee
-	0,   // [0:113] is the sub-list for field type_name
+	73,  // 39: fairlead.adapter.v1.ToAdapter.mark:type_name -> fairlead.adapter.v1.Mark
+	35,  // 40: fairlead.adapter.v1.ToAdapter.finish_requests:type_name -> fairlead.adapter.v1.FinishRequests
+	24,  // 41: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
+	27,  // 42: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
+	32,  // 43: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
+	48,  // 44: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
+	55,  // 45: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
+	59,  // 46: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
+	63,  // 47: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
+	66,  // 48: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
+	76,  // 49: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
+	78,  // 50: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
+	79,  // 51: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
+	81,  // 52: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
+	83,  // 53: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
+	43,  // 54: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
+	61,  // 55: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
+	53,  // 56: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
+	74,  // 57: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
+	34,  // 58: fairlead.adapter.v1.FromAdapter.opened:type_name -> fairlead.adapter.v1.Opened
+	38,  // 59: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
+	49,  // 60: fairlead.adapter.v1.FromAdapter.checkpoint:type_name -> fairlead.adapter.v1.Checkpoint
+	52,  // 61: fairlead.adapter.v1.FromAdapter.position_set:type_name -> fairlead.adapter.v1.PositionSet
+	57,  // 62: fairlead.adapter.v1.FromAdapter.source_full:type_name -> fairlead.adapter.v1.SourceFull
+	46,  // 63: fairlead.adapter.v1.FromAdapter.sender_left:type_name -> fairlead.adapter.v1.SenderLeft
+	54,  // 64: fairlead.adapter.v1.FromAdapter.backlog:type_name -> fairlead.adapter.v1.Backlog
+	36,  // 65: fairlead.adapter.v1.FromAdapter.requests_finished:type_name -> fairlead.adapter.v1.RequestsFinished
+	31,  // 66: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
+	29,  // 67: fairlead.adapter.v1.Configure.listeners:type_name -> fairlead.adapter.v1.Listeners
+	30,  // 68: fairlead.adapter.v1.Listeners.deployed:type_name -> fairlead.adapter.v1.Listener
+	79,  // 69: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
+	31,  // 70: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
+	32,  // 71: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
+	85,  // 72: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
+	92,  // 73: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
+	45,  // 74: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
+	93,  // 75: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
+	62,  // 76: fairlead.adapter.v1.Response.spooled:type_name -> fairlead.adapter.v1.Part
+	94,  // 77: fairlead.adapter.v1.Response.summary:type_name -> fairlead.adapter.v1.Response.SummaryEntry
+	44,  // 78: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
+	44,  // 79: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
+	85,  // 80: fairlead.adapter.v1.Checkpointed.error:type_name -> fairlead.adapter.v1.Error
+	85,  // 81: fairlead.adapter.v1.PositionSet.error:type_name -> fairlead.adapter.v1.Error
+	95,  // 82: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	44,  // 83: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
+	59,  // 84: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
+	96,  // 85: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	62,  // 86: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
+	60,  // 87: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
+	97,  // 88: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	62,  // 89: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
+	17,  // 90: fairlead.adapter.v1.Part.format:type_name -> fairlead.adapter.v1.Format
+	85,  // 91: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	0,   // 92: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
+	65,  // 93: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
+	47,  // 94: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
+	85,  // 95: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	98,  // 96: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	62,  // 97: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
+	72,  // 98: fairlead.adapter.v1.Message.staging:type_name -> fairlead.adapter.v1.Staging
+	67,  // 99: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
+	67,  // 100: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
+	3,   // 101: fairlead.adapter.v1.Mark.action:type_name -> fairlead.adapter.v1.Mark.Action
+	1,   // 102: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
+	85,  // 103: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	85,  // 104: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	60,  // 105: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
+	47,  // 106: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
+	67,  // 107: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
+	1,   // 108: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
+	85,  // 109: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	4,   // 110: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
+	85,  // 111: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	84,  // 112: fairlead.adapter.v1.Pong.metrics:type_name -> fairlead.adapter.v1.Metric
+	5,   // 113: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	6,   // 114: fairlead.adapter.v1.Error.check:type_name -> fairlead.adapter.v1.Error.Check
+	7,   // 115: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	20,  // 116: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	22,  // 117: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	24,  // 118: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	25,  // 119: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	10,  // 120: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
+	10,  // 121: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
+	12,  // 122: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
+	14,  // 123: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
+	8,   // 124: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	21,  // 125: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	23,  // 126: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	27,  // 127: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	26,  // 128: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	21,  // 129: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
+	11,  // 130: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
+	13,  // 131: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
+	15,  // 132: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
+	124, // [124:133] is the sub-list for method output_type
+	115, // [115:124] is the sub-list for method input_type
+	115, // [115:115] is the sub-list for extension type_name
+	115, // [115:115] is the sub-list for extension extendee
+	0,   // [0:115] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }
@@ -8156,6 +8310,7 @@ func file_sdk_proto_adapter_proto_init() {
 		(*ToAdapter_Widen)(nil),
 		(*ToAdapter_Listeners)(nil),
 		(*ToAdapter_Mark)(nil),
+		(*ToAdapter_FinishRequests)(nil),
 	}
 	file_sdk_proto_adapter_proto_msgTypes[20].OneofWrappers = []any{
 		(*FromAdapter_Ready)(nil),
@@ -8180,8 +8335,9 @@ func file_sdk_proto_adapter_proto_init() {
 		(*FromAdapter_SourceFull)(nil),
 		(*FromAdapter_SenderLeft)(nil),
 		(*FromAdapter_Backlog)(nil),
+		(*FromAdapter_RequestsFinished)(nil),
 	}
-	file_sdk_proto_adapter_proto_msgTypes[53].OneofWrappers = []any{
+	file_sdk_proto_adapter_proto_msgTypes[55].OneofWrappers = []any{
 		(*Part_Inline)(nil),
 		(*Part_Spooled)(nil),
 	}
@@ -8191,7 +8347,7 @@ func file_sdk_proto_adapter_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sdk_proto_adapter_proto_rawDesc), len(file_sdk_proto_adapter_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   90,
+			NumMessages:   92,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"testing"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -158,10 +159,17 @@ func (c *Case) problems() error {
 // It exceeds the page size of object stores.
 const folderListingSize = 1010
 
+// listenerCheck replaces the checks of a source, which expect it to keep its items.
+var listenerCheck = adaptertest.NewCheck("listens for requests", "", func(t testing.TB) {
+	t.Skip("not tested: a case file cannot describe a listener's senders; call adaptertest.Listener in a Go test")
+})
+
 // Checks returns the receive and send checks that test the binary against this case.
 func (c *Case) Checks(b handler.Binary) (receive, send []adaptertest.Check) {
 	start := launcher(b)
-	if s := c.Receive; s != nil {
+	if s := c.Receive; s != nil && b.Listens() {
+		receive = []adaptertest.Check{listenerCheck}
+	} else if s != nil {
 		sc := adaptertest.SourceCase{
 			Launch: start, New: c.source, NameProperty: s.NameProperty, Names: s.Names, Sizes: s.Sizes, ListingSize: s.ListingSize,
 			EstimatedSizes: s.EstimatedSizes, Kept: s.Kept, Recalls: s.Recalls, Stored: s.Stored, Ordered: s.Ordered,

@@ -40,6 +40,7 @@ var gateTests = []test{
 	{"plugins/http/internal/poll", "TestNginx"},
 	{"plugins/http/internal/send", "TestNginx"},
 	{"plugins/mllp", "TestLabBehindNginx"},
+	{"integration/listeners", "TestListenerWaitsForItsPortAndFinishesUploads"},
 
 	// Compatibility with every release.
 	{"integration/compat", "TestAdapterKeys"},

@@ -5,8 +5,9 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"os"
 	"sync/atomic"
+
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // memoryMax is the size up to which an email is parsed in memory. Larger ones use a temporary file.
@@ -17,7 +18,7 @@ const memoryMax = 2 << 20
 type bufferedMail struct {
 	at   io.ReaderAt
 	size int64
-	file *os.File // nil if it is in memory
+	file sdk.Buffer // empty if it is in memory
 	// parsed and scratch are set by split, before the email is shared.
 	parsed  parseResult
 	scratch scratchFile
@@ -54,11 +55,8 @@ func store(r io.Reader, memory int64) (*bufferedMail, error) {
 		m.at, m.size = bytes.NewReader(bytes.Clone(held.Bytes())), n
 		return m, nil
 	}
-	if m.file, err = createTemp(); err != nil {
-		return nil, err
-	}
-	m.at = m.file
-	w := bufio.NewWriterSize(m.file, 256<<10)
+	m.at = &m.file
+	w := bufio.NewWriterSize(&m.file, 256<<10)
 	m.size, err = io.Copy(struct{ io.Writer }{w}, io.MultiReader(&held, r)) // hide ReadFrom to force large writes
 	return m, errors.Join(err, w.Flush())
 }
@@ -94,5 +92,5 @@ func (m *bufferedMail) Close() error {
 	if m.refs.Add(-1) > 0 {
 		return nil
 	}
-	return errors.Join(removeTemp(m.file), removeTemp(m.scratch.file))
+	return errors.Join(m.file.Close(), m.scratch.Close())
 }

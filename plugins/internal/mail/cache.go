@@ -31,7 +31,7 @@ type cacheEntry struct {
 
 func (t *cacheEntry) cost() int64 {
 	index := int64(len(t.parsed.items)+len(t.parsed.dropped)) * partCost
-	if t.file != nil || t.scratch.file != nil {
+	if t.file.Size()+t.scratch.Size() > 0 {
 		return cacheEntryMemory + index
 	}
 	return t.size + 1<<10 + index

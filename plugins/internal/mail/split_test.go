@@ -274,8 +274,8 @@ func TestMailCacheIsBounded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if i%2 == 1 != (text.file != nil) {
-			t.Errorf("mail of %d bytes: file %v", text.size, text.file != nil)
+		if i%2 == 1 != (text.file.Size() > 0) {
+			t.Errorf("mail of %d bytes: file %v", text.size, text.file.Size() > 0)
 		}
 		kept.put(fmt.Sprint(i), text)
 		_ = text.Close()

@@ -31,7 +31,8 @@ type Arrivals struct {
 
 	mu sync.Mutex
 	// taken is the set of locations whose first item is already recorded or queued.
-	taken map[string]bool
+	taken       map[string]bool
+	ignoresCase map[string]bool // by location
 	// counts holds the arrivals by location and rule text. waiting holds those not recorded in
 	// the ledger yet.
 	counts  map[[2]string]*periodCount
@@ -51,7 +52,7 @@ const periodFor = time.Second
 // New returns an Arrivals. Call Run to record its counts.
 func New(cfg Config) *Arrivals {
 	return &Arrivals{
-		cfg: cfg, wake: make(chan struct{}, 1), taken: map[string]bool{},
+		cfg: cfg, wake: make(chan struct{}, 1), taken: map[string]bool{}, ignoresCase: map[string]bool{},
 		counts: map[[2]string]*periodCount{}, waiting: map[[2]string]*pb.Arrival{},
 	}
 }
@@ -67,7 +68,8 @@ func (a *Arrivals) Note(location, name string) {
 	defer a.mu.Unlock()
 	news := a.firstLocked(location)
 	for _, e := range newest.Expected()[location] {
-		if e.Rule.Counts(name) && a.countLocked(location, e, now) {
+		counts := e.Rule.Counts(name) || a.ignoresCase[location] && e.Rule.CountsIgnoringCase(name)
+		if counts && a.countLocked(location, e, now) {
 			news = true
 		}
 	}
@@ -77,6 +79,13 @@ func (a *Arrivals) Note(location, name string) {
 		default:
 		}
 	}
+}
+
+// SetIgnoreCase sets whether a location's expectations match names in any case.
+func (a *Arrivals) SetIgnoreCase(location string, ignore bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.ignoresCase[location] = ignore
 }
 
 // firstLocked records that a location has received an item, and reports whether it is the first.

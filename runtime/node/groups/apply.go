@@ -61,8 +61,8 @@ func (g *group) apply(next *plan) {
 // and removed ports stay known, so that messages in flight to them are not suspended.
 func (g *group) reroute(next *plan) {
 	r := g.restartsFor(next)
-	g.exchange.StopIntake(r.locationNames())
 	for name := range r.locations {
+		g.stopIntake(g.ctx, name)
 		g.locations[name].stopping = true
 	}
 	ports := maps.Clone(next.Ports)
@@ -126,7 +126,7 @@ func (g *group) stop(ctx context.Context, r restarts, next *plan) bool {
 		g.locations[name].stopping = true
 	}
 	draining, cancel := withReserve(ctx)
-	g.exchange.DrainLocations(draining, names)
+	g.drainLocations(draining, names)
 	cancel()
 
 	var stopping sync.WaitGroup

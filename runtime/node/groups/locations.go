@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"sync"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/kept"
@@ -48,6 +49,7 @@ func (g *group) addLocation(planned plannedLocation) {
 		}
 	}
 	g.cfg.Arrivals.Begin(l.Name)
+	g.cfg.Arrivals.SetIgnoreCase(l.Name, l.ignoresCase)
 	var fates map[string]*pb.Fate
 	if !l.Shared { // a shared location loads only the fates that this node keeps
 		fates = maps.Collect(g.cfg.Ledger.Fates(record))
@@ -56,6 +58,46 @@ func (g *group) addLocation(planned plannedLocation) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.locations[l.Name] = l
+}
+
+// stopIntake makes a location take no new items. A listener still delivers the requests that have
+// begun to arrive, and awaitRequests waits for those. It is nil for other locations.
+func (g *group) stopIntake(ctx context.Context, name string) (awaitRequests func()) {
+	if h := g.handlerOfLocation(name); h != nil {
+		awaitRequests = h.FinishRequests(ctx, name)
+	}
+	if awaitRequests == nil {
+		g.exchange.StopIntake([]string{name})
+	}
+	return awaitRequests
+}
+
+func (g *group) handlerOfLocation(name string) *runningHandler {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if l := g.locations[name]; l != nil {
+		return g.handlers[l.handler]
+	}
+	return nil
+}
+
+// drainLocations finishes the locations' work in flight. A slow upload takes no time from other locations.
+func (g *group) drainLocations(ctx context.Context, names []string) {
+	var listeners sync.WaitGroup
+	var others []string
+	for _, name := range names {
+		awaitRequests := g.stopIntake(ctx, name)
+		if awaitRequests == nil {
+			others = append(others, name)
+			continue
+		}
+		listeners.Go(func() {
+			awaitRequests()
+			g.exchange.DrainLocations(ctx, []string{name})
+		})
+	}
+	g.exchange.DrainLocations(ctx, others)
+	listeners.Wait()
 }
 
 // removeLocations removes locations whose endpoints are closed.

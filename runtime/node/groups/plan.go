@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
+	"github.com/fairlead-io/fairlead/internal/control/overlap"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -51,6 +52,7 @@ type plannedLocation struct {
 	exchange.Location
 	handler     handlerID
 	fingerprint string
+	ignoresCase bool // its patterns match names in any case
 }
 
 func newPlan(g *planning.Group, rebuilt uint64) *plan {
@@ -64,12 +66,25 @@ func newPlan(g *planning.Group, rebuilt uint64) *plan {
 			p.handlers[id] = h
 			for _, e := range endpoints {
 				if e.Receive {
-					p.locations[e.Name] = plannedLocation{p.locations[e.Name].Location, id, e.Fingerprint}
+					p.locations[e.Name] = plannedLocation{Location: p.locations[e.Name].Location, handler: id, fingerprint: e.Fingerprint}
 				}
 			}
 		}
 	}
 	return p
+}
+
+func (p *plan) markIgnoredCase(d *config.Deployment, adapters map[string]config.AdapterFacts) {
+	byAdapter := map[string]overlap.Rules{}
+	for name, l := range p.locations {
+		rules, known := byAdapter[l.Adapter]
+		if !known {
+			rules = overlap.Of(adapters[l.Adapter].ReceiveSchema)
+			byAdapter[l.Adapter] = rules
+		}
+		l.ignoresCase = rules.Meets(d.ReceiveLocations[name].Endpoint, rules.IgnoreCase+"=true")
+		p.locations[name] = l
+	}
 }
 
 // planFor builds a group's plan for this node from the replica's deployment.
@@ -113,6 +128,7 @@ func (gs *Groups) planFor(group string, running chosenBinaries) *plan {
 	next.addresses, next.nodeDraining, next.leaving = named.Addresses, draining, node.Leaving
 	if newest != nil {
 		next.listeners = listenersOf(newest.Deployment, func(adapter string) bool { return mayListen(binaries, adapter) })
+		next.markIgnoredCase(newest.Deployment, node.Schemas)
 		next.listenPaths = listenPathsOf(newest.Deployment, binaries)
 	}
 	return next

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/runtime/config"
-	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/planning"
@@ -48,8 +47,7 @@ func (g *group) hostReady(name string, p *plan) error {
 		g.mu.Lock()
 		h := g.handlers[p.locations[location].handler] // nil if the plan omits the location
 		g.mu.Unlock()
-		isThis := func(e host.PendingEndpoint) bool { return e.Name == location }
-		if h == nil || h.state().State != "running" || slices.ContainsFunc(h.Pending(), isThis) || !g.exchange.Receiving(location) {
+		if h == nil || h.state().State != "running" || !h.IsAccepting(location) || !g.exchange.Receiving(location) {
 			return errNotListening
 		}
 	}

@@ -352,6 +352,12 @@ class ExamineRequest(_message.Message):
     write_test: bool
     def __init__(self, endpoint: _Optional[_Union[Endpoint, _Mapping]] = ..., most: _Optional[int] = ..., write_test: bool = ...) -> None: ...
 
+class FinishRequests(_message.Message):
+    __slots__ = ["location"]
+    LOCATION_FIELD_NUMBER: _ClassVar[int]
+    location: str
+    def __init__(self, location: _Optional[str] = ...) -> None: ...
+
 class Format(_message.Message):
     __slots__ = ["assumed", "columns", "delimiter", "encoding", "header", "quoting", "skip_lines", "type"]
     ASSUMED_FIELD_NUMBER: _ClassVar[int]
@@ -373,7 +379,7 @@ class Format(_message.Message):
     def __init__(self, type: _Optional[str] = ..., encoding: _Optional[str] = ..., assumed: bool = ..., delimiter: _Optional[str] = ..., quoting: _Optional[str] = ..., skip_lines: _Optional[int] = ..., header: bool = ..., columns: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class FromAdapter(_message.Message):
-    __slots__ = ["backlog", "checkpoint", "closed", "content", "drained", "endpoint_state", "left_out", "listing", "offer", "opened", "pong", "position_set", "probed", "read_failed", "reading", "ready", "recalled", "resolved", "sender_left", "sent", "settled", "source_full"]
+    __slots__ = ["backlog", "checkpoint", "closed", "content", "drained", "endpoint_state", "left_out", "listing", "offer", "opened", "pong", "position_set", "probed", "read_failed", "reading", "ready", "recalled", "requests_finished", "resolved", "sender_left", "sent", "settled", "source_full"]
     BACKLOG_FIELD_NUMBER: _ClassVar[int]
     CHECKPOINT_FIELD_NUMBER: _ClassVar[int]
     CLOSED_FIELD_NUMBER: _ClassVar[int]
@@ -391,6 +397,7 @@ class FromAdapter(_message.Message):
     READY_FIELD_NUMBER: _ClassVar[int]
     READ_FAILED_FIELD_NUMBER: _ClassVar[int]
     RECALLED_FIELD_NUMBER: _ClassVar[int]
+    REQUESTS_FINISHED_FIELD_NUMBER: _ClassVar[int]
     RESOLVED_FIELD_NUMBER: _ClassVar[int]
     SENDER_LEFT_FIELD_NUMBER: _ClassVar[int]
     SENT_FIELD_NUMBER: _ClassVar[int]
@@ -413,12 +420,13 @@ class FromAdapter(_message.Message):
     reading: Reading
     ready: Ready
     recalled: Recalled
+    requests_finished: RequestsFinished
     resolved: Resolved
     sender_left: SenderLeft
     sent: Sent
     settled: Settled
     source_full: SourceFull
-    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[Closed, _Mapping]] = ..., checkpoint: _Optional[_Union[Checkpoint, _Mapping]] = ..., position_set: _Optional[_Union[PositionSet, _Mapping]] = ..., source_full: _Optional[_Union[SourceFull, _Mapping]] = ..., sender_left: _Optional[_Union[SenderLeft, _Mapping]] = ..., backlog: _Optional[_Union[Backlog, _Mapping]] = ...) -> None: ...
+    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[Closed, _Mapping]] = ..., checkpoint: _Optional[_Union[Checkpoint, _Mapping]] = ..., position_set: _Optional[_Union[PositionSet, _Mapping]] = ..., source_full: _Optional[_Union[SourceFull, _Mapping]] = ..., sender_left: _Optional[_Union[SenderLeft, _Mapping]] = ..., backlog: _Optional[_Union[Backlog, _Mapping]] = ..., requests_finished: _Optional[_Union[RequestsFinished, _Mapping]] = ...) -> None: ...
 
 class FromAdapterFrame(_message.Message):
     __slots__ = ["messages"]
@@ -790,7 +798,7 @@ class Reading(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., part: _Optional[_Union[Part, _Mapping]] = ..., available: _Optional[int] = ...) -> None: ...
 
 class Ready(_message.Message):
-    __slots__ = ["ahead_stagers", "batch_stagers", "connection_checkers", "followers", "interfaces", "reconfigurable", "rejected", "stagers"]
+    __slots__ = ["ahead_stagers", "batch_stagers", "connection_checkers", "followers", "interfaces", "reconfigurable", "rejected", "reopens", "request_finishers", "stagers"]
     AHEAD_STAGERS_FIELD_NUMBER: _ClassVar[int]
     BATCH_STAGERS_FIELD_NUMBER: _ClassVar[int]
     CONNECTION_CHECKERS_FIELD_NUMBER: _ClassVar[int]
@@ -798,6 +806,8 @@ class Ready(_message.Message):
     INTERFACES_FIELD_NUMBER: _ClassVar[int]
     RECONFIGURABLE_FIELD_NUMBER: _ClassVar[int]
     REJECTED_FIELD_NUMBER: _ClassVar[int]
+    REOPENS_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_FINISHERS_FIELD_NUMBER: _ClassVar[int]
     STAGERS_FIELD_NUMBER: _ClassVar[int]
     ahead_stagers: _containers.RepeatedScalarFieldContainer[str]
     batch_stagers: _containers.RepeatedScalarFieldContainer[str]
@@ -806,8 +816,10 @@ class Ready(_message.Message):
     interfaces: _containers.RepeatedScalarFieldContainer[str]
     reconfigurable: bool
     rejected: _containers.RepeatedCompositeFieldContainer[EndpointState]
+    reopens: bool
+    request_finishers: _containers.RepeatedScalarFieldContainer[str]
     stagers: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ..., stagers: _Optional[_Iterable[str]] = ..., reconfigurable: bool = ..., batch_stagers: _Optional[_Iterable[str]] = ..., ahead_stagers: _Optional[_Iterable[str]] = ..., interfaces: _Optional[_Iterable[str]] = ..., connection_checkers: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ..., stagers: _Optional[_Iterable[str]] = ..., reconfigurable: bool = ..., batch_stagers: _Optional[_Iterable[str]] = ..., ahead_stagers: _Optional[_Iterable[str]] = ..., interfaces: _Optional[_Iterable[str]] = ..., connection_checkers: _Optional[_Iterable[str]] = ..., reopens: bool = ..., request_finishers: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Recall(_message.Message):
     __slots__ = ["key", "location"]
@@ -862,6 +874,12 @@ class Request(_message.Message):
     remember_ms: int
     serial: int
     def __init__(self, fingerprint: _Optional[int] = ..., remember_ms: _Optional[int] = ..., serial: _Optional[int] = ..., large_response: bool = ..., feed: _Optional[str] = ..., ambiguous: bool = ...) -> None: ...
+
+class RequestsFinished(_message.Message):
+    __slots__ = ["location"]
+    LOCATION_FIELD_NUMBER: _ClassVar[int]
+    location: str
+    def __init__(self, location: _Optional[str] = ...) -> None: ...
 
 class Resolved(_message.Message):
     __slots__ = ["address", "answer", "arrival", "call", "error", "inferred", "replaced", "superseded", "written"]
@@ -1142,12 +1160,13 @@ class Take(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., spool_dir: _Optional[str] = ..., inline_max: _Optional[int] = ..., max_bytes: _Optional[int] = ..., serial: _Optional[int] = ..., inspection: bool = ...) -> None: ...
 
 class ToAdapter(_message.Message):
-    __slots__ = ["abort", "checkpointed", "close", "configure", "drain", "growth", "lease", "listeners", "mark", "open", "pause", "ping", "poll", "probe", "publish", "recall", "release", "send", "set_position", "settle", "take", "widen"]
+    __slots__ = ["abort", "checkpointed", "close", "configure", "drain", "finish_requests", "growth", "lease", "listeners", "mark", "open", "pause", "ping", "poll", "probe", "publish", "recall", "release", "send", "set_position", "settle", "take", "widen"]
     ABORT_FIELD_NUMBER: _ClassVar[int]
     CHECKPOINTED_FIELD_NUMBER: _ClassVar[int]
     CLOSE_FIELD_NUMBER: _ClassVar[int]
     CONFIGURE_FIELD_NUMBER: _ClassVar[int]
     DRAIN_FIELD_NUMBER: _ClassVar[int]
+    FINISH_REQUESTS_FIELD_NUMBER: _ClassVar[int]
     GROWTH_FIELD_NUMBER: _ClassVar[int]
     LEASE_FIELD_NUMBER: _ClassVar[int]
     LISTENERS_FIELD_NUMBER: _ClassVar[int]
@@ -1170,6 +1189,7 @@ class ToAdapter(_message.Message):
     close: Close
     configure: Configure
     drain: Drain
+    finish_requests: FinishRequests
     growth: Growth
     lease: Lease
     listeners: Listeners
@@ -1187,7 +1207,7 @@ class ToAdapter(_message.Message):
     settle: Settle
     take: Take
     widen: Widen
-    def __init__(self, configure: _Optional[_Union[Configure, _Mapping]] = ..., lease: _Optional[_Union[Lease, _Mapping]] = ..., poll: _Optional[_Union[Poll, _Mapping]] = ..., take: _Optional[_Union[Take, _Mapping]] = ..., settle: _Optional[_Union[Settle, _Mapping]] = ..., send: _Optional[_Union[Send, _Mapping]] = ..., probe: _Optional[_Union[Probe, _Mapping]] = ..., drain: _Optional[_Union[Drain, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., pause: _Optional[_Union[Pause, _Mapping]] = ..., recall: _Optional[_Union[Recall, _Mapping]] = ..., growth: _Optional[_Union[Growth, _Mapping]] = ..., publish: _Optional[_Union[Publish, _Mapping]] = ..., abort: _Optional[_Union[Abort, _Mapping]] = ..., release: _Optional[_Union[Release, _Mapping]] = ..., open: _Optional[_Union[Open, _Mapping]] = ..., close: _Optional[_Union[Close, _Mapping]] = ..., checkpointed: _Optional[_Union[Checkpointed, _Mapping]] = ..., set_position: _Optional[_Union[SetPosition, _Mapping]] = ..., widen: _Optional[_Union[Widen, _Mapping]] = ..., listeners: _Optional[_Union[Listeners, _Mapping]] = ..., mark: _Optional[_Union[Mark, _Mapping]] = ...) -> None: ...
+    def __init__(self, configure: _Optional[_Union[Configure, _Mapping]] = ..., lease: _Optional[_Union[Lease, _Mapping]] = ..., poll: _Optional[_Union[Poll, _Mapping]] = ..., take: _Optional[_Union[Take, _Mapping]] = ..., settle: _Optional[_Union[Settle, _Mapping]] = ..., send: _Optional[_Union[Send, _Mapping]] = ..., probe: _Optional[_Union[Probe, _Mapping]] = ..., drain: _Optional[_Union[Drain, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., pause: _Optional[_Union[Pause, _Mapping]] = ..., recall: _Optional[_Union[Recall, _Mapping]] = ..., growth: _Optional[_Union[Growth, _Mapping]] = ..., publish: _Optional[_Union[Publish, _Mapping]] = ..., abort: _Optional[_Union[Abort, _Mapping]] = ..., release: _Optional[_Union[Release, _Mapping]] = ..., open: _Optional[_Union[Open, _Mapping]] = ..., close: _Optional[_Union[Close, _Mapping]] = ..., checkpointed: _Optional[_Union[Checkpointed, _Mapping]] = ..., set_position: _Optional[_Union[SetPosition, _Mapping]] = ..., widen: _Optional[_Union[Widen, _Mapping]] = ..., listeners: _Optional[_Union[Listeners, _Mapping]] = ..., mark: _Optional[_Union[Mark, _Mapping]] = ..., finish_requests: _Optional[_Union[FinishRequests, _Mapping]] = ...) -> None: ...
 
 class ToAdapterFrame(_message.Message):
     __slots__ = ["messages"]

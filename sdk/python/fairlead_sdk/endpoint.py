@@ -110,6 +110,12 @@ class Endpoint:
         with self._report_lock:
             self._report(state, err)
 
+    def repeat_report(self) -> None:
+        """Reports an error or warning again, because the runtime resets the state of an endpoint that opens."""
+        with self._report_lock:
+            self._state, self._text = IDLE, ""
+            self._report(*self._own)
+
     def note(self, text: str) -> None:
         """Implements Env.note."""
         with self._report_lock:

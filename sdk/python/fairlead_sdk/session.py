@@ -9,7 +9,7 @@ from typing import Any, Iterable, Iterator, Optional, Union
 from . import adapter_pb2 as pb
 from .adapter import Adapter, Env
 from .endpoint import BackgroundError, Location
-from .errors import Disconnected
+from .errors import Disconnected, Permanent
 from .examine import Examiner
 from .lease import Lease
 from .logs import logger
@@ -45,7 +45,7 @@ class Session(Scope):
         self.done = threading.Event()  # the endpoints are closed
         self._adapter = adapter
         self._log = logger()
-        self._configured = False
+        self._config: Optional[pb.Configure] = None
         self._locations: dict[str, Location] = {}
         self._ports: dict[str, Port] = {}
         self._metrics: list[Metrics] = []
@@ -74,10 +74,14 @@ class Session(Scope):
         elif kind == "lease":
             self.lease.renew(m.lease.deadline_ns)
         elif kind == "configure":
-            if self._configured:
+            if self._config is not None:
                 raise ValueError("protocol violation: Configure received twice")
-            self._configured = True
+            self._config = m.configure
             threading.Thread(target=self._open_all, args=(m.configure,), name="open", daemon=True).start()
+        elif kind == "open":
+            threading.Thread(target=self._reopen, args=(self._config, m.open.endpoint), name="open", daemon=True).start()
+        elif kind == "close":  # only for a rejected endpoint, which has nothing to release
+            self.out.urgent(pb.FromAdapter(closed=pb.Closed(endpoint=m.close.endpoint, receive=m.close.receive)))
         elif kind == "drain":
             self.drain()
         elif kind in ("send", "probe", "publish", "abort", "release"):
@@ -130,46 +134,60 @@ class Session(Scope):
     # Opening.
 
     def _open_all(self, c: pb.Configure) -> None:
-        ready = pb.Ready()
-        lock = threading.Lock()
-        seen: set[tuple[bool, str]] = set()
+        rejected: list[pb.EndpointState] = []
+        threads: dict[tuple[bool, str], threading.Thread] = {}
 
-        def open_one(e: pb.Endpoint, twice: bool) -> None:
-            try:
-                if twice:
-                    raise ValueError("duplicate endpoint name")
-                self._open(c, e)
-            except Exception as err:
-                self._log.error("endpoint rejected", extra={"endpoint": e.name, "error": error_text(err)})
-                with lock:
-                    ready.rejected.add(
-                        endpoint=e.name, receive=e.receive, state=pb.EndpointState.REJECTED, error=wire_error(err)
-                    )
+        def open_one(e: pb.Endpoint) -> None:
+            rejected.extend(self._try_open(c, e))
 
-        threads = []
         for e in c.endpoints:
-            twice = (e.receive, e.name) in seen
-            seen.add((e.receive, e.name))
-            threads.append(threading.Thread(target=open_one, args=(e, twice), daemon=True))
-            threads[-1].start()
-        for thread in threads:
+            if (e.receive, e.name) in threads:
+                rejected.append(_rejection(e, Permanent("duplicate endpoint name")))
+                continue
+            threads[e.receive, e.name] = threading.Thread(target=open_one, args=(e,), daemon=True)
+            threads[e.receive, e.name].start()
+        for thread in threads.values():
             thread.join()
-        ready.stagers.extend(name for name, port in self._ports.items() if port.stager is not None)
-        ready.connection_checkers.extend(name for name, port in self._ports.items() if port.checks_connection)
-        ready.interfaces.extend(sorted(self._interfaces))
-        self.out.urgent(pb.FromAdapter(ready=ready))
-        for location in list(self._locations.values()):
+        locations = list(self._locations.values())  # before the runtime can reopen another
+        self.out.urgent(pb.FromAdapter(ready=self._ready(rejected, list(self._ports.values()))))
+        for location in locations:
             location.start()
+
+    def _reopen(self, c: pb.Configure, e: pb.Endpoint) -> None:
+        """Opens an endpoint that was rejected."""
+        rejected = self._try_open(c, e)
+        ports = [] if rejected or e.receive else [self._ports[e.name]]
+        opened = pb.Opened(endpoint=e.name, receive=e.receive, ready=self._ready(rejected, ports))
+        self.out.urgent(pb.FromAdapter(opened=opened))
+        if rejected:
+            return
+        endpoint = self._locations[e.name] if e.receive else ports[0]
+        endpoint.repeat_report()
+        if isinstance(endpoint, Location):
+            endpoint.start()
+
+    def _ready(self, rejected: list[pb.EndpointState], ports: list[Port]) -> pb.Ready:
+        ready = pb.Ready(reopens=True, rejected=rejected, interfaces=sorted(self._interfaces))
+        ready.stagers.extend(port.name for port in ports if port.stager is not None)
+        ready.connection_checkers.extend(port.name for port in ports if port.checks_connection)
+        return ready
+
+    def _try_open(self, c: pb.Configure, e: pb.Endpoint) -> list[pb.EndpointState]:
+        """Returns the endpoint's rejection, if it does not open."""
+        try:
+            self._open(c, e)
+        except Exception as err:
+            return [_rejection(e, err)]
+        return []
 
     def _open(self, c: pb.Configure, e: pb.Endpoint) -> None:
         side = self._adapter.receive if e.receive else self._adapter.send
         if side is None:
-            raise ValueError(f"adapter {self._adapter.name} cannot {'receive' if e.receive else 'send'}")
+            raise Permanent(f"adapter {self._adapter.name} cannot {'receive' if e.receive else 'send'}")
         opened: Optional[Union[Location, Port]] = None
         background = BackgroundError()
         log = logger(endpoint=e.name, side="receive" if e.receive else "send")
         metrics = Metrics(e, log)
-        self._metrics.append(metrics)
         env = Env(
             endpoint=e.name, log=log, add_counter=metrics.add_counter, set_gauge=metrics.set_gauge,
             host=c.host, node=c.node, cluster=c.cluster, epoch=c.epoch, ordered=e.receive and e.ordered,
@@ -178,7 +196,11 @@ class Session(Scope):
             changed=lambda: opened.changed() if isinstance(opened, PolledLocation) else None,
             report_error=background.set, warn_about=background.warn,
         )  # fmt: skip
-        endpoint: Any = side.open(decode(side.properties, e.properties), env)
+        try:
+            properties: Any = decode(side.properties, e.properties)
+        except Exception as err:
+            raise Permanent(error_text(err)) from err
+        endpoint: Any = side.open(properties, env)
         if endpoint is None:
             raise TypeError("the adapter's open function returned None")
         if self._adapter.receive is side:
@@ -193,12 +215,13 @@ class Session(Scope):
             self._locations[e.name] = opened
         elif self._adapter.send is side:
             if isinstance(endpoint, Prober) and not self._adapter.send.probes:
-                raise TypeError("the sink implements probe, but the adapter does not declare it; "
+                raise Permanent("the sink implements probe, but the adapter does not declare it; "
                                 "pass probes=True to sends")  # fmt: skip
             opened = self._ports[e.name] = Port(self, e, endpoint)
         if opened is not None:
             required, optional = _INTERFACES[type(opened)]
             self._interfaces.update([required], [one.__name__ for one in optional if isinstance(endpoint, one)])
+            self._metrics.append(metrics)
             background.attach(opened)
 
     # Shutdown.
@@ -236,6 +259,10 @@ class Session(Scope):
         self.lease.stop()
         self.out.close()
         self.done.set()
+
+
+def _rejection(e: pb.Endpoint, err: Exception) -> pb.EndpointState:
+    return pb.EndpointState(endpoint=e.name, receive=e.receive, state=pb.EndpointState.REJECTED, error=wire_error(err))
 
 
 def _no_endpoint(name: str) -> Exception:

@@ -8,7 +8,6 @@ package listener
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -20,11 +19,9 @@ import (
 
 const (
 	// bindPatience is how long opening waits for a port that its previous owner may still hold. After
-	// that, the location reports the error and keeps trying.
+	// that, the runtime reports the error and opens the location again.
 	bindPatience = time.Second
 	bindInterval = 10 * time.Millisecond
-	// rebindInterval is the time between attempts after bindPatience.
-	rebindInterval = 100 * time.Millisecond
 )
 
 // Receiver returns the adapter's receiving side.
@@ -47,9 +44,8 @@ type location struct {
 	refusals  refusalLog
 
 	// starting ends startPatience after the location has opened.
-	starting   context.Context
-	stop       context.CancelFunc
-	background sync.WaitGroup
+	starting context.Context
+	stop     context.CancelFunc
 }
 
 var _ sdk.Examiner = (*location)(nil)
@@ -63,41 +59,27 @@ func (p *ports) open(ctx context.Context, properties Properties, env sdk.Env) (s
 	if l.credentials, err = newCredentials(properties); err != nil {
 		return nil, err
 	}
-	if !env.Examining {
-		l.listen(ctx)
+	if env.Examining {
+		return l, nil
+	}
+	if err := l.listen(ctx); err != nil {
+		return nil, err
 	}
 	return l, nil
 }
 
-// listen returns once the location is listening or has reported why it is not.
-func (l *location) listen(opening context.Context) {
-	ctx, stop := context.WithCancel(context.WithoutCancel(opening))
-	starting, started := context.WithCancel(ctx)
-	l.starting, l.stop = starting, stop
-
-	patience, cancel := context.WithTimeout(opening, bindPatience)
+// listen adds the location to its port.
+func (l *location) listen(ctx context.Context) error {
+	patience, cancel := context.WithTimeout(ctx, bindPatience)
 	defer cancel()
-	err := l.attach(patience, bindInterval)
-	if err != nil {
-		l.env.ReportError(err)
-	}
-	l.background.Go(func() {
-		defer started()
-		pause.For(ctx, l.ports.startPatience)
-	})
-	l.background.Go(func() {
-		if err != nil && l.attach(ctx, rebindInterval) != nil {
-			return
-		}
-		l.env.ReportError(nil)
-	})
-}
-
-// attach tries to add the location to its port until ctx is done.
-func (l *location) attach(ctx context.Context, interval time.Duration) error {
 	for {
+		l.starting, l.stop = context.WithTimeout(context.WithoutCancel(ctx), l.ports.startPatience)
 		err := l.ports.attach(ctx, l)
-		if err == nil || !pause.For(ctx, interval) {
+		if err == nil {
+			return nil
+		}
+		l.stop()
+		if !pause.For(patience, bindInterval) {
 			return err
 		}
 	}
@@ -117,7 +99,6 @@ func (l *location) awaitStart() {
 func (l *location) Close() error {
 	if l.stop != nil {
 		l.stop()
-		l.background.Wait()
 		l.ports.detach(l)
 	}
 	return nil

@@ -8,6 +8,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 var copyBuffers = sync.Pool{New: func() any { return new([32 << 10]byte) }}
@@ -105,8 +107,8 @@ func (l *location) bodyProblem(err error, malformed *problem) *problem {
 		return problemForm.saying("The form %s.", badForm)
 	case errors.Is(err, errNoSpace):
 		return problemNoSpace
-	case errors.Is(err, errTempFile):
-		l.env.Log.Warn("cannot buffer a request body; check the free space in the node's TMPDIR", "error", err)
+	case errors.Is(err, sdk.ErrBufferFailed):
+		l.env.Log.Warn("cannot buffer a request body", "error", err)
 		return problemNoSpace
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return problemSlowBody

@@ -15,6 +15,8 @@ import (
 // incoming is a request on its way to the runtime.
 type incoming struct {
 	*http.Request
+	// begun means that the location was accepting requests, and does not stop before this one ends.
+	begun  bool
 	caller string
 	signed *webhook.Check // nil unless callers sign their requests
 	key    string
@@ -31,7 +33,9 @@ type incoming struct {
 func (l *location) serve(w http.ResponseWriter, r *http.Request) {
 	l.awaitStart()
 	l.p.CORS.addHeaders(w.Header(), r, l.p.ReplyHeaders)
-	in := &incoming{Request: r, body: body{diskSpace: l.diskSpace}}
+	end, begun := l.Begin()
+	defer end()
+	in := &incoming{Request: r, begun: begun, body: body{diskSpace: l.diskSpace}}
 	defer in.body.discard()
 	fixed, refused := l.prepare(w, in)
 	switch {
@@ -91,12 +95,12 @@ func (l *location) prepare(w http.ResponseWriter, in *incoming) (*Reply, *proble
 	case l.p.VerifiesClients() && !l.hasTrustedCertificate(r):
 		return nil, problemCertificate
 	case fixed != nil && fixed.Public:
-		return fixed, l.admit(r)
+		return fixed, l.admit(in)
 	}
 	if in.caller, in.signed, refused = l.authenticate(r); refused == nil && fixed == nil {
 		in.key, refused = l.keyFromHeader(in)
 	}
-	if refused = cmp.Or(refused, l.admit(r)); refused != nil {
+	if refused = cmp.Or(refused, l.admit(in)); refused != nil {
 		return nil, refused
 	}
 	if refused = l.receive(w, in); refused != nil {
@@ -112,6 +116,7 @@ func (l *location) prepare(w http.ResponseWriter, in *incoming) (*Reply, *proble
 func (l *location) submit(in *incoming) sdk.Answer {
 	request := l.newRequest(in)
 	request.Size, request.Open = in.body.size, opener("", in.Header.Get("Content-Type"), in.body.reader())
+	l.setOrder(&request, in)
 	// The delivery continues if the caller disconnects, so it keeps its slot and its body.
 	ctx := context.WithoutCancel(in.Context())
 	answer := l.Submit(ctx, request)
@@ -120,6 +125,17 @@ func (l *location) submit(in *incoming) sdk.Answer {
 		return l.Submit(ctx, request)
 	}
 	return answer
+}
+
+// setOrder names the requests that a stored request must not overtake. The files of a form are
+// ordered by their names instead.
+func (l *location) setOrder(request *sdk.Request, in *incoming) {
+	switch {
+	case l.p.CallerOrder:
+		request.Feed = "caller " + in.caller // an address would change with the load balancer
+	case in.Method == http.MethodPut, in.Method == http.MethodPatch, in.Method == http.MethodDelete:
+		request.Record = in.URL.Path
+	}
 }
 
 // newRequest returns a request without content.
@@ -144,11 +160,11 @@ func (l *location) newRequest(in *incoming) sdk.Request {
 }
 
 // admit refuses a request whose body would be received in vain.
-func (l *location) admit(r *http.Request) *problem {
+func (l *location) admit(in *incoming) *problem {
 	switch {
-	case r.ContentLength > l.p.MaxBodySize:
+	case in.ContentLength > l.p.MaxBodySize:
 		return l.tooLarge()
-	case !l.Accepting():
+	case !in.begun:
 		return problemNotAccepting
 	}
 	return nil

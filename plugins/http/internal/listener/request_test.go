@@ -2,15 +2,14 @@ package listener
 
 import (
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
+	"github.com/fairlead-io/fairlead/internal/contract/spooldir"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -245,17 +244,11 @@ func TestLargeBodiesShareMaxBuffered(t *testing.T) {
 	r.deliver("in", "/in", large)
 }
 
-func TestLargeBodyLeavesMemory(t *testing.T) {
-	b := &body{diskSpace: semaphore.NewWeighted(1 << 20)}
-	defer b.discard()
-	for range 32 {
-		_, err := b.Write(make([]byte, 32<<10))
-		check(t, err)
-	}
-	stored, err := b.file.Seek(0, io.SeekEnd)
-	if check(t, err); stored != 1<<20 || b.memory != nil {
-		t.Errorf("%d bytes are in the file and %d in memory, want all in the file", stored, len(b.memory))
-	}
+func TestLargeBodyNeedsTheSpool(t *testing.T) {
+	t.Setenv(spooldir.Env, filepath.Join(t.TempDir(), "missing"))
+	r := start(t, nil)
+	r.deliver("in", "/in", strings.Repeat("x", maxInMemory))
+	r.want(<-r.post("/in", strings.Repeat("x", maxInMemory+1)), problemNoSpace.status, problemNoSpace.code)
 }
 
 func TestRefusalsAreLoggedOnceAMinute(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 
@@ -18,23 +17,6 @@ import (
 )
 
 const emptyPost = "POST /in HTTP/1.1\nHost: x\nContent-Length: 0\n\n"
-
-// The other checks need a source that keeps its items.
-func TestConformance(t *testing.T) {
-	checks := adaptertest.SourceChecks(adaptertest.SourceCase{
-		Adapter: testAdapter(),
-		New: func(testing.TB) adaptertest.SourceFixture {
-			return adaptertest.SourceFixture{
-				Properties: newRig(t).endpoint("in", nil).Properties,
-				Put:        func(testing.TB, string, []byte) {}, Remaining: func(testing.TB) []string { return nil },
-			}
-		},
-	})
-	i := slices.IndexFunc(checks, func(c adaptertest.Check) bool { return c.Name == "describes itself" })
-	if outcome := checks[i].Try(t.Context()); outcome.Problems != nil || outcome.Skipped != "" {
-		t.Errorf("%+v", outcome)
-	}
-}
 
 // Not parallel, because a new process briefly inherits the other tests' listeners.
 func TestKeysSurviveARestart(t *testing.T) {
@@ -94,13 +76,15 @@ func TestConflictsAreReportedAndResolveThemselves(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
 			r := start(t, nil)
-			check(t, r.Open(r.endpoint("second", properties)))
-			if got := r.WaitBackingOff("second"); !strings.Contains(got, want) {
-				t.Errorf("got %q", got)
+			second := r.endpoint("second", properties)
+			if err := r.Open(second); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v", err)
 			}
 			r.deliver("in", "/in", "")
 			r.Close(r.endpoint("in", nil))
-			if r.WaitWorking("second"); properties["tls"] != nil {
+			r.Close(second)
+			check(t, r.Open(second))
+			if properties["tls"] != nil {
 				r.useTLS(ca, nil)
 			}
 			r.client.CloseIdleConnections()
@@ -115,12 +99,14 @@ func TestPortInUseIsReportedUntilItIsFree(t *testing.T) {
 	previous, err := net.Listen("tcp", r.address)
 	check(t, err)
 	defer previous.Close()
-	r.run(r.endpoint("in", nil))
-	if got := r.WaitBackingOff("in"); !strings.Contains(got, r.address) {
-		t.Errorf("got %q, want the address", got)
+	r.run()
+	e := r.endpoint("in", nil)
+	if err := r.Open(e); err == nil || !strings.Contains(err.Error(), r.address) {
+		t.Errorf("got %v, want an error with the address", err)
 	}
 	previous.Close()
-	r.WaitWorking("in")
+	r.Close(e)
+	check(t, r.Open(e))
 	r.deliver("in", "/in", "")
 }
 

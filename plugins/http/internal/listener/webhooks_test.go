@@ -85,7 +85,9 @@ var fieldCases = []struct{ contentType, body, path, want string }{
 }
 
 func fieldOf(contentType, text, path string) string {
-	in := incoming{Request: &http.Request{Header: http.Header{"Content-Type": {contentType}}}, body: body{memory: []byte(text), size: int64(len(text))}}
+	in := incoming{Request: &http.Request{Header: http.Header{"Content-Type": {contentType}}}, body: body{size: int64(len(text))}}
+	defer in.body.discard()
+	in.body.content.Write([]byte(text))
 	value, err := in.field(path)
 	if err != nil {
 		return "error"

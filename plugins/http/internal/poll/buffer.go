@@ -3,7 +3,6 @@ package poll
 import (
 	"fmt"
 	"io"
-	"os"
 	"sync/atomic"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -15,33 +14,27 @@ type quota struct {
 	used  atomic.Int64
 }
 
-// buffer is a temporary file with the responses of one poll. Items are read from it, because the
+// buffer holds the responses of one poll. Items are read from it, because the
 // server may answer differently the next time. The last release deletes it.
 type buffer struct {
-	file     *os.File
-	unlinked bool
-	size     int64
-	quota    *quota
-	users    atomic.Int64
+	content sdk.Buffer
+	size    int64
+	quota   *quota
+	users   atomic.Int64
 }
 
-func newBuffer(q *quota) (*buffer, error) {
-	file, err := os.CreateTemp("", "fairlead-http-poll-")
-	if err != nil {
-		return nil, fmt.Errorf("create a temporary file: %w; check the node's TMPDIR", err)
-	}
-	// Unlink the open file where the OS allows it, so that a killed process leaves nothing behind.
-	b := &buffer{file: file, unlinked: os.Remove(file.Name()) == nil, quota: q}
+func newBuffer(q *quota) *buffer {
+	b := &buffer{quota: q}
 	b.retain()
-	return b, nil
+	return b
 }
 
-// Write appends to the file.
+// Write appends to the buffer.
 func (b *buffer) Write(p []byte) (int, error) {
 	if b.quota.used.Load()+int64(len(p)) > b.quota.limit {
 		return 0, fmt.Errorf("the responses exceed the limit of %d bytes; increase max_buffered", b.quota.limit)
 	}
-	n, err := b.file.WriteAt(p, b.size)
+	n, err := b.content.Write(p)
 	b.size += int64(n)
 	b.quota.used.Add(int64(n))
 	return n, err
@@ -49,7 +42,7 @@ func (b *buffer) Write(p []byte) (int, error) {
 
 // truncate discards everything from offset on.
 func (b *buffer) truncate(offset int64) {
-	_ = b.file.Truncate(offset) // otherwise the next write reuses the space
+	b.content.Truncate(offset)
 	b.quota.used.Add(offset - b.size)
 	b.size = offset
 }
@@ -61,9 +54,7 @@ func (b *buffer) release() {
 		return
 	}
 	b.quota.used.Add(-b.size)
-	if _ = b.file.Close(); !b.unlinked {
-		_ = os.Remove(b.file.Name())
-	}
+	_ = b.content.Close()
 }
 
 // section is a response or a record in a buffer.
@@ -72,7 +63,7 @@ type section struct {
 	offset, size int64
 }
 
-func (s section) reader() io.Reader { return io.NewSectionReader(s.buffer.file, s.offset, s.size) }
+func (s section) reader() io.Reader { return io.NewSectionReader(&s.buffer.content, s.offset, s.size) }
 
 // discard frees the section and everything after it.
 func (s section) discard() { s.buffer.truncate(s.offset) }

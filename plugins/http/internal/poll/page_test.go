@@ -130,7 +130,7 @@ func TestInvalidProperties(t *testing.T) {
 
 func FuzzPage(f *testing.F) {
 	f.Add(`{"a":[1],"data":[{"id":"\u00e9"} , [[]],"x",null],"n":"b"}`, `<a>; rel="next"`)
-	b := must(newBuffer(&quota{limit: 1 << 30}))
+	b := newBuffer(&quota{limit: 1 << 30})
 	defer b.release()
 	f.Fuzz(func(t *testing.T, body, link string) {
 		nextLink(http.Header{"Link": {link}})

@@ -145,9 +145,7 @@ func (s *source) fetch(ctx context.Context, read func(context.Context, *fetcher)
 	if err = f.startAt(s.p.Since.start()); err != nil {
 		return err
 	}
-	if f.buffer, err = newBuffer(&s.quota); err != nil {
-		return err
-	}
+	f.buffer = newBuffer(&s.quota)
 	defer f.buffer.release()
 	if err = read(ctx, f); err == nil || len(f.warnings) > 0 {
 		s.env.WarnAbout("poll", strings.Join(f.warnings, "; "))

@@ -3,10 +3,10 @@ package send
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
-	"os"
 	"regexp"
+
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // This file handles responses that are too large for memory.
@@ -56,19 +56,16 @@ func (resp *response) reader() io.Reader {
 
 // largeBody keeps the end of a body, and optionally all of it in a temporary file.
 type largeBody struct {
-	file     *os.File
-	unlinked bool
-	size     int64
-	tail     []byte
-	err      error
+	file *sdk.Buffer
+	size int64
+	tail []byte
+	err  error
 }
 
 func newLargeBody(whole bool) *largeBody {
 	b := &largeBody{}
 	if whole {
-		b.file, b.err = os.CreateTemp("", "fairlead-http-response-")
-		// Unlink the open file where the OS allows it, so that a killed process leaves nothing behind.
-		b.unlinked = b.err == nil && os.Remove(b.file.Name()) == nil
+		b.file = &sdk.Buffer{}
 	}
 	return b
 }
@@ -79,9 +76,7 @@ func (b *largeBody) Write(p []byte) (int, error) {
 		b.err = errors.New("it is larger than 16 GiB")
 	}
 	if b.file != nil && b.err == nil {
-		if _, err := b.file.Write(p); err != nil {
-			b.err = fmt.Errorf("%w; check the node's TMPDIR", err)
-		}
+		_, b.err = b.file.Write(p)
 	}
 	if b.err != nil {
 		return 0, b.err
@@ -92,11 +87,8 @@ func (b *largeBody) Write(p []byte) (int, error) {
 }
 
 func (b *largeBody) close() {
-	if b == nil || b.file == nil {
-		return
-	}
-	if _ = b.file.Close(); !b.unlinked {
-		_ = os.Remove(b.file.Name())
+	if b != nil && b.file != nil {
+		_ = b.file.Close()
 	}
 }
 

@@ -1,0 +1,86 @@
+package listeners
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
+)
+
+const oneListener = `
+hosts: {h: {clustered: true, drain_timeout: 5m}}
+receive_locations:
+  in: {host: h, adapter: http, endpoint: {listen: %q, auth: none, read_timeout: 5m, max_connections: %d}, to: [out]}
+send_ports:
+  out: {host: h, adapter: file, endpoint: {directory: %q}}
+`
+
+func TestListenerWaitsForItsPortAndFinishesUploads(t *testing.T) {
+	t.Parallel()
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "http"))
+	cli := c.CLI(t, c.Nodes[0])
+	port, release, err := freeport.Take(1)
+	check(t, err)
+	defer release()
+	address, out := fmt.Sprintf("127.0.0.1:%d", port), t.TempDir()
+	other, err := net.Listen("tcp", address)
+	check(t, err)
+	defer other.Close()
+	c.MustDeploy(t, fmt.Sprintf(oneListener, address, 100, out), "h")
+	cli.AwaitOutput("address already in use", "location", "show", "in")
+	check(t, other.Close())
+
+	changed := filepath.Join(t.TempDir(), "app.yaml")
+	check(t, os.WriteFile(changed, fmt.Appendf(nil, oneListener, address, 200, out), 0o600))
+	for i, args := range [][]string{{"deploy", changed}, {"host", "stop", "h"}} {
+		upload, replies := awaitUploadStatus(t, address, http.StatusContinue)
+		command := cli.Command(args...)
+		check(t, command.Start())
+		awaitUploadStatus(t, address, http.StatusServiceUnavailable)
+		_, err := io.WriteString(upload, "order")
+		check(t, err)
+		if got := readStatus(replies); got != http.StatusAccepted || len(delivered(t, out)) != i+1 {
+			t.Errorf("%v: the upload got status %d, and the port has %v", args, got, delivered(t, out))
+		}
+		check(t, command.Wait())
+	}
+}
+
+// awaitUploadStatus starts uploads of five bytes until the headers of one get a status.
+func awaitUploadStatus(t *testing.T, address string, want int) (conn net.Conn, replies *bufio.Reader) {
+	t.Helper()
+	await.Success(t, await.Limit, func() (err error) {
+		if conn, err = net.Dial("tcp", address); err != nil {
+			return err
+		}
+		_ = conn.SetDeadline(time.Now().Add(2 * await.Limit))
+		fmt.Fprint(conn, "POST / HTTP/1.1\r\nHost: in\r\nContent-Length: 5\r\nExpect: 100-continue\r\n\r\n")
+		replies = bufio.NewReader(conn)
+		if got := readStatus(replies); got != want {
+			conn.Close()
+			return fmt.Errorf("got status %d, want %d", got, want)
+		}
+		return nil
+	})
+	t.Cleanup(func() { conn.Close() })
+	return conn, replies
+}
+
+// readStatus returns 0 if there is no response.
+func readStatus(r *bufio.Reader) int {
+	response, err := http.ReadResponse(r, nil)
+	if err != nil {
+		return 0
+	}
+	defer response.Body.Close()
+	return response.StatusCode
+}

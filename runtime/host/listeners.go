@@ -1,0 +1,70 @@
+package host
+
+import (
+	"context"
+
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// IsAccepting reports whether a location is open, and has not been told to finish its requests.
+func (h *Host) IsAccepting(location string) bool {
+	o, e := h.location(location)
+	if e == nil {
+		return false
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	open := !e.opening && e.rejection == nil
+	return open && !e.finishing && !e.closing
+}
+
+// FinishRequests makes a listener refuse new requests until it is closed. wait blocks until the
+// requests that have begun are answered, the process exits, or ctx is done. wait is nil if the
+// location is not an open listener, or its adapter lacks this feature. The call may be repeated.
+func (h *Host) FinishRequests(ctx context.Context, location string) (wait func()) {
+	o, e := h.location(location)
+	if e == nil {
+		return nil
+	}
+	o.mu.Lock()
+	supported := e.finishes
+	e.finishing = supported
+	o.mu.Unlock()
+	finish := &adapterpb.ToAdapter_FinishRequests{FinishRequests: &adapterpb.FinishRequests{Location: location}}
+	if !supported || o.p.Send(ctx, &adapterpb.ToAdapter{Kind: finish}) != nil {
+		return nil
+	}
+	return func() {
+		select {
+		case <-e.finished:
+		case <-o.ctx.Done():
+		case <-ctx.Done():
+			o.r.log.Warn("stopping a listener with unfinished requests; raise drain_timeout to allow more time", "endpoint", location)
+		}
+	}
+}
+
+func (o *openEndpoints) requestsFinished(location string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if e := o.byID[endpointID{location, true}]; e != nil && e.finishing {
+		e.markFinished()
+	}
+}
+
+// location returns nil unless a running process has the location.
+func (h *Host) location(name string) (*openEndpoints, *openEndpoint) {
+	for _, r := range h.runners {
+		o := r.current()
+		if o == nil {
+			continue
+		}
+		o.mu.Lock()
+		e := o.byID[endpointID{name, true}]
+		o.mu.Unlock()
+		if e != nil {
+			return o, e
+		}
+	}
+	return nil, nil
+}

@@ -1,0 +1,49 @@
+package sdk_test
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"net"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
+)
+
+func TestExampleListener(t *testing.T) {
+	adaptertest.Listener(t, adaptertest.ListenerCase{Adapter: uploadAdapter, New: newUploadFixture})
+}
+
+func newUploadFixture(t testing.TB) adaptertest.ListenerFixture {
+	port, release, err := freeport.Take(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	address := fmt.Sprintf("127.0.0.1:%d", port)
+	return adaptertest.ListenerFixture{
+		Properties: map[string]any{"listen": address},
+		Send: func(ctx context.Context, content io.Reader, size int64) error {
+			return upload(ctx, address, content, size)
+		},
+	}
+}
+
+func upload(ctx context.Context, address string, content io.Reader, size int64) error {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	fmt.Fprintln(conn, "acme", rand.Text(), size)
+	if _, err := io.Copy(conn, content); err != nil {
+		return err
+	}
+	if answer, err := io.ReadAll(conn); string(answer) != "accepted\n" {
+		return fmt.Errorf("got %q, %v", answer, err)
+	}
+	return nil
+}

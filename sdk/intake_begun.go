@@ -1,0 +1,68 @@
+package sdk
+
+import (
+	"sync"
+
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// Begin announces a request that has started to arrive. A deployment or drain then waits, within
+// the host's drain_timeout, until end is called. Call end after the sender has its answer.
+//
+// ok is false if the location is paused or about to stop. Tell the sender to try again later,
+// without reading the content. end is never nil, and may be called more than once.
+func (i *Intake) Begin() (end func(), ok bool) {
+	run := i.run.Load()
+	if run == nil || !run.begun.add() {
+		return func() {}, false
+	}
+	return sync.OnceFunc(run.begun.remove), true
+}
+
+// begunRequests counts the requests of a location between Intake.Begin and their end.
+type begunRequests struct {
+	mu       sync.Mutex
+	count    int
+	finished func() // nil until finish is called
+}
+
+func (b *begunRequests) add() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.finished != nil {
+		return false
+	}
+	b.count++
+	return true
+}
+
+func (b *begunRequests) remove() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.count--
+	if b.count == 0 && b.finished != nil {
+		b.finished()
+	}
+}
+
+// finish refuses new requests, and calls finished after the last one. finished must not block.
+func (b *begunRequests) finish(finished func()) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.finished = finished
+	if b.count == 0 {
+		finished()
+	}
+}
+
+func (s *session) finishRequests(location string) {
+	reply := func() {
+		finished := &adapterpb.RequestsFinished{Location: location}
+		s.out.putUrgent(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_RequestsFinished{RequestsFinished: finished}})
+	}
+	if l, ok := s.location(location).(*pushed); ok {
+		l.begun.finish(reply)
+	} else {
+		reply()
+	}
+}
