@@ -30,7 +30,7 @@ func init() {
 		if err := validate(a); err != nil {
 			return nil, err
 		}
-		return newServer(a, hooks{now: bootclock.Now, exit: o.Exit, log: o.Log, started: o.Started}), nil
+		return newServer(a, hooks{now: bootclock.Now, exit: o.Exit, log: o.Log, started: o.Started, unfinished: o.Unfinished}), nil
 	}
 }
 

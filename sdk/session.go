@@ -28,6 +28,8 @@ type hooks struct {
 	log  *slog.Logger
 	// started, if set, gets the session's context before any endpoint is opened.
 	started func(session context.Context)
+	// unfinished, if set, is called when the adapter exceeds cleanupTimeout.
+	unfinished func(limit time.Duration)
 }
 
 // runStream is the stream of Run.
@@ -59,6 +61,8 @@ type session struct {
 	*scope
 	adapter Adapter
 	log     *slog.Logger
+	// unfinished is as in hooks.
+	unfinished func(limit time.Duration)
 
 	// config is set once, by the main loop, before any endpoint is opened.
 	config *adapterpb.Configure
@@ -80,7 +84,7 @@ func newSession(ctx context.Context, a Adapter, stream messageSender, h hooks) *
 	})
 	return &session{
 		scope:   newRootScope(context.WithValue(base, leaseKey{}, lease), cancel, lease, newOutbox(stream)),
-		adapter: a, log: h.log,
+		adapter: a, log: h.log, unfinished: h.unfinished,
 		scopes: map[endpointID]*scope{}, locations: map[string]location{}, ports: map[string]*port{},
 	}
 }
@@ -290,6 +294,9 @@ func (s *session) cleanup() {
 	case <-done:
 	case <-t.C:
 		s.log.Warn("timed out waiting for the adapter to finish", "limit", cleanupTimeout.String())
+		if s.unfinished != nil {
+			s.unfinished(cleanupTimeout)
+		}
 	}
 	s.lease.stop()
 	s.out.stop()

@@ -155,7 +155,12 @@ func (src *source) Settle(_ context.Context, it sdk.Item) error {
 	return err
 }
 
-func (src *source) Close() error { return nil }
+func (src *source) Close() error {
+	if src.broken == "never closes" {
+		select {}
+	}
+	return nil
+}
 
 // batchSource deletes at Flush.
 type batchSource struct {

@@ -59,6 +59,7 @@ func TestKitFindsBrokenAdapters(t *testing.T) {
 		{"source:blind settle", "settle_spares_an_item_that_changed"},
 		{"source:one record", "versions_share_a_record"},
 		{"source:version in record", "versions_share_a_record"},
+		{"source:never closes", "delivers_odd_names"},
 		{"source:leak", "leaves_no_goroutines"},
 		{"queue:backwards", "keeps_the_order_when_asked"},
 		{"queue:recalls another", "brings_suspended_items_back"},

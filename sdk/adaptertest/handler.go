@@ -150,6 +150,15 @@ func (h *Handler) exited(code int) {
 	defer h.exitGate.Unlock()
 }
 
+// unfinished fails the test, unless a real process would have exited by now.
+func (h *Handler) unfinished(limit time.Duration) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.exit == nil {
+		h.t.Errorf(stillRunning, limit)
+	}
+}
+
 // Kill stops the handler as abruptly as possible. It kills an external process. For an
 // in-process adapter, it breaks the stream, which cancels all operations in flight. It is safe
 // to call more than once.

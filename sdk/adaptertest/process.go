@@ -41,6 +41,8 @@ type subject struct {
 	node    string // the node's name; empty for the default
 }
 
+const stillRunning = "the adapter was still running %s after the stream closed; its methods must return when their context is canceled"
+
 // inProcess is an adapter running inside the test process.
 type inProcess struct {
 	t      testing.TB
@@ -102,7 +104,7 @@ func (s *inProcess) stop() {
 	select {
 	case <-done:
 	case <-t.C:
-		s.t.Errorf("the adapter was still running %s after the stream closed; its methods must return when their context is canceled", stopTimeout)
+		s.t.Errorf(stillRunning, stopTimeout)
 		s.server.Stop()
 		<-done
 	}
@@ -125,7 +127,7 @@ func connect(t testing.TB, a subject) *Handler {
 	}
 	if a.launch == nil {
 		started := func(session context.Context) { h.change(func() { h.session = session }) }
-		s := serve(t, a.adapter, inproc.Options{Exit: h.exited, Started: started, Log: testLogger(t)})
+		s := serve(t, a.adapter, inproc.Options{Exit: h.exited, Started: started, Unfinished: h.unfinished, Log: testLogger(t)})
 		h.client = s.client()
 		h.stop = sync.OnceFunc(func() {
 			h.hangUp()

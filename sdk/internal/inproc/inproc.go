@@ -5,6 +5,7 @@ package inproc
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -16,6 +17,8 @@ type Options struct {
 	Log  *slog.Logger
 	// Started, if set, gets the session's context, which carries its lease.
 	Started func(session context.Context)
+	// Unfinished, if set, is called when the SDK gives up waiting for the adapter after a session.
+	Unfinished func(limit time.Duration)
 }
 
 // NewServer is set by package sdk. adapter must be an sdk.Adapter. Each server represents one
