@@ -91,6 +91,7 @@ func wireItem(key string, it Item) *adapterpb.Item {
 		Key: key, Record: wireKey(it.Record), Context: wireContext(it.Context), Size: it.Size,
 		Kept: it.Kept, Unopened: it.Unopened, Recurring: it.Recurring, Mutable: it.Mutable,
 		ArrivedNs: arrived, StableId: it.StableID && arrived > 0, Restored: it.Restored,
+		RewoundMs: max(it.Rewound.UnixMilli(), 0),
 	}
 }
 

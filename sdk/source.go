@@ -82,6 +82,10 @@ type Item struct {
 	// Restored means that the item came back with a backup of the cluster, as those on the embedded
 	// queue servers do. It is in doubt, because it may have been delivered since.
 	Restored bool
+	// Rewound is when the consumer's position was last reset at the broker, by this node's clock. It is
+	// optional, and only for pushed items. A settled item that was picked up before then is delivered
+	// again, as a new message, instead of counting as a redelivery.
+	Rewound time.Time
 	// Digest is set by the SDK for Settle. It identifies the delivered version of a mutable item.
 	Digest Digest
 	// Dropped lists the parts and properties of the item that the message does not contain.

@@ -12,6 +12,15 @@ import (
 
 // atEachBrokerLocation runs a test at each kind of location. offer offers the message "x".
 func atEachBrokerLocation(t *testing.T, test func(w *world, e *Exchange, offer func(fresh bool))) {
+	withEachBroker(t, func(b anonymousBroker) {
+		test(b.w, b.e, func(fresh bool) {
+			b.offer("x", "order", fresh)
+			waitIdle()
+		})
+	})
+}
+
+func withEachBroker(t *testing.T, test func(anonymousBroker)) {
 	for _, kind := range []string{"clustered", "ordered", "shared"} {
 		t.Run(kind, func(t *testing.T) {
 			race.Synctest(t, func(t *testing.T) {
@@ -26,10 +35,7 @@ func atEachBrokerLocation(t *testing.T, test func(w *world, e *Exchange, offer f
 					defer e.Close()
 					b = brokerOf(s)
 				}
-				test(b.w, b.e, func(fresh bool) {
-					b.offer("x", "order", fresh)
-					waitIdle()
-				})
+				test(b)
 			})
 		})
 	}

@@ -3671,7 +3671,10 @@ type Item struct {
 	// change it. Neither may ever change, and no other item may have both.
 	StableId bool `protobuf:"varint,21,opt,name=stable_id,json=stableId,proto3" json:"stable_id,omitempty"`
 	// The item came back with a backup of the cluster, so it may have been delivered since.
-	Restored      bool `protobuf:"varint,22,opt,name=restored,proto3" json:"restored,omitempty"`
+	Restored bool `protobuf:"varint,22,opt,name=restored,proto3" json:"restored,omitempty"`
+	// For an offer: when the consumer's position was last reset at the broker, in Unix milliseconds, or 0.
+	// A settled item that was picked up before then is delivered again, as a new message.
+	RewoundMs     int64 `protobuf:"varint,23,opt,name=rewound_ms,json=rewoundMs,proto3" json:"rewound_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3788,6 +3791,13 @@ func (x *Item) GetRestored() bool {
 		return x.Restored
 	}
 	return false
+}
+
+func (x *Item) GetRewoundMs() int64 {
+	if x != nil {
+		return x.RewoundMs
+	}
+	return 0
 }
 
 // Request describes an item of a listener. The runtime answers it with a Settle that has an answer.
@@ -7673,7 +7683,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bRecalled\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x120\n" +
-	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xba\x03\n" +
+	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xd9\x03\n" +
 	"\x04Item\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12@\n" +
 	"\acontext\x18\x02 \x03(\v2&.fairlead.adapter.v1.Item.ContextEntryR\acontext\x12\x12\n" +
@@ -7687,7 +7697,9 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\n" +
 	"arrived_ns\x18\x14 \x01(\x03R\tarrivedNs\x12\x1b\n" +
 	"\tstable_id\x18\x15 \x01(\bR\bstableId\x12\x1a\n" +
-	"\brestored\x18\x16 \x01(\bR\brestored\x1a:\n" +
+	"\brestored\x18\x16 \x01(\bR\brestored\x12\x1d\n" +
+	"\n" +
+	"rewound_ms\x18\x17 \x01(\x03R\trewoundMs\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbd\x01\n" +

@@ -3641,6 +3641,13 @@ func (m *Item) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.RewoundMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RewoundMs))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb8
+	}
 	if m.Restored {
 		i--
 		if m.Restored {
@@ -8459,6 +8466,9 @@ func (m *Item) SizeVT() (n int) {
 	}
 	if m.Restored {
 		n += 3
+	}
+	if m.RewoundMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.RewoundMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -17995,6 +18005,25 @@ func (m *Item) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Restored = bool(v != 0)
+		case 23:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RewoundMs", wireType)
+			}
+			m.RewoundMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.RewoundMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -45,6 +45,7 @@ const (
 const (
 	Turn            = "turn"
 	AtBroker        = "at-broker"
+	NotRedelivered  = "not-redelivered"
 	Port            = "port" // the subject is the port; also the code of a location's error
 	Steps           = "steps"
 	EarlierVersion  = "earlier-version"

@@ -25,6 +25,9 @@ type batchLayout struct {
 	// because they may already have been offered that way.
 	Alone   int        `json:"alone,omitempty"`
 	Batches []batchRun `json:"batches,omitempty"`
+	// Rewound is when a location last found the offset missing or reset, in Unix milliseconds. It is
+	// stored so that the partition's next consumer continues a replay.
+	Rewound int64 `json:"rewound,omitempty"`
 }
 
 // batchRun holds consecutive batches that use the same separator.
@@ -82,7 +85,7 @@ func (o batchLayout) String() string {
 }
 
 // parseLayout parses the layout in a committed offset's metadata. Metadata in any other format
-// was written with batching off, or by another program.
+// was written by an earlier release with batching off, or by another program.
 func parseLayout(metadata string) (batchLayout, error) {
 	unknown := batchLayout{Alone: aloneLimit}
 	if !strings.HasPrefix(metadata, `{"fairlead":`) {

@@ -72,9 +72,7 @@ func (r *receiver) commitAsMember(ctx context.Context, c *kgo.Client, due map[in
 				if !r.stillOwned(one.Partition, at) {
 					continue
 				}
-				if at.metadata != "" {
-					one.Metadata = &at.metadata
-				}
+				one.Metadata = &at.metadata
 				t.Partitions = append(t.Partitions, one)
 			}
 			owned += len(t.Partitions)

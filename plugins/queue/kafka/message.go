@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -22,6 +23,7 @@ const (
 func (m *message) build(inBatches bool) *mq.Message {
 	out := m.content()
 	out.Raw, out.Held, out.Unfit = m, m.part.ctx, m.refused
+	out.Rewound = time.UnixMilli(m.part.rewound)
 	if inBatches || m.separator != "" {
 		out.Properties = map[string]string{
 			propPartition: strconv.Itoa(int(m.records[0].Partition)),

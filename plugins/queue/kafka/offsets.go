@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -18,6 +19,10 @@ type storedOffset struct {
 	offset   int64 // or noOffset
 	metadata string
 }
+
+// isReset reports whether the offset is missing, or was set by an admin tool. Those store no metadata,
+// whereas a broker that has lost its latest commits returns an earlier one of the location's own.
+func (o storedOffset) isReset() bool { return o.metadata == "" }
 
 // offsets returns the group's committed offsets for the topic, by partition.
 func (b *broker) offsets(ctx context.Context, c *kgo.Client) (map[int32]storedOffset, error) {
@@ -115,6 +120,9 @@ func (r *receiver) begin(ctx context.Context, c *kgo.Client, from map[int32]stor
 	defer r.mu.Unlock()
 	for n, at := range from {
 		r.parts[n] = r.newPartitionState(r.batch, at.offset, layouts[n], ends[n])
+		if at.isReset() {
+			r.parts[n].noteReset(time.Now())
+		}
 	}
 	signal(r.dueCh)
 	return nil

@@ -40,6 +40,8 @@ type partitionState struct {
 	// epoch is the leader epoch of the last record read, or -1. A lower epoch than the true one would
 	// make the next consumer assume that the log was truncated, and rewind.
 	epoch int32
+	// rewound is as in batchLayout. It does not change once the partition has messages.
+	rewound int64
 }
 
 // message is a message from the batcher whose offset is not committed yet.
@@ -59,7 +61,7 @@ type message struct {
 // newPartitionState returns the state of a partition, given its committed offset and layout. end
 // is the partition's end offset.
 func (r *receiver) newPartitionState(batch *Batch, offset int64, o batchLayout, end int64) *partitionState {
-	p := &partitionState{batcher: newBatcher(batch, o, end), read: offset, next: offset, committed: offset, epoch: -1}
+	p := &partitionState{batcher: newBatcher(batch, o, end), read: offset, next: offset, committed: offset, epoch: -1, rewound: o.Rewound}
 	p.ctx, p.lose = context.WithCancel(r.over)
 	switch {
 	case offset == noOffset:
@@ -73,6 +75,12 @@ func (r *receiver) newPartitionState(batch *Batch, offset int64, o batchLayout, 
 		}
 	}
 	return p
+}
+
+// noteReset records the time of a reset, and holds back messages until the broker has stored it.
+func (p *partitionState) noteReset(now time.Time) {
+	p.rewound = now.UnixMilli()
+	p.marked = false
 }
 
 // make registers a message.
@@ -113,7 +121,7 @@ func (p *partitionState) isDue() bool {
 	return p.next > p.committed || len(p.unstored) > 0 || p.changed
 }
 
-// layout returns the metadata to commit with the next offset, or "" if none is needed.
+// layout returns the metadata to commit with the next offset.
 func (p *partitionState) layout() string {
 	var batches []batch
 	for _, m := range p.open {
@@ -122,13 +130,15 @@ func (p *partitionState) layout() string {
 		}
 	}
 	batches = append(batches, p.stored...)
-	if p.cfg != nil {
-		return newLayout(p.until, p.alone, batches).String()
+	o := newLayout(p.until, p.alone, batches)
+	o.Rewound = p.rewound
+	if p.cfg == nil {
+		o.Alone = aloneLimit
+		if len(batches) == 0 {
+			o.Until = 0 // Alone then counts from the committed offset
+		}
 	}
-	if len(batches) == 0 {
-		return ""
-	}
-	return newLayout(p.until, aloneLimit, batches).String()
+	return o.String()
 }
 
 // offsetCommit is a pending commit for one partition.

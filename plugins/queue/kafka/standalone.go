@@ -86,9 +86,7 @@ func (b *broker) commitStandalone(ctx context.Context, c *kgo.Client, t kmsg.Met
 	for n, at := range due {
 		one := kmsg.NewOffsetCommitRequestTopicPartition()
 		one.Partition, one.Offset, one.LeaderEpoch = n, at.offset, at.epoch
-		if at.metadata != "" {
-			one.Metadata = &at.metadata
-		}
+		one.Metadata = &at.metadata
 		topic.Partitions = append(topic.Partitions, one)
 	}
 	r.Topics = append(r.Topics, topic)

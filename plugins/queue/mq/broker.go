@@ -133,8 +133,8 @@ type Message struct {
 	Context       map[string]string
 	// Record names the record that the message is a version of. The default is GroupID.
 	Record string
-	// Arrived, StableID and Restored are as in [sdk.Item].
-	Arrived            time.Time
+	// Arrived, Rewound, StableID and Restored are as in [sdk.Item].
+	Arrived, Rewound   time.Time
 	StableID, Restored bool
 	// Properties are context properties that the driver sets.
 	Properties map[string]string

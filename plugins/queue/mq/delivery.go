@@ -62,6 +62,7 @@ func itemOf(key string, m *Message) sdk.Item {
 	item.Record = recordOf(m, item.Context)
 	item.Dropped = m.dropped
 	item.Arrived = m.Arrived
+	item.Rewound = m.Rewound
 	item.StableID = m.StableID
 	item.Restored = m.Restored
 	if m.Unfit != nil {

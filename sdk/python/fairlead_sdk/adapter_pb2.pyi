@@ -447,7 +447,7 @@ class Growth(_message.Message):
     def __init__(self, call: _Optional[int] = ..., available: _Optional[int] = ..., sha256: _Optional[bytes] = ..., broken: _Optional[str] = ...) -> None: ...
 
 class Item(_message.Message):
-    __slots__ = ["arrived_ns", "context", "kept", "key", "mutable", "record", "recurring", "request", "restored", "size", "stable_id", "unopened"]
+    __slots__ = ["arrived_ns", "context", "kept", "key", "mutable", "record", "recurring", "request", "restored", "rewound_ms", "size", "stable_id", "unopened"]
     class ContextEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -464,6 +464,7 @@ class Item(_message.Message):
     RECURRING_FIELD_NUMBER: _ClassVar[int]
     REQUEST_FIELD_NUMBER: _ClassVar[int]
     RESTORED_FIELD_NUMBER: _ClassVar[int]
+    REWOUND_MS_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
     STABLE_ID_FIELD_NUMBER: _ClassVar[int]
     UNOPENED_FIELD_NUMBER: _ClassVar[int]
@@ -476,10 +477,11 @@ class Item(_message.Message):
     recurring: bool
     request: Request
     restored: bool
+    rewound_ms: int
     size: int
     stable_id: bool
     unopened: bool
-    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ..., request: _Optional[_Union[Request, _Mapping]] = ..., mutable: bool = ..., record: _Optional[str] = ..., arrived_ns: _Optional[int] = ..., stable_id: bool = ..., restored: bool = ...) -> None: ...
+    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ..., request: _Optional[_Union[Request, _Mapping]] = ..., mutable: bool = ..., record: _Optional[str] = ..., arrived_ns: _Optional[int] = ..., stable_id: bool = ..., restored: bool = ..., rewound_ms: _Optional[int] = ...) -> None: ...
 
 class Lease(_message.Message):
     __slots__ = ["deadline_ns"]

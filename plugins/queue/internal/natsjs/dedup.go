@@ -34,6 +34,8 @@ type deduper struct {
 type ackRecord struct {
 	text string
 	at   time.Time
+	// consumer is the creation time of the consumer that confirmed it.
+	consumer time.Time
 }
 
 func newDeduper() *deduper {
@@ -61,7 +63,7 @@ func (o *deduper) arrived(d *delivery) (is arrival, answer string) {
 		first.lastBeat.Store(d.lastBeat.Load()) // the redelivery restarted ack_wait
 		return arrivalHeld, ""
 	}
-	if a, ok := o.acked[key]; ok && time.Since(a.at) < ackedFor {
+	if a, ok := o.acked[key]; ok && a.consumer.Equal(d.ses.created) && time.Since(a.at) < ackedFor {
 		return arrivalAcked, a.text
 	}
 	o.held[key] = d
@@ -84,7 +86,7 @@ func (o *deduper) settled(d *delivery, answer string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	_, known := o.acked[key]
-	o.acked[key] = ackRecord{answer, time.Now()}
+	o.acked[key] = ackRecord{answer, time.Now(), d.ses.created}
 	switch {
 	case known:
 	case len(o.order) < ackedLimit:

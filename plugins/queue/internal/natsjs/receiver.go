@@ -123,6 +123,7 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 			m := d.message()
 			m.Raw = d
 			m.Arrived = d.stored
+			m.Rewound = r.ses.rewound
 			m.StableID = r.ses.cfg.StableIDs
 			m.Restored = d.seq <= r.ses.lastRestored
 			return m, nil

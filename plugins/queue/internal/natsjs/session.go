@@ -23,6 +23,9 @@ type session struct {
 	c   *conn
 	// created is the consumer's creation time, which detects a recreated consumer.
 	created time.Time
+	// rewound is that time by this node's clock. It is zero for an embedded queue, whose consumers
+	// Fairlead recreates itself.
+	rewound time.Time
 	// lastRestored is the sequence number of the last message that came from a backup, or 0.
 	lastRestored uint64
 	// ackWait is the consumer's actual setting, which may differ from the property.
@@ -69,6 +72,7 @@ func (b *Broker) open(ctx context.Context, c *conn, prefetch int) (*session, err
 	if err := b.checkSuspension(ctx, stream.CachedInfo()); err != nil {
 		return nil, err
 	}
+	asked := time.Now()
 	consumer, err := b.openConsumer(ctx, c, stream)
 	if err != nil {
 		return nil, fmt.Errorf("consumer %q of stream %q: %w", b.cfg.Consumer, b.cfg.Stream, err)
@@ -83,6 +87,10 @@ func (b *Broker) open(ctx context.Context, c *conn, prefetch int) (*session, err
 	ses.verified, ses.reconnects = time.Now(), before
 	ses.over, ses.expire = context.WithCancel(context.Background())
 	ses.prefetch = prefetch
+	if !b.cfg.Embedded && !info.TimeStamp.IsZero() {
+		age := info.TimeStamp.Sub(info.Created)
+		ses.rewound = asked.Add(-age)
+	}
 	ses.lastRestored = queuestore.LastRestored(stream.CachedInfo().Config)
 	ses.reclaimer.begin(info, b.cfg.Embedded || b.isSoleReader(info.Config)) // the node may list its readers late
 	ses.maxMsgSize = stream.CachedInfo().Config.MaxMsgSize

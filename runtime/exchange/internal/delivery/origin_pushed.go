@@ -27,6 +27,11 @@ func (o *pushedItem) Begin(ctx context.Context, a items.Action) (items.Action, e
 	switch a {
 	case items.RefuseItem:
 		return items.NoAction, o.refuse(ctx)
+	case items.DeliverAgain:
+		if err := o.fate.startOver(ctx); err != nil {
+			return items.NoAction, fmt.Errorf("forget the message that is being replayed: %w", err)
+		}
+		return items.DeliverNew, nil
 	case items.ConfirmItem:
 		if err := o.reportRepeat(ctx); err != nil {
 			return items.NoAction, err
@@ -61,6 +66,16 @@ func (o *pushedItem) reportRepeat(ctx context.Context) error {
 	return nil
 }
 
+// reportNotReplayed gives a notice to a message that was delivered, but not settled, when its consumer
+// was rewound. The broker may have offered it anyway, so the operator need not want a second copy.
+func (o *pushedItem) reportNotReplayed(ctx context.Context) error {
+	if o.job.Fate.GetState() != pb.Fate_DELIVERED || !items.PredatesRewind(o.job.Fate, o.job.Item) {
+		return nil
+	}
+	return o.noticeRepeat(ctx, "this message was not replayed, because it was still in flight when the consumer's position was reset; "+
+		"it was delivered once, so resend it if you need another copy")
+}
+
 // noticeRepeat gives only the first repeat a notice, so that a looping sender cannot push other
 // notices and events out of the ledger.
 func (o *pushedItem) noticeRepeat(ctx context.Context, text string) error {
@@ -78,6 +93,9 @@ func (o *pushedItem) Settle(ctx context.Context) error {
 		if err := o.reportRepeat(ctx); err != nil {
 			return err
 		}
+	}
+	if err := o.reportNotReplayed(ctx); err != nil {
+		return err
 	}
 	if err := o.verdict(ctx, adapterpb.Verdict_VERDICT_DELIVERED, ""); err != nil {
 		return err

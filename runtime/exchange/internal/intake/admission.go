@@ -138,6 +138,8 @@ func (m *Machine) NextAction(c items.Candidate, fate *pb.Fate) items.Action {
 		return items.NoAction
 	case m.isResubmitted(c, fate) && m.Fates.isDiscarded(c.Key()):
 		return items.ReplaceItem
+	case isReplayed(fate, c.Replays):
+		return items.DeliverAgain
 	case c.Kind != items.Listed:
 	case forgetting, m.Fates.skippedAs(c.Key()) != "": // it may have been queued during the hold
 		return items.NoAction

@@ -95,6 +95,7 @@ func (m *Machine) Tick(othersStalled bool) {
 	}
 	m.overtaken.markDue()
 	m.observeRedeliveries(othersStalled)
+	m.findUnreturned(now)
 	m.redeliveries.pruneReplaced()
 	m.Requests.refuseQueued("earlier messages are still being delivered", func(c items.Candidate) bool {
 		return c.Deadline.Before(now.Add(TickInterval)) && now.Sub(c.Offered) > time.Second

@@ -222,6 +222,20 @@ func (q *lanes) isEmpty() bool {
 	return len(q.unordered) == 0
 }
 
+// keys returns the keys of the queued candidates.
+func (q *lanes) keys() map[string]bool {
+	keys := map[string]bool{}
+	for _, c := range q.unordered {
+		keys[c.Key()] = true
+	}
+	for _, l := range q.byKey {
+		for _, c := range l.candidates {
+			keys[c.Key()] = true
+		}
+	}
+	return keys
+}
+
 // remove removes the candidates that match.
 func (q *lanes) remove(match func(items.Candidate) bool) {
 	q.unordered = slices.DeleteFunc(q.unordered, match)

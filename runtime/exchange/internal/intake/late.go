@@ -21,7 +21,7 @@ const (
 func (l *backlog) isLate(i *backlogItem) bool {
 	waited := l.now().Sub(i.since)
 	switch i.why.Code {
-	case reasons.NoSpace:
+	case reasons.NoSpace, reasons.NotRedelivered:
 		return true
 	case reasons.BehindStray:
 		return waited >= strayGrace

@@ -23,6 +23,7 @@ func (m *Machine) offered(o *adapterpb.Offer) {
 		m.effects.emit(Send{items.Verdict(m.cfg.Name, key, adapterpb.Verdict_VERDICT_FORMER_KEY, "", nil)})
 	default:
 		c := items.Candidate{Item: item, Content: o.GetContent(), Kind: items.Pushed, Fresh: o.GetFresh()}
+		c.Replays = m.Fates.replayedBy(item)
 		m.Gap.noteOffer(item)
 		c.Recalled = !c.Fresh && m.Fates.byKey[key].isRecalled()
 		if fingerprint, _ := oncekey.Parse(key); fingerprint != "" && !o.GetFresh() {

@@ -47,6 +47,7 @@ type version struct {
 	key     string
 	record  items.RecordID
 	id      string // the message ID, if it has one
+	replays string // see items.Candidate
 	hadTurn bool
 	serial  uint64
 	// free has the ports that every earlier version has passed, and granted those with which it last started
@@ -158,7 +159,7 @@ func (r *records) track(key string, was, f *pb.Fate) {
 		r.updateAround(v)
 	}
 	unchanged := was.GetState() == f.GetState() && was.GetMessageId() == f.GetMessageId()
-	if r.cfg.IgnoresRecords || unchanged {
+	if r.cfg.IgnoresRecords || unchanged || r.isBeingReplayed(key, was, f) {
 		return
 	}
 	r.overtaken.forget(key)
@@ -222,6 +223,7 @@ func (m *Machine) awaitsTurn(c *items.Candidate) bool {
 	}
 	v := r.join(key, c.Record, "")
 	v.awaySince = time.Time{}
+	v.replays = c.Replays
 	mayHoldLane := m.cfg.Ordered && fate != nil
 	if mayHoldLane || !r.isBehind(key) {
 		v.hadTurn = true

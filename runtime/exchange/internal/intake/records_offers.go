@@ -76,7 +76,7 @@ func (m *Machine) tickOffers(now time.Time) {
 // stale, because another node's delivery would show.
 func (r *records) checkReplica(v *version, now time.Time) {
 	fate := r.fates.ofAnyNode(v.key)
-	if fate != nil && fate.GetState() != pb.Fate_INTENDED {
+	if fate != nil && fate.GetState() != pb.Fate_INTENDED && !isReplayed(fate, v.replays) {
 		r.leave(v.key)
 	} else if v.waiting != nil && now.Sub(v.waiting.Seen) < StaleAfter {
 		v.waiting.Seen = now

@@ -147,7 +147,7 @@ func (r *redeliveries) isExpectedFromOtherNode(key string) bool {
 func (m *Machine) deferRedelivery(job items.Job, originals []string) bool {
 	c := job.Candidate
 	key := c.Key()
-	mayBeNew := oncekey.Is(key) || job.Action == items.ReplaceItem
+	mayBeNew := oncekey.Is(key) || job.Action == items.ReplaceItem || c.Replays != ""
 	switch {
 	case c.Reclaimed:
 	case m.Expiries.forgetting[key] && mayBeNew: // that commit could erase a new intent

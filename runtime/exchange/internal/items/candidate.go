@@ -43,6 +43,8 @@ type Candidate struct {
 	Recalled bool
 	// Fresh means that the broker has never delivered this message before.
 	Fresh bool
+	// Replays is the ID of the settled message that an operator has asked for again; see intake/replays.go.
+	Replays string
 	// Restored means that the item was in the content store before the cluster was restored.
 	Restored bool
 	// ResumeTried means that the offer has had its one attempt to resume a suspended message.
