@@ -44,7 +44,7 @@ TESTRUN := GO=$(GO) $(GO) run ./internal/testkit/testrun $(TESTFLAGS)
 .DEFAULT_GOAL := all
 .PHONY: all packages demo compile-demo bench bench-report vuln generate fuzz chaos soak clean servers gate-servers bin/fairlead
 .PHONY: image check-tag publish test-server test-kubernetes test-ansible
-.PHONY: check test test-short test-gate test-all test-long test-protocol1 test-race lint lint-go lint-python lint-workflows
+.PHONY: check test test-short test-gate test-all test-long test-protocol1 test-race lint lint-go lint-java lint-python lint-workflows
 
 # all: bin/fairlead, and in bin/adapters one fairlead-adapter-NAME per folder in plugins/, the queue
 # server and the demo
@@ -149,7 +149,7 @@ check: lint all $(GOTESTSUM)
 	@$(TESTRUN) -base $(BASE) -count $(COUNT) affected
 
 # servers: unpack the real servers that tests use, from Debian's packages, where that is possible
-GATE_SERVERS := vsftpd sshd samba seaweedfs azurite rclone dovecot exim rabbitmq postgres mariadb nginx nginx-stream xml mono hl7
+GATE_SERVERS := vsftpd sshd samba seaweedfs azurite rclone dovecot exim rabbitmq postgres mariadb nginx nginx-stream xml mono hl7 kafka artemis classic jms
 servers: gate-servers
 	$(call servers,proftpd pureftpd pyftpd courier zeep nats kcat lftp archivers msi gnupg rabbitmq4 proton kdc pgtools pgbouncer postgres18 mysql minio languages prometheus haproxy helm keepalived msmq-relay openpyxl wine)
 	$(call servers,openapi-generator openapi-python)
@@ -175,8 +175,8 @@ bench: all
 bench-report: $(if $(FAIRLEAD_BIN),,all) servers
 	@GO=$(GO) $(GO) run ./internal/testkit/benchreport -rows '$(ROWS)'
 
-# lint: Go, Python and the GitHub workflows
-lint: lint-python lint-workflows lint-go
+# lint: Go, Python, Java and the GitHub workflows
+lint: lint-python lint-java lint-workflows lint-go
 
 # The first run compiles golangci-lint, which takes minutes.
 lint-go: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT)
@@ -185,6 +185,9 @@ lint-go: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT)
 lint-python:
 	$(call linter,ruff,ruff,ruff check .)
 	$(call linter,mypy,mypy and types-protobuf,cd sdk/python && mypy --strict)
+
+lint-java:
+	CI=$(CI) integration/servers/lint-java
 
 lint-workflows:
 	$(call linter,actionlint,actionlint,actionlint .github/workflows/*.yml)

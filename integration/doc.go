@@ -14,6 +14,7 @@
 //	applications  named applications
 //	attention     alerts and the fixes that they suggest
 //	batches       send ports that gather messages into batches
+//	brokers       Kafka and Artemis with Java applications, under faults
 //	clients       API clients from OpenAPI Generator
 //	combinations  generated combinations of features and faults
 //	compat        the released Go API, commands, keys, routes and metrics

@@ -92,28 +92,6 @@ jobs:
           echo '{driver: sqlserver, address: "127.0.0.1:1433", database: master, user: sa, password: Test-only-1433, insecure_skip_verify: true}' >server.yaml
           make test-server ADAPTER=sql ENDPOINT=server.yaml
 
-  # The job ci runs the same tests against a simulated broker.
-  kafka:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    services:
-      kafka:
-        image: apache/kafka:4.0.0
-        ports: ["127.0.0.1:9092:9092"]
-        options: >-
-          --health-cmd "/opt/kafka/bin/kafka-topics.sh --bootstrap-server localhost:9092 --list"
-          --health-interval 5s --health-retries 36
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: go.mod
-      - run: |
-          echo 'broker: kafka://localhost:9092' >server.yaml
-          make test-server ADAPTER=queue ENDPOINT=server.yaml
-
   # The full suite runs the chart's pods in namespaces, without an API server.
   automation:
     runs-on: ubuntu-latest

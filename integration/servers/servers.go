@@ -56,6 +56,12 @@ type Server struct {
 // installed.
 func Start(t testing.TB, name string, settings ...string) *Server {
 	t.Helper()
+	return StartAt(t, name, reservePorts(t, name), settings...)
+}
+
+// reservePorts returns the first port for a server. It skips the test under -short.
+func reservePorts(t testing.TB, name string) int {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("needs a real " + name)
 	}
@@ -64,7 +70,7 @@ func Start(t testing.TB, name string, settings ...string) *Server {
 		t.Fatal(err)
 	}
 	t.Cleanup(release)
-	return StartAt(t, name, port, settings...)
+	return port
 }
 
 // StartAt is like Start but uses the given port.

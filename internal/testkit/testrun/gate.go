@@ -33,6 +33,8 @@ var gateTests = []test{
 	{"plugins/queue", "TestRabbitMQ/amqp_sends"},
 	{"plugins/queue", "TestRabbitMQ/amqp1_receives"},
 	{"plugins/queue", "TestRabbitMQ/amqp1_sends"},
+	{"integration/brokers", "TestKafkaRoundTrip"},
+	{"integration/brokers", "TestArtemisRoundTrip"},
 	{"plugins/sql/internal/receive", "TestConformance/postgres"},
 	{"plugins/sql/internal/receive", "TestConformance/mariadb"},
 	{"plugins/sql/internal/send", "TestSinkConformance/postgres"},

@@ -5,6 +5,7 @@ package userserver
 import (
 	"crypto/rand"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -18,6 +19,20 @@ const Prefix = "fairlead-test"
 
 // IsSet reports whether the user has named a server.
 func IsSet() bool { return os.Getenv(variable) != "" }
+
+// Set names a server that the test has started, as `make test-server` would.
+func Set(t testing.TB, properties map[string]any) {
+	t.Helper()
+	text, err := yaml.Marshal(properties)
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "server.yaml")
+	if err := os.WriteFile(path, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(variable, path)
+}
 
 // Properties returns the endpoint properties that connect to the server. It skips the test if there is none.
 func Properties(t testing.TB) (properties map[string]any) {

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/userserver"
 	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
@@ -31,11 +32,11 @@ type kafkaTopic struct {
 
 func newKafkaTopic(t *testing.T) kafkaTopic {
 	t.Helper()
-	t.Parallel()
 	k := kafkaTopic{name: userserver.NewName()}
 	if userserver.IsSet() {
 		k.UserBroker = queuetest.NewUserBroker(t, "kafka", "kafkas")
 	} else {
+		t.Parallel()
 		k.Address = queuetest.NewKafka(t, 1).ListenAddrs()[0]
 		k.Properties = map[string]any{"broker": "kafka://" + k.Address}
 	}
@@ -160,4 +161,15 @@ func TestUserServerWithKafkaResumesAfterTheSettledAndSkipsTheAborted(t *testing.
 func TestUserServerWithKafka(t *testing.T) {
 	k := newKafkaTopic(t)
 	queuetest.RoundTrip(t, k.properties(), k.location())
+}
+
+func TestRealKafka(t *testing.T) {
+	userserver.Set(t, servers.StartKafka(t, 1).Properties())
+	t.Run("round trip", TestUserServerWithKafka)
+	t.Run("order and size", TestUserServerWithKafkaGetsMessagesInOrderAndRejectsLargeOnes)
+	t.Run("transactions", TestUserServerWithKafkaResumesAfterTheSettledAndSkipsTheAborted)
+	t.Run("resume", func(t *testing.T) {
+		k := newKafkaTopic(t)
+		queuetest.CheckResume(t, k.properties(), k.location())
+	})
 }

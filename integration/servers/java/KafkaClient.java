@@ -1,0 +1,155 @@
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.UnknownMemberIdException;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+/** A Kafka application that kafka.go controls. Arguments: the port for commands, and the brokers. */
+final class KafkaClient {
+  record Entry(String key, String value, Map<String, String> headers) {}
+
+  record Call(
+      String topic, String group, int count, Map<String, String> settings, List<Entry> records) {}
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  private final StringSerializer encoder = new StringSerializer();
+  private final StringDeserializer decoder = new StringDeserializer();
+  private final Map<String, Object> config;
+  private final Admin admin;
+  private final KafkaProducer<String, String> producer;
+
+  private KafkaClient(String brokers) {
+    config = Map.of(
+        "bootstrap.servers", brokers,
+        "default.api.timeout.ms", (int) TIMEOUT.toMillis(),
+        "isolation.level", "read_committed");
+    admin = Admin.create(config);
+    producer = new KafkaProducer<>(config, encoder, encoder);
+  }
+
+  public static void main(String[] args) throws Exception {
+    var client = new KafkaClient(args[1]);
+    var commands = new Commands();
+    commands.action("create", Call.class, client::create);
+    commands.action("send", Call.class, client::send);
+    commands.query("read", Call.class, client::read);
+    commands.query("in-sync", Call.class, client::isInSync);
+    commands.query("leader", Call.class, client::leader);
+    commands.query("committed", Call.class, client::committed);
+    commands.query("rewind", Call.class, client::rewind);
+    commands.serve(Integer.parseInt(args[0]));
+  }
+
+  private void create(Call call) throws Exception {
+    var topic = new NewTopic(call.topic, Optional.of(call.count), Optional.empty());
+    admin.createTopics(List.of(topic.configs(call.settings))).all().get();
+    producer.partitionsFor(call.topic); // waits until a broker knows the topic
+  }
+
+  private void send(Call call) throws Exception {
+    var results = new ArrayList<Future<?>>();
+    for (Entry entry : call.records) {
+      var record = new ProducerRecord<>(call.topic, entry.key, entry.value);
+      if (entry.headers != null) {
+        entry.headers.forEach((k, v) -> record.headers().add(k, encoder.serialize(call.topic, v)));
+      }
+      results.add(producer.send(record));
+    }
+    for (var result : results) {
+      result.get();
+    }
+  }
+
+  private List<Entry> read(Call call) throws TimeoutException {
+    var entries = new ArrayList<Entry>();
+    var deadline = Instant.now().plus(TIMEOUT);
+    try (var consumer = new KafkaConsumer<>(config, decoder, decoder)) {
+      var partitions = partitions(call.topic);
+      consumer.assign(partitions);
+      consumer.seekToBeginning(partitions);
+      var ends = consumer.endOffsets(partitions);
+      while (partitions.stream().anyMatch(p -> consumer.position(p) < ends.get(p))) {
+        if (Instant.now().isAfter(deadline)) {
+          throw new TimeoutException("did not reach the offsets " + ends);
+        }
+        consumer.poll(Duration.ofMillis(100)).forEach(record -> entries.add(describe(record)));
+      }
+    }
+    return entries;
+  }
+
+  private Entry describe(ConsumerRecord<String, String> record) {
+    var headers = new TreeMap<String, String>();
+    for (var header : record.headers()) {
+      headers.put(header.key(), decoder.deserialize(record.topic(), header.value()));
+    }
+    return new Entry(record.key(), record.value(), headers);
+  }
+
+  /** Reports whether count brokers are running, and every replica has caught up. */
+  private boolean isInSync(Call call) throws Exception {
+    try {
+      var names = admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get();
+      boolean caughtUp = admin.describeTopics(names).allTopicNames().get().values().stream()
+          .flatMap(topic -> topic.partitions().stream())
+          .allMatch(partition -> partition.isr().size() == partition.replicas().size());
+      return caughtUp && admin.describeCluster().nodes().get().size() == call.count;
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof RetriableException) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private int leader(Call call) throws Exception {
+    var topics = admin.describeTopics(List.of(call.topic)).allTopicNames().get();
+    return topics.get(call.topic).partitions().get(0).leader().id();
+  }
+
+  private long committed(Call call) throws Exception {
+    var offsets = admin.listConsumerGroupOffsets(call.group).partitionsToOffsetAndMetadata().get();
+    return offsets.values().stream().mapToLong(OffsetAndMetadata::offset).sum();
+  }
+
+  /** Returns false while the group has members. */
+  private boolean rewind(Call call) throws Exception {
+    var offsets = new HashMap<TopicPartition, OffsetAndMetadata>();
+    partitions(call.topic).forEach(p -> offsets.put(p, new OffsetAndMetadata(0)));
+    try {
+      admin.alterConsumerGroupOffsets(call.group, offsets).all().get();
+      return true;
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof UnknownMemberIdException) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private List<TopicPartition> partitions(String topic) {
+    return producer.partitionsFor(topic).stream()
+        .map(info -> new TopicPartition(topic, info.partition()))
+        .toList();
+  }
+}
