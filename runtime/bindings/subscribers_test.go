@@ -41,7 +41,7 @@ func TestInvalidEndpointInBindingsBlocksOnlyItsFlow(t *testing.T) {
 		t.Fatal(err)
 	}
 	anything := []byte(`{"type": "object"}`)
-	send := []byte(`{"type": "object", "properties": {"name": {"type": "string", "pattern": "xml$"}}}`)
+	send := []byte(`{"type": "object", "properties": {"name": {"type": "string", "pattern": "xml$", "examples": ["{{fairlead.id}}.xml"]}}}`)
 	r, err := x.ValidatedDeployment(Options{}, Checks{Adapters: map[string]config.AdapterFacts{"file": {ReceiveSchema: anything, SendSchema: send}}})
 	if err != nil || r.Parsed == nil {
 		t.Fatalf("%v: %+v", err, r)

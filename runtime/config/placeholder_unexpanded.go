@@ -20,7 +20,8 @@ func (e *endpointCheck) unexpandedPlaceholders(root map[string]any, values map[s
 		if found == "" || s["writeOnly"] == true || e.isSuspect(at) {
 			return
 		}
-		if showsPlaceholder(s) || showsPlaceholder(subschema(root, at[len(p)])) {
+		property := subschema(root, at[len(p)]) // empty if the adapter does not describe it
+		if len(property) == 0 || showsPlaceholder(property) || showsPlaceholder(s) {
 			return
 		}
 		report := e.warnf
