@@ -10,6 +10,7 @@ import (
 
 	"github.com/emersion/go-smtp"
 
+	"github.com/fairlead-io/fairlead/internal/lib/maillogin"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/mailtest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -62,33 +63,6 @@ func TestForeignRecipientOfOneMessageDoesNotPauseThePort(t *testing.T) {
 	}
 }
 
-func TestRequestTLS(t *testing.T) {
-	for want, replies := range map[string][]string{
-		"":                      {"250-relay\r\n250 STARTTLS", "220 ready"},
-		"does not offer":        {"250 relay"},
-		"454":                   {"250-relay\r\n250 STARTTLS", "454 not now"},
-		"unexpected plain text": {"250-relay\r\n250 STARTTLS", "220 ready\r\n250 injected"},
-	} {
-		client, server := net.Pipe()
-		commands := make(chan string, len(replies))
-		go func() {
-			defer server.Close()
-			fmt.Fprint(server, "220 relay\r\n")
-			lines := bufio.NewScanner(server)
-			for _, reply := range replies {
-				lines.Scan()
-				commands <- lines.Text()
-				fmt.Fprint(server, reply+"\r\n")
-			}
-		}()
-		err := requestTLS(client, "node1.example.org")
-		client.Close()
-		if first := <-commands; first != "EHLO node1.example.org" || (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("sent %q and got %v, want an error with %q", first, err, want)
-		}
-	}
-}
-
 func TestLegacyAuthAnnouncementIsUnderstood(t *testing.T) {
 	client, server := net.Pipe()
 	defer client.Close()
@@ -99,7 +73,7 @@ func TestLegacyAuthAnnouncementIsUnderstood(t *testing.T) {
 		fmt.Fprint(server, "250-relay\r\n250 AUTH=LOGIN PLAIN\r\n")
 	}()
 	se := &session{client: smtp.NewClient(client)}
-	if got := se.mechanisms(); !containsWord(got, "LOGIN") || !containsWord(got, "PLAIN") {
+	if got := maillogin.OfferedBy(se.client); !got.Has("LOGIN") || !got.Has("PLAIN") {
 		t.Errorf("mechanisms are %q", got)
 	}
 }

@@ -1,18 +1,18 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
-	"os"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/emersion/go-smtp"
 
+	"github.com/fairlead-io/fairlead/internal/lib/maillogin"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -80,43 +80,29 @@ func (se *session) encrypt(ctx context.Context, p sendProperties, cfg *tls.Confi
 		se.client = smtp.NewClient(se.conn)
 		return nil
 	}
-	t := tls.Client(se.conn, cfg)
-	conn := net.Conn(t)
-	if p.TLS == mail.TLSStart { // never fall back to plain text
-		if err := requestTLS(se.conn, se.helloName(p)); err != nil {
-			return fmt.Errorf("STARTTLS: %w", err)
-		}
-		conn = afterGreeting(t)
+	conn, err := maillogin.SecureSMTP(ctx, se.conn, cfg, p.TLS != mail.TLSStart, se.helloName(p))
+	if errors.Is(err, maillogin.ErrNoStartTLS) {
+		return fmt.Errorf("%w; check address and tls; if the server has no TLS, tls: none allows an unencrypted login", err)
 	}
-	se.client = smtp.NewClient(conn)
-	return t.HandshakeContext(ctx)
+	if err == nil {
+		se.client = smtp.NewClient(conn)
+	}
+	return err
 }
 
 func (se *session) greet(_ context.Context, p sendProperties, _ *tls.Config) error {
 	return se.client.Hello(se.helloName(p))
 }
 
-// helloName returns the name for EHLO. A machine without a name uses its address (RFC 5321, 4.1.4).
 func (se *session) helloName(p sendProperties) string {
-	if p.HelloName != "" {
-		return p.HelloName
-	}
-	if name, _ := os.Hostname(); name != "" && name != "localhost" && name != "localhost.localdomain" {
-		return name
-	}
-	host, _, _ := net.SplitHostPort(se.conn.LocalAddr().String())
-	if strings.Contains(host, ":") {
-		host = "IPv6:" + host
-	}
-	return "[" + host + "]"
+	return cmp.Or(p.HelloName, maillogin.HelloName(se.conn))
 }
 
 func (se *session) login(ctx context.Context, p sendProperties, _ *tls.Config) error {
 	if p.User == "" {
 		return nil
 	}
-	offered := se.mechanisms()
-	mechanism := se.server.Mechanism(p.Auth, func(name string) bool { return containsWord(offered, name) })
+	mechanism := se.server.Mechanism(p.Auth, maillogin.OfferedBy(se.client).Has)
 	if mechanism == "" {
 		return errors.New("the server offers no supported authentication method; set tls, or remove user")
 	}
@@ -136,27 +122,6 @@ func (se *session) login(ctx context.Context, p sendProperties, _ *tls.Config) e
 		return mail.LoginError(err, "user, password and auth")
 	}
 	return nil
-}
-
-// mechanisms returns the SASL mechanisms that the server offers. Old servers announce them only as
-// "AUTH=LOGIN PLAIN".
-func (se *session) mechanisms() string {
-	_, offered := se.client.Extension("AUTH")
-	for _, first := range []string{"PLAIN", "LOGIN"} {
-		if ok, others := se.client.Extension("AUTH=" + first); ok {
-			offered += " " + first + " " + others
-		}
-	}
-	return offered
-}
-
-func containsWord(text, word string) bool {
-	for _, w := range strings.Fields(text) {
-		if strings.EqualFold(w, word) {
-			return true
-		}
-	}
-	return false
 }
 
 // limit returns the server's maximum email size, or 0 if not announced.
@@ -223,7 +188,7 @@ func (se *session) refused(p sendProperties, step string, varies bool, err error
 	}
 	anonymous := p.User == ""
 	login := needsLogin(reply) && (!varies || anonymous)
-	relay := deniesRelay(reply) && (!varies || anonymous && se.mechanisms() != "")
+	relay := deniesRelay(reply) && (!varies || anonymous && maillogin.OfferedBy(se.client) != "")
 	if !login && !relay {
 		return se.failed(step, err)
 	}

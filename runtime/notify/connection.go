@@ -3,11 +3,8 @@ package notify
 import (
 	"context"
 	"crypto/tls"
-	"errors"
-	"net/smtp"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
 
@@ -45,35 +42,4 @@ func (c *Connection) open(ctx context.Context, host string) (r route, err error)
 		r.token, err = tokens.AccessToken(ctx)
 	}
 	return r, err
-}
-
-// xoauth2 logs in to a mail server with an access token.
-type xoauth2 struct{ user, token string }
-
-// Start implements [smtp.Auth].
-func (a xoauth2) Start(server *smtp.ServerInfo) (string, []byte, error) {
-	if !server.TLS {
-		return "", nil, errors.New("an access token requires TLS; remove smtp_tls: none")
-	}
-	return "XOAUTH2", a.response(), nil
-}
-
-func (a xoauth2) response() []byte {
-	return []byte("user=" + a.user + "\x01auth=Bearer " + a.token + "\x01\x01")
-}
-
-// Next implements [smtp.Auth]. A challenge describes an error, and needs an empty response.
-func (xoauth2) Next(_ []byte, more bool) ([]byte, error) {
-	if more {
-		return []byte{}, nil
-	}
-	return nil, nil
-}
-
-// logIn authenticates, and keeps an echoed token out of the error.
-func (a xoauth2) logIn(c *smtp.Client) error {
-	if err := c.Auth(a); err != nil {
-		return errors.New(credential.Hide(err.Error(), string(a.response()), a.token))
-	}
-	return nil
 }

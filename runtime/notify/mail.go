@@ -2,6 +2,7 @@ package notify
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -9,11 +10,13 @@ import (
 	"mime"
 	"mime/quotedprintable"
 	"net"
-	"net/smtp"
-	"net/textproto"
 	"strings"
 	"time"
 
+	"github.com/emersion/go-smtp"
+
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/lib/maillogin"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
@@ -40,6 +43,9 @@ var ErrPartial = errors.New("the other recipients got the email")
 // Send returns nil when the server has accepted the mail for all recipients.
 func (m *Mail) Send(ctx context.Context, r Report) error {
 	if err := m.send(ctx, r); err != nil {
+		if errors.Is(err, net.ErrClosed) && ctx.Err() != nil {
+			err = fmt.Errorf("no answer: %w", ctx.Err())
+		}
 		return fmt.Errorf("notify %s: %w%s", m.Server, err, netconf.Hint(err))
 	}
 	return nil
@@ -64,46 +70,64 @@ func (m *Mail) send(ctx context.Context, r Report) error {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
-	if end, ok := ctx.Deadline(); ok {
-		_ = conn.SetDeadline(end)
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	helloName, session := maillogin.HelloName(conn), conn
+	if m.TLS != "none" {
+		implicit := m.TLS == "implicit" || m.TLS == "" && port == "465"
+		session, err = maillogin.SecureSMTP(ctx, conn, secured, implicit, helloName)
 	}
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
-	implicit := m.TLS == "implicit" || m.TLS == "" && port == "465"
-	if implicit {
-		conn = tls.Client(conn, secured)
+	if errors.Is(err, maillogin.ErrNoStartTLS) {
+		return errors.New("the server does not support STARTTLS; set smtp_tls: none to send mail unencrypted")
 	}
-	c, err := smtp.NewClient(conn, host)
 	if err != nil {
 		return err
 	}
-	if !implicit && m.TLS != "none" {
-		if ok, _ := c.Extension("STARTTLS"); !ok {
-			return errors.New("the server does not support STARTTLS; set smtp_tls: none to send mail unencrypted")
-		}
-		if err := c.StartTLS(secured); err != nil {
-			return err
-		}
+	c := smtp.NewClient(session)
+	if err := c.Hello(helloName); err != nil {
+		return fmt.Errorf("EHLO %s: %w", helloName, err)
 	}
-	if via.token != "" {
-		err = xoauth2{m.User, via.token}.logIn(c)
-	} else if m.User != "" {
-		err = c.Auth(smtp.PlainAuth("", m.User, m.Password.Reveal(), host))
-	}
-	if err != nil {
+	if err := m.logIn(c, host, via.token); err != nil {
 		return fmt.Errorf("log in as %s: %w", m.User, err)
 	}
 	return m.transmit(c, r)
 }
 
+// logIn authenticates with the token, or else with the password.
+func (m *Mail) logIn(c *smtp.Client, host, token string) error {
+	isLocal := host == "localhost" || net.ParseIP(host).IsLoopback()
+	switch {
+	case m.User == "" && token == "":
+		return nil
+	case m.TLS == "none" && token != "":
+		return errors.New("an access token requires TLS; remove smtp_tls: none")
+	case m.TLS == "none" && !isLocal:
+		return errors.New("a password is not sent over an unencrypted connection; remove smtp_tls: none")
+	}
+	mechanism, secret := "XOAUTH2", token
+	if token == "" { // some servers accept PLAIN without offering it
+		mechanism = cmp.Or(maillogin.Mechanism(false, maillogin.OfferedBy(c).Has), "PLAIN")
+		secret = m.Password.Reveal()
+	}
+	client, err := maillogin.SASL(mechanism, m.User, secret)
+	if err != nil {
+		return err
+	}
+	if err := c.Auth(client); err != nil {
+		return errors.New(credential.Hide(err.Error(), maillogin.Responses(m.User, secret)...))
+	}
+	return nil
+}
+
 // transmit sends the mail over an established session.
 func (m *Mail) transmit(c *smtp.Client, r Report) error {
-	if err := c.Mail(m.From); err != nil {
+	acceptsUTF8, _ := c.Extension("SMTPUTF8")
+	if err := c.Mail(m.From, &smtp.MailOptions{UTF8: acceptsUTF8}); err != nil {
 		return err
 	}
 	var rejected []string
 	for _, to := range m.To {
-		err := c.Rcpt(to)
-		var reply *textproto.Error
+		err := c.Rcpt(to, nil)
+		var reply *smtp.SMTPError
 		if errors.As(err, &reply) && reply.Code/100 == 5 {
 			rejected = append(rejected, fmt.Sprintf("to %s: %v", to, err))
 		} else if err != nil {

@@ -19,6 +19,7 @@ import (
 	"unicode"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/lib/maillogin"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
@@ -184,7 +185,7 @@ func (s Server) Clean(text string) string {
 		if secret == "" {
 			continue
 		}
-		text = credential.Hide(text, secret, "\x00"+s.User+"\x00"+secret, xoauth2(s.User, secret), oauthBearer(s.User, secret))
+		text = credential.Hide(text, maillogin.Responses(s.User, secret)...)
 	}
 	return cut(parts.OneLine(text), textMax)
 }
