@@ -23,6 +23,9 @@ type rules struct {
 
 var errNoRole = errors.New("none of your groups has a role in this cluster: ask an administrator to add one to sign_in.roles or sign_in.applications")
 
+// errTooManyGroups is for a token that only refers to its groups, as Entra ID's do above 200.
+var errTooManyGroups = errors.New("you are in more groups than the provider lists in a token: ask an administrator to assign app roles, and to set sign_in.claim to roles")
+
 // principal returns a principal with the highest role that any claim value grants. An operator's
 // scope is the union of the groups of all values that grant the operator role.
 func (r rules) principal(claims map[string]any) (*api.Principal, error) {
@@ -42,6 +45,9 @@ func (r rules) principal(claims map[string]any) (*api.Principal, error) {
 	}
 	if len(h.Applications) > 0 {
 		h.Role = cmp.Or(h.Role, api.RoleLimited)
+	}
+	if h.Role == "" && len(valuesAt(claims, "_claim_names."+r.claim)) > 0 {
+		return nil, errTooManyGroups
 	}
 	if h.Role == "" {
 		return nil, errNoRole

@@ -90,10 +90,11 @@ func (p *Provider) Pages() map[string]http.HandlerFunc {
 
 // Reasons for redirecting back to the sign-in page, passed as ?why=.
 const (
-	WhyIssuer   = "issuer"   // the issuer is unreachable or rejected the request
-	WhyAgain    = "again"    // the attempt expired or was started in another browser
-	WhyNoRole   = "role"     // the user is authenticated but has no role
-	WhyInsecure = "insecure" // the connection is not encrypted
+	WhyIssuer        = "issuer"   // the issuer is unreachable or rejected the request
+	WhyAgain         = "again"    // the attempt expired or was started in another browser
+	WhyNoRole        = "role"     // the user is authenticated but has no role
+	WhyTooManyGroups = "groups"   // the issuer has left the user's groups out of the token
+	WhyInsecure      = "insecure" // the connection is not encrypted
 )
 
 const (
@@ -139,6 +140,8 @@ func (p *Provider) done(w http.ResponseWriter, r *http.Request) {
 		why := WhyIssuer
 		if errors.Is(err, errNoRole) {
 			why = WhyNoRole
+		} else if errors.Is(err, errTooManyGroups) {
+			why = WhyTooManyGroups
 		}
 		back(w, r, why)
 		return

@@ -21,12 +21,13 @@ const (
 
 // signInProblems explains why the user is back on the sign-in page.
 var signInProblems = map[string]string{
-	signin.WhyIssuer:   "The identity provider is unreachable or rejected the sign-in. Try again, or use a token. See the node's log for details.",
-	signin.WhyAgain:    "The sign-in expired or was started in another window. Sign in again.",
-	signin.WhyNoRole:   "Your account has no role in this cluster. Ask an administrator for one.",
-	signin.WhyInsecure: "This connection is not encrypted, so your session could be stolen. Use an https:// address.",
-	whyInvalid:         "This token is not valid. It may have expired or been revoked.",
-	"token":            "Your session has ended, or its token is no longer valid.",
+	signin.WhyIssuer:        "The identity provider is unreachable or rejected the sign-in. Try again, or use a token. See the node's log for details.",
+	signin.WhyAgain:         "The sign-in expired or was started in another window. Sign in again.",
+	signin.WhyNoRole:        "Your account has no role in this cluster. Ask an administrator for one.",
+	signin.WhyTooManyGroups: "You are in more groups than your sign-in provider reports. Ask an administrator to use app roles instead.",
+	signin.WhyInsecure:      "This connection is not encrypted, so your session could be stolen. Use an https:// address.",
+	whyInvalid:              "This token is not valid. It may have expired or been revoked.",
+	"token":                 "Your session has ended, or its token is no longer valid.",
 }
 
 // signInForm is the content of the sign-in page.
