@@ -1,3 +1,6 @@
+// The certificate that SQL Server generates at each start may have a negative serial number.
+//go:debug x509negativeserial=1
+
 // Command fairlead-adapter-sql reads from and writes to SQL databases.
 package main
 

@@ -123,6 +123,9 @@ func sendWCFSQL(e *entry) string {
 		e.set("format", "sets")
 		e.set("if_no_rows", "ignore")
 	}
+	if names := e.sql.textOutputs(); len(names) > 0 {
+		e.note("the schema does not distinguish xml from text; if an output parameter (%s) has the type xml, declare its variable as xml in the statement", shortened(strings.Join(names, ", ")))
+	}
 	return adapter
 }
 

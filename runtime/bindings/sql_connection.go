@@ -141,6 +141,6 @@ func (e *entry) writeSQLServer(s sqlServer) {
 		e.settings.add("options", mapping("failoverpartner", escaped(s.partner)), "")
 	}
 	if !s.encrypted {
-		e.note("the connection was not encrypted, but now requires TLS; set ca_file for a private CA, or tls: none")
+		e.note("the connection was not encrypted, but now requires TLS; set ca_file for a private CA, insecure_skip_verify if no certificate is installed on the server, or tls: none")
 	}
 }

@@ -34,6 +34,23 @@ func (o *sqlOperations) statement() string {
 	return fmt.Sprintf(callStatement, &branches)
 }
 
+// textOutputs returns the output parameters that get a text variable. SQL Server does not convert
+// xml to text implicitly.
+func (o *sqlOperations) textOutputs() (names []string) {
+	for _, op := range o.byKey {
+		if op.Composite {
+			continue
+		}
+		for _, f := range op.Request.Fields {
+			if f.Type == "string" && op.Response.field(f.Name) != nil {
+				names = append(names, f.Name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // callParts returns the T-SQL expressions whose values together are the batch for one call.
 func (op *sqlOperation) callParts() []string {
 	declarations := []string{"DECLARE @status int;"}

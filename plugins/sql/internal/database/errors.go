@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -44,7 +45,11 @@ const (
 type connectError struct{ err error }
 
 func (e *connectError) Error() string {
-	return "connect: " + e.err.Error() + netconf.Hint(e.err)
+	text := "connect: " + e.err.Error() + netconf.Hint(e.err)
+	if strings.Contains(text, "TLS Handshake failed: tls: failed to verify") { // SQL Server's driver does not wrap it
+		text += "; if SQL Server has no certificate installed, it generates one at each start: install one, or set insecure_skip_verify"
+	}
+	return text
 }
 
 func (e *connectError) Unwrap() error { return e.err }

@@ -20,7 +20,8 @@ var sqlServer = dialect{
 			return nil, err
 		}
 		return withPartner(ctx, c, cfg, func(connector *mssql.Connector) {
-			connector.SessionInitSQL = fmt.Sprintf("SET XACT_ABORT ON; SET LOCK_TIMEOUT %d", c.LockTimeout.D().Milliseconds())
+			// Resetting a pooled connection keeps its last transaction's isolation level.
+			connector.SessionInitSQL = fmt.Sprintf("SET XACT_ABORT ON; SET LOCK_TIMEOUT %d; SET TRANSACTION ISOLATION LEVEL READ COMMITTED", c.LockTimeout.D().Milliseconds())
 		})
 	},
 	syntax: syntax{placeholder: "@p%d", quotes: `'"[`, nestedComments: true},

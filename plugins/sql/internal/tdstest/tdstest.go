@@ -7,8 +7,8 @@ import (
 	"crypto/tls"
 	"maps"
 	"net"
+	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 )
@@ -74,11 +74,12 @@ func (s *Server) Properties(more map[string]any) map[string]any {
 	return properties
 }
 
-// Requests returns the requests so far whose SQL contains text.
+// Requests returns the requests so far whose SQL contains text, up to the end of a word.
 func (s *Server) Requests(text string) []Request {
+	pattern := regexp.MustCompile(regexp.QuoteMeta(text) + `(\b|\W|$)`)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(s.requests), func(r Request) bool { return !strings.Contains(r.SQL, text) })
+	return slices.DeleteFunc(slices.Clone(s.requests), func(r Request) bool { return !pattern.MatchString(r.SQL) })
 }
 
 func (s *Server) serve(conn net.Conn) {
