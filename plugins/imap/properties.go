@@ -42,7 +42,7 @@ type receiveProperties struct {
 	AfterDelivery string   `json:"after_delivery" jsonschema:"enum=mark,enum=delete,enum=move,enum=keep,default=mark" jsonschema_description:"What to do with an email after delivery: mark (mark it as seen; not allowed with search: all), delete, move (to the mailbox move_to) or keep (leave it unchanged). A kept email is not delivered again as long as the search keeps returning it."`
 	MoveTo        string   `json:"move_to,omitempty" jsonschema_description:"Mailbox to which delivered emails are moved. It is created if missing. Required with after_delivery: move."`
 	CopyTo        string   `json:"copy_to,omitempty" jsonschema_description:"Mailbox to which each delivered email is copied before it is marked or deleted. It is created if missing. Requires after_delivery: mark or delete."`
-	Auth          string   `json:"auth" jsonschema:"enum=auto,enum=plain,enum=login,enum=xoauth2,enum=oauthbearer,default=auto" jsonschema_description:"Authentication method: plain, login, xoauth2, oauthbearer, or auto to choose from those that the server offers. xoauth2 and oauthbearer require an access token."`
+	Auth          string   `json:"auth" jsonschema:"enum=auto,enum=user,enum=plain,enum=login,enum=xoauth2,enum=oauthbearer,default=auto" jsonschema_description:"Authentication method: user (the LOGIN command), plain or login (SASL), xoauth2, oauthbearer, or auto to choose from those that the server offers. xoauth2 and oauthbearer require an access token."`
 	Idle          bool     `json:"idle" jsonschema:"default=true" jsonschema_description:"Use IMAP IDLE, if the server supports it, to pick up new emails between polls. Only the mailbox named by the mailbox property is watched."`
 	Content       string   `json:"content" several:"parts" several_refused_with:"body_index,body_type,text_charset" jsonschema:"enum=raw,enum=parts,enum=body,default=raw" jsonschema_description:"Form of the message: raw (the whole email, byte for byte), parts (its decoded MIME parts, body first) or body (only the body). An email that cannot be parsed is always delivered raw."`
 	mail.PartOptions
@@ -87,7 +87,7 @@ func (p receiveProperties) Validate() error {
 		}
 	}
 	if p.Auth != "" {
-		errs = append(errs, p.AuthProblems(p.Auth)...)
+		errs = append(errs, p.AuthProblems(p.Auth, authUser)...)
 	}
 	errs = append(errs, p.targetProblems()...)
 	if p.AfterDelivery == afterMark && p.Search == searchAll {

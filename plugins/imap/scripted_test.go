@@ -28,6 +28,8 @@ type scriptedServer struct {
 	breaks string
 	// caps holds additional capabilities.
 	caps string
+	// logins holds the capabilities that only the greeting has.
+	logins string
 	// intercept replaces the response to a command if it returns a tagged response.
 	intercept func(command string) (untagged []string, done string)
 
@@ -75,7 +77,7 @@ func startScripted(t testing.TB, change func(*scriptedServer)) *scriptedServer {
 }
 
 func (s *scriptedServer) serve(conn net.Conn) {
-	fmt.Fprint(conn, "* OK [CAPABILITY IMAP4rev1 UIDPLUS] ready\r\n")
+	fmt.Fprint(conn, "* OK [CAPABILITY IMAP4rev1 UIDPLUS"+s.logins+"] ready\r\n")
 	for lines := bufio.NewScanner(conn); lines.Scan(); {
 		tag, command, _ := strings.Cut(lines.Text(), " ")
 		if item, uid, _ := strings.Cut(s.breaks, " "); item != "" && strings.Contains(command, item) && asksFor(command, uid) {

@@ -135,6 +135,9 @@ func (se *session) greet(ctx context.Context, p receiveProperties, cfg *tls.Conf
 	return se.client.WaitGreeting()
 }
 
+// authUser selects the LOGIN command, the only way into a shared mailbox on Exchange Server.
+const authUser = "user"
+
 func (se *session) login(ctx context.Context, p receiveProperties) error {
 	if se.client.State() == imap.ConnStateAuthenticated {
 		return nil // PREAUTH
@@ -147,7 +150,7 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 	switch {
 	case caps == nil:
 		return errors.New("the server did not report its capabilities")
-	case mechanism != "":
+	case mechanism != "" && p.Auth != authUser:
 		var client sasl.Client
 		if client, err = p.SASL(ctx, mechanism); err != nil {
 			return err
@@ -160,7 +163,11 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 	}
 	if isServerReply(err) && !isTemporary(err) && !isOverload(err) && !hasCode(err, imap.ResponseCodeServerBug) {
 		p.TokenRefused()
-		return mail.LoginError(mail.MarkRefusal(err), "user and password")
+		settings := "user and password"
+		if strings.Contains(p.User, `\`) && p.Auth != authUser && !p.UsesToken() {
+			settings += "; for a shared mailbox on Exchange Server, set auth: user"
+		}
+		return mail.LoginError(mail.MarkRefusal(err), settings)
 	}
 	return err
 }
