@@ -304,7 +304,7 @@ func TestSignInDenials(t *testing.T) {
 		"wrong audience": {map[string]any{"aud": "another-client"}, WhyIssuer},
 		"no role":        {map[string]any{"groups": "guests"}, WhyNoRole},
 		"too many groups": {map[string]any{
-			"groups": []any{}, "_claim_names": map[string]any{"groups": "src1"}, "_claim_sources": map[string]any{"src1": map[string]any{}},
+			"groups": "guests", "_claim_names": map[string]any{"groups": "src1"}, "_claim_sources": map[string]any{"src1": map[string]any{}},
 		}, WhyTooManyGroups},
 	} {
 		s.claims = tt.claims
