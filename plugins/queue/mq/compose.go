@@ -72,6 +72,7 @@ func (d *draft) compose(c Composition) error {
 		case propContentType:
 			if d.origin.Body().ContentType != claimType {
 				d.edit().Body().ContentType = text
+				d.remove(propHeader + "Content-Type")
 			}
 			continue
 		case propReplyTo:

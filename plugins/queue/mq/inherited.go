@@ -72,8 +72,10 @@ func noteBody(context map[string]string, m *Message) {
 	if m.ContentType == claimType { // the properties describe the real body
 		return
 	}
-	for property := range context {
-		if s := statementOf(property); s != 0 && s != identifiesSubject {
+	for property, value := range context {
+		s := statementOf(property)
+		followsBody := s == namesContentType && value == m.ContentType // a port can tell when that changes
+		if s != 0 && s != identifiesSubject && !followsBody {
 			sum := sha256.Sum256(m.Body)
 			context[propBodySum] = hex.EncodeToString(sum[:])
 			return
@@ -108,7 +110,8 @@ func (d *draft) reviseInherited() {
 		case namesEncoding:
 			stale[property] = newBody && !canHaveEncoding(body, value)
 		case namesContentType:
-			if newBody && body.ContentType != "" {
+			differs := body.ContentType != "" && body.ContentType != value && !isClaim
+			if differs && (newBody || sum == "") {
 				d.setTyped(property, body.ContentType, "")
 			}
 		}
