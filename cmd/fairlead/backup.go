@@ -22,14 +22,14 @@ func newBackupCommand(c *cli) *cobra.Command {
 		Long: `Write the cluster's state to a file encrypted with a passphrase. The backup contains deployments,
 delivery states, settings, tokens, secrets, the certificate authority, and the messages in embedded
 queues, batches and on the nodes' disks. Other content stays at the sources. Check the file with
-'fairlead restore --verify-only'.
+'fairlead restore --verify-only'. If FILE is -, the backup goes to standard output.
 
 If the node has no quorum, or cannot read a queue or messages that only another node has, the command
 writes the rest, prints what is missing, and exits with status 3.`,
 		Example: "  fairlead backup /backup/edi.age --passphrase-file /root/backup.pass",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := checkBackupFile(args[0]); err != nil {
+			if err := c.checkBackupFile(args[0]); err != nil {
 				return &usageError{err}
 			}
 			text, err := c.passphrase(phrase, true)
@@ -42,8 +42,14 @@ writes the rest, prints what is missing, and exits with status 3.`,
 			}
 			defer client.Close()
 			made, err := c.downloadBackup(cmd, client, args[0], text)
+			if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+				err = fmt.Errorf("%w; if the node was killed, give it more memory: encrypting a backup takes another 256 MiB", err)
+			}
 			if err != nil {
 				return c.explainNoQuorum(cmd.Context(), client, err)
+			}
+			if args[0] == standardOutput {
+				c.env.out = c.env.err // the report must not follow the backup
 			}
 			if err := c.print(made, made.table); err != nil {
 				return err
@@ -61,11 +67,13 @@ writes the rest, prints what is missing, and exits with status 3.`,
 	return cmd
 }
 
+const standardOutput = "-"
+
 // checkBackupFile refuses a pipe, device or link. The backup would replace it and report success,
 // and nothing would reach the intended destination.
-func checkBackupFile(file string) error {
-	if file == "-" {
-		return errors.New("cannot write a backup to standard output; specify a file")
+func (c *cli) checkBackupFile(file string) error {
+	if file == standardOutput && c.env.terminal {
+		return errors.New("cannot write a backup to a terminal; specify a file, or redirect the output (with docker exec, omit -t)")
 	}
 	if info, err := os.Lstat(file); err == nil && !info.Mode().IsRegular() {
 		return fmt.Errorf("%s is a directory, link, pipe or device; specify a regular file", file)
@@ -93,6 +101,12 @@ func (c *cli) downloadBackup(cmd *cobra.Command, client *api.Client, file, passp
 
 	made := backupResult{File: file}
 	var downloadErr error
+	if file == standardOutput {
+		made.File = "standard output"
+		made.BackupReport, downloadErr = client.WriteBackup(ctx, passphrase, io.MultiWriter(c.env.out, received))
+		made.Bytes = progress.bytes.Load()
+		return made, downloadErr
+	}
 	err := durable.ReplaceWith(file, func(w io.Writer) error {
 		made.BackupReport, downloadErr = client.WriteBackup(ctx, passphrase, io.MultiWriter(w, received))
 		if downloadErr != nil || !made.Incomplete {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -29,6 +30,9 @@ func TestIncompleteBackupKeepsTheLastCompleteOne(t *testing.T) {
 			w.Header().Set("Fairlead-Backup", fmt.Sprintf(`{"incomplete": %t}`, night.incomplete))
 		}))
 		got := fairlead(t, "backup", "edi.age", "--passphrase-file", "pass", "--address", node.URL)
+		if piped := fairlead(t, "backup", "-", "--passphrase-file", "pass", "--address", node.URL); piped.out != night.content || piped.code != got.code {
+			t.Errorf("%+v: backup to standard output gave %+v", night, piped)
+		}
 		node.Close()
 		content, _ := os.ReadFile("edi.age")
 		previous, _ := os.ReadFile("edi.age.before-incomplete")
@@ -41,7 +45,7 @@ func TestIncompleteBackupKeepsTheLastCompleteOne(t *testing.T) {
 func TestBackupNeedsRegularFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write(t, "pass", "a long test passphrase")
-	files := []string{"-", "."}
+	files := []string{"."}
 	if os.Symlink("pass", "link") == nil { // needs a privilege on Windows
 		files = append(files, "link")
 	}
@@ -50,5 +54,18 @@ func TestBackupNeedsRegularFile(t *testing.T) {
 		if !strings.Contains(got.err, "; specify a") {
 			t.Errorf("backup to %s: got %+v, want a refusal", file, got)
 		}
+	}
+}
+
+func TestBackupThatKillsItsNodeMentionsMemory(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write(t, "pass", "a long test passphrase")
+	node := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		panic(http.ErrAbortHandler)
+	}))
+	defer node.Close()
+	if got := fairlead(t, "backup", "edi.age", "--passphrase-file", "pass", "--address", node.URL); !strings.Contains(got.err, "256 MiB") {
+		t.Errorf("got %+v", got)
 	}
 }
