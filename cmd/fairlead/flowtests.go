@@ -116,7 +116,7 @@ func (t *flowTests) configure(c *cli, cmd *cobra.Command) (cfg steptrial.Config,
 	}
 	installed := c.findAdapters(cmd, t.app.adapters)
 	defer installed.close()
-	facts := config.Facts{Load: installed.Load, Files: source.files()}
+	facts := config.Facts{Load: installed.Load, Failures: installed.failures, Files: source.files()}
 	if cfg.Deployment, err = config.ParseDeployment(source.name, source.source, facts); err != nil {
 		return cfg, source.mapPositions(err)
 	}

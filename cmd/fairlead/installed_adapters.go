@@ -26,6 +26,8 @@ type installedAdapters struct {
 	// usable and facts describe the adapters that have loaded.
 	usable []handler.Binary
 	facts  map[string]config.AdapterFacts
+	// failures is config.Facts.Failures.
+	failures map[string]error
 	// closers stop the processes that validation has started.
 	closers []func()
 }
@@ -34,7 +36,7 @@ type installedAdapters struct {
 func (c *cli) findAdapters(cmd *cobra.Command, dirs []string) *installedAdapters {
 	return &installedAdapters{
 		c: c, cmd: cmd, dirs: dirs,
-		pending: adapterinfo.Files(dirs, c.warningLog()), facts: map[string]config.AdapterFacts{},
+		pending: adapterinfo.Files(dirs, c.warningLog()), facts: map[string]config.AdapterFacts{}, failures: map[string]error{},
 	}
 }
 
@@ -65,6 +67,7 @@ func (a *installedAdapters) Load(wanted adapterinfo.Selector) (map[string]config
 	facts, end := adapters.Of(chosen...).Facts()
 	a.closers = append(a.closers, end)
 	maps.Copy(a.facts, facts.Adapters)
+	maps.Copy(a.failures, facts.Failures)
 	return a.facts, nil
 }
 

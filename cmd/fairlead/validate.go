@@ -264,7 +264,7 @@ func (v *validator) adapterFacts() config.Facts {
 	if len(v.dirs) == 0 {
 		return config.Facts{}
 	}
-	return config.Facts{Load: v.installed.Load}
+	return config.Facts{Load: v.installed.Load, Failures: v.installed.failures}
 }
 
 // lacksOnlyBaseDirectory reports whether a deployment that failed with err is valid once it has a

@@ -23,6 +23,8 @@ type Facts struct {
 	Load func(wanted func(name, path string) bool) (map[string]AdapterFacts, error)
 	// Remedies explain how to get something that Adapters lacks, by "adapter NAME" or "step NAME".
 	Remedies map[string]string
+	// Failures has the errors of the adapters that are installed but do not start, by name.
+	Failures map[string]error
 	// Partial means that Adapters may be incomplete, so an unknown adapter or step is not an error.
 	Partial bool
 	// Nodes are the names of the cluster's nodes. nil: owners are not checked.

@@ -148,6 +148,9 @@ func (e *endpointCheck) schemaOf(section, name, adapter string) *schema {
 	if !ok && e.facts.Partial {
 		return nil
 	}
+	if !ok && e.reportFailure(p, adapter) {
+		return nil
+	}
 	if !ok {
 		known := sortedKeys(e.facts.Adapters)
 		suggestion := e.suggestion(adapter, known, "adapters", "put fairlead-adapter-"+adapter+" into a directory of node.adapter_dirs")

@@ -50,3 +50,12 @@ func (c *deploymentCheck) loadAdapters(wanted func(name, path string) bool) erro
 	c.providers = nil
 	return nil
 }
+
+// reportFailure adds an error and returns true if an adapter is installed, but does not start.
+func (c *deploymentCheck) reportFailure(p keyPath, adapter string) bool {
+	err := c.facts.Failures[adapter]
+	if err != nil {
+		c.errorf(p, "fix that, and restart the node if it is running", "adapter %s is installed, but does not start: %v", quoted(adapter), err)
+	}
+	return err != nil
+}

@@ -103,6 +103,8 @@ func (e *endpointCheck) stepSchema(step writtenStep) (adapter string, s *schema)
 	switch {
 	case len(providers) == 0 && e.facts.Partial:
 		return "", nil
+	case len(providers) == 0 && e.reportFailure(p, "steps"):
+		return "", nil
 	case len(providers) == 0:
 		install := "put fairlead-adapter-steps, or the plugin that provides it, into a directory of node.adapter_dirs"
 		suggestion := e.suggestion(step.name, sortedKeys(e.installedSteps()), "steps", install)

@@ -100,8 +100,8 @@ func (l *list) setup(n *api.NodeStatus) {
 	if n.Role == "member" && n.State == "alive" && len(n.Adapters) == 0 {
 		l.add(of, alert{
 			typ: typeNoAdapters, id: "adapters",
-			title: "node " + n.Name + " has no adapters", cause: "it cannot run any endpoint",
-			action: "run `fairlead adapter install` on it or set node.adapter_dirs, then restart the node",
+			title: "node " + n.Name + " has no adapters", cause: "none is installed or none starts, so it cannot run any endpoint",
+			action: "fix any failure that `fairlead adapter list` shows on it, or run `fairlead adapter install` there or set node.adapter_dirs, then restart the node",
 		})
 	}
 	// Several nodes often watch the same file. Report each error once.

@@ -47,10 +47,11 @@ func (b *Binaries) AdapterByChecksum(name, prefix string) (*api.Adapter, error) 
 // Facts describes the adapters for deployment validation. end stops the processes that were
 // started to check endpoints.
 func (b *Binaries) Facts() (f config.Facts, end func()) {
-	f = config.Facts{Adapters: map[string]config.AdapterFacts{}, Remedies: b.remedies()}
+	f = config.Facts{Adapters: map[string]config.AdapterFacts{}, Remedies: b.remedies(), Failures: map[string]error{}}
 	var all []*handler.Checks
 	for _, binary := range b.List() {
 		if binary.Err != nil {
+			f.Failures[binary.Name] = binary.Err
 			continue
 		}
 		a := config.AdapterFacts{Version: binary.Version, Source: binary.Source}

@@ -25,6 +25,7 @@ func (dp *Deployer) loadAdapters(ctx context.Context, wanted adapterinfo.Selecto
 func (dp *Deployer) facts(ctx context.Context, versions func(config.Pins) *adapters.Binaries, pins config.Pins) (f config.Facts, end func()) {
 	var ends []func()
 	remedies := map[string]string{}
+	failures := map[string]error{}
 	load := func(wanted adapterinfo.Selector) (map[string]config.AdapterFacts, error) {
 		if err := dp.loadAdapters(ctx, wanted); err != nil {
 			return nil, err
@@ -32,9 +33,10 @@ func (dp *Deployer) facts(ctx context.Context, versions func(config.Pins) *adapt
 		loaded, end := versions(pins).Facts()
 		ends = append(ends, end)
 		maps.Copy(remedies, loaded.Remedies)
+		maps.Copy(failures, loaded.Failures)
 		return loaded.Adapters, nil
 	}
-	return config.Facts{Load: load, Remedies: remedies}, func() {
+	return config.Facts{Load: load, Remedies: remedies, Failures: failures}, func() {
 		for _, end := range ends {
 			end()
 		}
