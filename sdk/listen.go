@@ -2,8 +2,11 @@ package sdk
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net"
 	"sync"
+	"syscall"
 )
 
 // Listen opens a TCP listener whose connections are fenced with the lease; see [Guard]. On Linux,
@@ -14,6 +17,9 @@ import (
 // calls the open function again until the port is free. The listener outlives ctx.
 func Listen(ctx context.Context, address string) (net.Listener, error) {
 	l, err := (&net.ListenConfig{Control: allowForeignAddress}).Listen(ctx, "tcp", address)
+	if errors.Is(err, syscall.EACCES) {
+		err = fmt.Errorf("%w; a port below 1024 needs CAP_NET_BIND_SERVICE, which systemd grants through CapabilityBoundingSet and AmbientCapabilities", err)
+	}
 	if err != nil {
 		return nil, Unreached(err)
 	}
