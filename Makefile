@@ -43,7 +43,7 @@ TESTRUN := GO=$(GO) $(GO) run ./internal/testkit/testrun $(TESTFLAGS)
 
 .DEFAULT_GOAL := all
 .PHONY: all packages demo compile-demo bench bench-report vuln generate fuzz chaos soak clean servers gate-servers bin/fairlead
-.PHONY: image check-tag publish test-server test-kubernetes test-ansible
+.PHONY: image check-tag publish test-server test-kubernetes test-image test-ansible
 .PHONY: check test test-short test-gate test-all test-long test-protocol1 test-race lint lint-go lint-java lint-python lint-workflows
 
 # all: bin/fairlead, and in bin/adapters one fairlead-adapter-NAME per folder in plugins/, the queue
@@ -137,6 +137,11 @@ test-kubernetes: all
 	integration/servers/install helm kubernetes busybox haproxy prometheus
 	FAIRLEAD_TEST_KUBERNETES=1 $(GO) test -count=1 -timeout 30m -v ./integration/kubernetes
 
+# test-image: both container images, on Podman or else Docker; needs root on Debian
+test-image: all
+	$(call servers,podman)
+	$(GO) test -count=1 -timeout 45m -v -run TestImage ./integration/container
+
 # test-ansible: the playbook and the Debian package in three containers; needs root on Debian
 test-ansible:
 	integration/servers/install ansible
@@ -152,7 +157,7 @@ check: lint all $(GOTESTSUM)
 GATE_SERVERS := vsftpd sshd samba seaweedfs azurite rclone dovecot exim rabbitmq postgres mariadb nginx nginx-stream xml mono hl7 kafka artemis classic jms
 servers: gate-servers
 	$(call servers,proftpd pureftpd pyftpd courier zeep nats kcat lftp archivers msi gnupg rabbitmq4 proton kdc pgtools pgbouncer postgres18 mysql minio languages prometheus haproxy helm keepalived msmq-relay openpyxl wine)
-	$(call servers,openapi-generator openapi-python)
+	$(call servers,openapi-generator openapi-python podman)
 	$(call servers,cyrus postfix squid glewlwyd)
 
 gate-servers:

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/pflag"
@@ -37,6 +38,7 @@ func run() error {
 	if o.Binary == "" || o.Adapters == "" {
 		return errors.New("--binary or --adapters is missing; start the demo with `fairlead demo`")
 	}
+	ignoreNodeSettings()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	err := demo.Run(ctx, o)
@@ -44,4 +46,15 @@ func run() error {
 		return errors.New("interrupted")
 	}
 	return err
+}
+
+// ignoreNodeSettings removes variables such as FAIRLEAD_LISTEN__HTTP. They are meant for a real node,
+// and would override the files of the demo's nodes.
+func ignoreNodeSettings() {
+	for _, variable := range os.Environ() {
+		name, _, _ := strings.Cut(variable, "=")
+		if strings.HasPrefix(name, "FAIRLEAD_") && strings.Contains(name, "__") || name == "FAIRLEAD_DEPLOY" {
+			_ = os.Unsetenv(name)
+		}
+	}
 }

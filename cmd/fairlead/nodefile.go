@@ -152,6 +152,10 @@ func (m *setupResult) table(p *page) {
 		p.linef(plain, "Moved the previous node file to %s", m.Earlier)
 	}
 	p.linef(good, "Node %s is ready to start. Its node file is %s and its certificate is in %s", m.Node, m.Config, m.DataDir)
+	if isPackaged(m.Config) && os.Getenv("FAIRLEAD_IMAGE") != "" {
+		p.linef(plain, "Start the node's container")
+		return
+	}
 	if isPackaged(m.Config) {
 		p.linef(plain, "Start the node:  %s", restartService)
 		return

@@ -87,7 +87,8 @@ func (c *container) build() {
 	must(c.t, err)
 	commands := map[string]*[]string{"ENTRYPOINT": &c.entrypoint, "CMD": &c.cmd, "HEALTHCHECK": &c.healthCheck}
 	stage := c.t.TempDir()
-	for line := range strings.Lines(string(text)) {
+	minimal, _, _ := strings.Cut(string(text), " AS engines")
+	for line := range strings.Lines(minimal) {
 		instruction, rest, _ := strings.Cut(line, " ")
 		switch args := strings.Fields(rest); {
 		case instruction == "RUN" && args[0] == "mkdir":
