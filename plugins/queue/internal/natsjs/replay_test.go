@@ -45,7 +45,10 @@ func TestOnlyARecreatedConsumerCountsAsRewound(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.streamSeen = time.Time{} // lets the broker create the consumer again
-	if m := next(); m.Key != first.Key || !m.Rewound.After(first.Rewound) {
-		t.Errorf("got %s, rewound at %v; want %s, rewound after %v", m.Key, m.Rewound, first.Key, first.Rewound)
+	deleted := time.Now()
+	m := next()
+	earliest := deleted.Add(-time.Since(deleted)) // the estimate may be early by the duration of the request
+	if m.Key != first.Key || m.Rewound.Before(earliest) {
+		t.Errorf("got %s, rewound at %v; want %s, rewound after %v", m.Key, m.Rewound, first.Key, earliest)
 	}
 }

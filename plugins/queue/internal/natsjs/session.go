@@ -89,7 +89,7 @@ func (b *Broker) open(ctx context.Context, c *conn, prefetch int) (*session, err
 	ses.prefetch = prefetch
 	if !b.cfg.Embedded && !info.TimeStamp.IsZero() {
 		age := info.TimeStamp.Sub(info.Created)
-		ses.rewound = asked.Add(-age)
+		ses.rewound = asked.Add(-age) // errs early, so that no message of this consumer counts as replayed
 	}
 	ses.lastRestored = queuestore.LastRestored(stream.CachedInfo().Config)
 	ses.reclaimer.begin(info, b.cfg.Embedded || b.isSoleReader(info.Config)) // the node may list its readers late
