@@ -32,7 +32,7 @@ func TestManualSelectsTheChangesThatApply(t *testing.T) {
 		{fifth, folder + ", delivery: at-least-once", []string{"`delivery: at-least-once`", versions}},
 		{fifth, folder + ", delivery: at-least-once, max_in_flight: 4", []string{versions}},
 		{fifth, `adapter: queue, endpoint: {broker: "embedded:", queue: a}`, []string{"Versions in a queue", "JetStream locations", "Backlogs", "Suspended broker messages"}},
-		{fifth, `adapter: queue, endpoint: {broker: "kafka://a", topic: a}`, []string{"AMQP and Kafka locations", "Backlogs", "Suspended broker messages", versions}},
+		{fifth, `adapter: queue, endpoint: {broker: "kafka://a", topic: a}`, []string{"Replays", "AMQP and Kafka locations", "Backlogs", "Suspended broker messages", versions}},
 		{fifth, csv, []string{versions}},
 		{fifth, edit, []string{"Reading EDI and HL7", versions}},
 		{sixth, folder, nil},
