@@ -142,6 +142,9 @@ var excluded = map[string][]string{
 	"it asks for all but the last message to be lost, which leaves nothing to check": {
 		`(file|ftp|s3|azureblob)\.send\.latest_only`,
 	},
+	"consumers may see partial files, which the oracle counts as corruption; sdk/files tests its faults": {
+		`ftp\.send\.direct_upload`,
+	},
 	"the test's FTP server cannot set it; scenarios use it with the file adapter": {
 		`ftp\.send\.(mode|keep_time)`,
 	},

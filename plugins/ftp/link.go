@@ -30,6 +30,7 @@ var (
 	_ files.SizedRenamer     = (*link)(nil)
 	_ files.SizedOpener      = (*link)(nil)
 	_ files.Putter           = (*link)(nil)
+	_ files.Overwriter       = (*link)(nil)
 	_ files.Appender         = (*link)(nil)
 	_ files.LazyStater       = (*link)(nil)
 	_ files.DirectoryChecker = (*link)(nil)
@@ -63,7 +64,7 @@ func (l *link) Finish(ctx context.Context) { l.c.commandsAfter(ctx) }
 
 // notFound returns the error for a file that the server has no information about.
 func notFound(name string) error {
-	return &missingError{replyErrorf("%w", &textproto.Error{Code: ftpclient.StatusFileUnavailable, Msg: "the server has no information about " + name})}
+	return &missingError{replyErrorf("the server has no information about %s", name)}
 }
 
 func (l *link) info(name string, f fileStat) fs.FileInfo {
@@ -309,6 +310,11 @@ func (l *link) SetTime(ctx context.Context, name string, modified time.Time) err
 // Create implements [files.FileSystem].
 func (l *link) Create(ctx context.Context, name string) (io.WriteCloser, error) {
 	return create(ctx, l, name, func(content io.Reader) error { return l.Put(ctx, name, content, 0) })
+}
+
+// Overwrite implements [files.Overwriter].
+func (l *link) Overwrite(ctx context.Context, name string) (io.WriteCloser, error) {
+	return files.Piped(func(content io.Reader) error { return l.Put(ctx, name, content, 0) })
 }
 
 // Put implements [files.Putter].

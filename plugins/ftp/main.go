@@ -87,7 +87,7 @@ func (p sendProperties) port(server *server) files.Port {
 	return files.Port{
 		Directory: p.Directory, Name: p.Name, Placement: p.Placement, TemporaryDirectory: p.TemporaryDirectory,
 		Server: server.end.addr, Address: "ftp://" + server.end.addr, Resume: p.Resume, Verify: p.Verify, SizeIs: sizes,
-		TimePrecision: time.Second, OneTemporary: true, SharesConnections: p.ConnectionLimit > 0,
+		TimePrecision: time.Second, OneTemporary: true, SharesConnections: p.ConnectionLimit > 0, DirectUpload: p.DirectUpload,
 	}
 }
 

@@ -63,6 +63,7 @@ type sendProperties struct {
 	Name               sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"File name. May contain {{filename}} (the original file name), {{fairlead.id}}, {{now:20060102T150405Z}} (when the message was received) and context properties. Including {{fairlead.id}} makes the name unique, which is the most reliable way for the port to tell whether a message has arrived."`
 	TemporaryDirectory string       `json:"temporary_directory,omitempty" jsonschema_description:"Directory for uploads in progress, on the same file system as directory. A relative path is resolved against the login directory. Defaults to directory."`
 	files.Placement
+	files.UploadMode
 	Verify string `json:"verify" jsonschema:"enum=size,enum=hash,enum=auto,default=size" jsonschema_description:"How to verify an upload before its final rename: size, hash (size plus a checksum computed by the server with HASH, XSHA256, XSHA512, XSHA1, XMD5 or XCRC), or auto (hash if the server supports it, otherwise size)."`
 	Resume bool   `json:"resume" jsonschema:"default=false" jsonschema_description:"Resume an interrupted upload (REST and STOR) if more than 1 MiB has been written. The result is verified by checksum if the server supports one. Otherwise the existing data is trusted, so do not use this with servers that can lose written data in a crash."`
 }
@@ -93,7 +94,9 @@ func (p sendProperties) Validate() error {
 	if strings.ContainsAny(p.Name.String(), "\r\n\x00") {
 		errs = append(errs, sdk.PropertyErrorf("name", "contains a line break or a NUL"))
 	}
-	for property, set := range map[string]bool{"temporary_directory": p.TemporaryDirectory != "", "resume": p.Resume, "verify": p.Verify == files.VerifyHash} {
+	needsTemporary := map[string]bool{"temporary_directory": p.TemporaryDirectory != "", "resume": p.Resume, "verify": p.Verify == files.VerifyHash}
+	errs = append(errs, p.Conflicts(p.Placement, needsTemporary)...)
+	for property, set := range needsTemporary {
 		if set {
 			errs = append(errs, p.WithAppend(property))
 		}

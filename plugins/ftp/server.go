@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -100,7 +101,7 @@ func create(ctx context.Context, on files.FileSystem, name string, put func(cont
 	switch _, err := on.Stat(ctx, name); {
 	case err == nil:
 		return nil, fmt.Errorf("%s: %w", name, fs.ErrExist)
-	case !isMissing(err):
+	case !errors.Is(err, fs.ErrNotExist):
 		return nil, err
 	}
 	return files.Piped(put)

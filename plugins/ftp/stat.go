@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"strings"
@@ -25,7 +26,7 @@ func (s *session) stat(dir, name string) (fileStat, error) {
 	target := join(dir, name)
 	if s.ftp.IsTimePreciseInList() {
 		f, err := s.statMLST(target)
-		if err == nil || !isUnknownCommand(err) {
+		if !needsOtherCommand(err) {
 			return f, err
 		}
 	}
@@ -132,7 +133,7 @@ func (s *session) askMLST(dir string, q statRequest, f *fileStat, open *bool) ex
 		lines: []string{"MLST " + target},
 		run: func() (err error) {
 			*f, err = s.statMLST(target)
-			if *open = isUnknownCommand(err); *open {
+			if *open = needsOtherCommand(err); *open {
 				return nil
 			}
 			return err
@@ -170,6 +171,9 @@ func (s *session) askFacts(dir string, q statRequest, f *fileStat, open *bool) e
 // although RFC 3659 specifies UTC.
 func (s *session) statMLST(target string) (fileStat, error) {
 	_, text, err := s.command("MLST %s", target)
+	if isMissing(err) && strings.ContainsAny(target, "[?*") {
+		return fileStat{}, errOtherPath
+	}
 	if isMissing(err) {
 		return fileStat{}, nil
 	}
@@ -180,7 +184,25 @@ func (s *session) statMLST(target string) (fileStat, error) {
 	if err != nil {
 		return fileStat{}, fmt.Errorf("stat %s: %w", target, err)
 	}
+	if !sameBase(e.name, target) {
+		return fileStat{}, errOtherPath
+	}
 	return fileStat{exists: regular, size: e.size, modified: e.modified}, nil
+}
+
+// errOtherPath reports a reply that may be about another path. Apache FtpServer reads a path with [, ?
+// or * as a pattern, and then describes the directory or reports the file as missing.
+var errOtherPath = errors.New("the MLST reply describes another path")
+
+// needsOtherCommand reports whether MLST has failed to describe a file that may exist.
+func needsOtherCommand(err error) bool { return isUnknownCommand(err) || errors.Is(err, errOtherPath) }
+
+// sameBase compares the last elements of two paths. Servers may change case, separators and spaces.
+func sameBase(a, b string) bool {
+	base := func(name string) string {
+		return strings.TrimSpace(path.Base(strings.ReplaceAll(name, `\`, "/")))
+	}
+	return strings.EqualFold(base(a), base(b))
 }
 
 // parseMLST parses the lines between the first and last of a reply. Some servers spread the

@@ -56,9 +56,10 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Poll
 
 func openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
 	shared := operations
-	if p.IfExists == files.ExistsAppend {
+	if p.IfExists == files.ExistsAppend || p.DirectUpload {
 		shared = 1 // a broken connection then leaves at most one message in doubt
 	}
+	p.noSync = p.DisableFsync
 	server, err := p.server(ctx, shared, sendChannels, env)
 	if err != nil {
 		return nil, err
@@ -66,7 +67,7 @@ func openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, err
 	return files.NewSink(files.Port{
 		Directory: p.Directory, Name: p.Name, Placement: p.Placement, TemporaryDirectory: p.TemporaryDirectory,
 		Server: p.Address, Address: "sftp://" + p.Address, Resume: p.Resume, TimePrecision: time.Second, // the resolution of SFTP timestamps
-		StagesAhead: true, TimedByWrite: true,
+		StagesAhead: true, TimedByWrite: true, DirectUpload: p.DirectUpload,
 	}, server, env), nil
 }
 

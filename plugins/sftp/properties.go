@@ -33,6 +33,8 @@ type connection struct {
 	MaxConnectionAge      sdk.Duration `json:"max_connection_age" jsonschema:"default=0s" jsonschema_description:"Maximum time for which a connection is reused, for servers that limit session length. 0s means no limit."`
 	Timeout               sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"Maximum time that connecting, logging in, a request or a transfer may go without progress."`
 	netconf.Proxy
+
+	noSync bool // a send port's disable_fsync
 }
 
 // receiveProperties are the endpoint properties of a receive location.
@@ -51,10 +53,12 @@ func (receiveProperties) Reads() sdk.Reads { return files.Reads() }
 type sendProperties struct {
 	connection
 	files.Placement
+	files.UploadMode
 	Directory          sdk.Template `json:"directory" destination:"path" jsonschema:"default=." jsonschema_description:"Directory to write to. A relative path is resolved against the login directory. May contain {{now:2006/01}} and context properties; a property's value cannot add path elements or escape the directory."`
 	Name               sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"File name. May contain {{filename}} (the original file name), {{fairlead.id}}, {{now:20060102T150405Z}} (when the message was received) and context properties. Including {{fairlead.id}} makes the name unique, which is the most reliable way for the port to tell whether a message has arrived."`
 	TemporaryDirectory string       `json:"temporary_directory,omitempty" jsonschema_description:"Directory for uploads in progress, on the same file system as directory. A relative path is resolved against the login directory. Defaults to directory."`
 	Resume             bool         `json:"resume" jsonschema:"default=false" jsonschema_description:"Resume an interrupted upload if more than 1 MiB has been written. The existing data is not verified, so do not use this with servers that can lose written data in a crash."`
+	DisableFsync       bool         `json:"disable_fsync" jsonschema:"default=false" jsonschema_description:"Do not ask the server to sync uploads to disk, for servers that offer fsync@openssh.com but fail it. A crash of the server can then lose a delivered file."`
 }
 
 // Writes declares where a port writes its files.
@@ -79,13 +83,14 @@ func (p sendProperties) Validate() error {
 	if strings.ContainsAny(p.Name.String(), "/\\\x00") {
 		errs = append(errs, sdk.PropertyErrorf("name", "%q contains a slash, a backslash or a NUL; put the path in the directory property", p.Name))
 	}
-	errs = append(errs, p.appendProblems()...)
+	errs = append(errs, p.inPlaceProblems()...)
 	return errors.Join(errs...)
 }
 
-func (p sendProperties) appendProblems() []error {
-	var errs []error
-	for property, set := range map[string]bool{"temporary_directory": p.TemporaryDirectory != "", "resume": p.Resume} {
+func (p sendProperties) inPlaceProblems() []error {
+	needsTemporary := map[string]bool{"temporary_directory": p.TemporaryDirectory != "", "resume": p.Resume}
+	errs := p.Conflicts(p.Placement, needsTemporary)
+	for property, set := range needsTemporary {
 		if set {
 			errs = append(errs, p.WithAppend(property))
 		}

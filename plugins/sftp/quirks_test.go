@@ -95,3 +95,22 @@ func TestFullDiskPausesThePort(t *testing.T) {
 		}
 	}
 }
+
+func TestFailingFsyncCanBeDisabled(t *testing.T) {
+	s := startServer(t, meddling(func(request []byte) uint32 {
+		if request[0] == packetExtended && bytes.Contains(request, []byte(extSync)) {
+			return statusFailure
+		}
+		return 0
+	}, func(said []byte) []byte {
+		if said[0] == packetVersion {
+			return appendString(appendString(bytes.Clone(said), extSync), "1")
+		}
+		return said
+	}))
+	m := newMessage(t, "order")
+	if err := newSink(t, s.props).Send(testContext(t), m); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "disable_fsync") {
+		t.Errorf("got %v, want the port to wait and name the remedy", err)
+	}
+	send(t, newSink(t, with(s.props, "disable_fsync", true)), m)
+}

@@ -27,6 +27,7 @@ var (
 	_ files.FileSystem  = (*link)(nil)
 	_ files.SizedOpener = (*link)(nil)
 	_ files.Appender    = (*link)(nil)
+	_ files.Overwriter  = (*link)(nil)
 	_ files.Resumer     = (*link)(nil)
 	_ files.TimeSetter  = (*link)(nil)
 	_ files.Describer   = (*link)(nil)
@@ -198,6 +199,15 @@ func (l *link) Create(ctx context.Context, name string) (io.WriteCloser, error) 
 	return &upload{file: f}, nil
 }
 
+// Overwrite implements [files.Overwriter].
+func (l *link) Overwrite(ctx context.Context, name string) (io.WriteCloser, error) {
+	f, err := l.open(ctx, name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0)
+	if err != nil {
+		return nil, err
+	}
+	return &upload{file: f}, nil
+}
+
 // Resume implements [files.Resumer].
 func (l *link) Resume(ctx context.Context, name string, offset int64) (io.WriteCloser, error) {
 	f, err := l.open(ctx, name, os.O_WRONLY, offset)
@@ -211,6 +221,9 @@ func (l *link) Resume(ctx context.Context, name string, offset int64) (io.WriteC
 // others write at the offset.
 func (l *link) Append(ctx context.Context, name string, size int64) (io.WriteCloser, error) {
 	f, err := l.open(ctx, name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, size)
+	if statusOf(err) == codeUnsupported {
+		return nil, fmt.Errorf("%w; the server cannot append: to write one file per message, set direct_upload: true instead", err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -258,12 +271,19 @@ func (u *upload) SetFileMode(mode fs.FileMode) error { return classify(u.Chmod(m
 func (u *upload) CloseUnsynced() error { return u.file.Close() }
 
 // Close syncs the file, if the server supports that, and closes it.
-func (u *upload) Close() error {
-	var err error
-	if _, ok := u.channel.HasExtension(extSync); ok {
-		if err = u.classifyWrite(u.Sync()); statusOf(err) == codeUnsupported {
-			err = nil
-		}
+func (u *upload) Close() error { return errors.Join(u.sync(), u.file.Close()) }
+
+// sync does not ignore a general failure, which is also how a server reports that it has lost data.
+func (u *upload) sync() error {
+	if _, ok := u.channel.HasExtension(extSync); !ok || u.link.end.props.noSync {
+		return nil
 	}
-	return errors.Join(err, u.file.Close())
+	err := u.classifyWrite(u.Sync())
+	switch {
+	case statusOf(err) == codeUnsupported:
+		return nil
+	case isRefusal(err):
+		return fmt.Errorf("sync the upload (%s): %w; check the server's disk, or set disable_fsync: true if the server cannot sync", extSync, err)
+	}
+	return err
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// appendLocks serializes appends to the same file across all send ports in the process.
-var appendLocks KeyedMutex
+// writeLocks serializes appends and direct uploads to the same file across all send ports in the process.
+var writeLocks KeyedMutex
 
 // appendTo appends the content to target. Appended data is not labeled, so after the first byte
 // is sent a probe cannot tell whether the message arrived, and any error leaves it in doubt.
@@ -21,7 +21,7 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 	if err := CheckContent(m.Body()); err != nil {
 		return err
 	}
-	done, err := appendLocks.Lock(ctx, k.Server+" "+target)
+	done, err := writeLocks.Lock(ctx, k.Server+" "+target)
 	if err != nil {
 		return sdk.Disconnected(err)
 	}
@@ -35,6 +35,9 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 	info, err := k.server.Stat(ctx, target)
 	switch {
 	case err == nil && !info.Mode().IsRegular():
+		if err := k.explainPhantom(ctx, target); err != nil {
+			return err
+		}
 		return sdk.Permanent(fmt.Errorf("append to %s: not a regular file", target))
 	case err == nil:
 		size = k.sizeOf(ctx, target, info, -1) // the reported size may be too small, and appending there would overwrite data
@@ -42,13 +45,13 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 		return beforeArrival(fmt.Errorf("append to %s: %w", target, err))
 	}
 	exists := err == nil
-	if exists && k.Name.Unique() {
+	if size != 0 && k.Name.Unique() { // some servers report a missing file as empty
 		if hasSiblings(m) && isFirstAttempt(m) {
 			return sdk.Permanent(fmt.Errorf("another send port has already written this message to %s; give each port its own directory or name before you resume it", target))
 		}
 		// An earlier attempt created this message's file. Writes are sequential, so the right
 		// size means it is complete.
-		if size == m.Body().Size {
+		if size == m.Body().Size && !isFirstAttempt(m) {
 			return nil
 		}
 		if err := removeIfThere(ctx, k.server, target); err != nil {
@@ -70,10 +73,10 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 	}
 	if err := copyAll(file, content, m.Body().Size); err != nil {
 		_ = file.Close() // the write error matters more
-		return k.failedAppend(ctx, target, size, err)
+		return k.failedWrite(ctx, target, size, err)
 	}
 	if err := file.Close(); err != nil {
-		return k.failedAppend(ctx, target, size, err)
+		return k.failedWrite(ctx, target, size, err)
 	}
 	info, err = k.server.Stat(ctx, target)
 	if err == nil {
@@ -83,24 +86,24 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 		}
 	}
 	if err != nil {
-		return partialAppendError(target, err)
+		return partialWriteError(target, err)
 	}
 	return nil
 }
 
-// failedAppend classifies a failed write to a file that had the given size. If the server had no
+// failedWrite classifies a failed write to a file that had the given size. If the server had no
 // space and the file has not grown, nothing arrived and the port can wait.
-func (k *sink) failedAppend(ctx context.Context, target string, size int64, err error) error {
+func (k *sink) failedWrite(ctx context.Context, target string, size int64, err error) error {
 	if errors.Is(err, errNoSpace) {
 		if info, statErr := k.server.Stat(ctx, target); statErr == nil && k.sizeOf(ctx, target, info, -1) == size {
-			return sdk.Disconnected(fmt.Errorf("append to %s: %w", target, err))
+			return sdk.Disconnected(fmt.Errorf("write to %s: %w", target, err))
 		}
 	}
-	return partialAppendError(target, err)
+	return partialWriteError(target, err)
 }
 
-// partialAppendError reports that some or all of the message may be in the file. It flattens err
+// partialWriteError reports that some or all of the message may be in the file. It flattens err
 // to drop the mark from copyAll, which claims that nothing arrived.
-func partialAppendError(target string, err error) error {
-	return inDoubtAfter(err, fmt.Errorf("append to %s: %v; the file may contain part of the message", target, err))
+func partialWriteError(target string, err error) error {
+	return inDoubtAfter(err, fmt.Errorf("write to %s: %v; the file may contain part of the message", target, err))
 }

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -177,15 +178,22 @@ func (k *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 			break
 		}
 	}
+	if k.DirectUpload && x.WriteTest() {
+		return k.testDirectUpload(ctx, x, final)
+	}
 	return WriteTest(x, uploads, final, func(path string) error {
 		file, err := k.server.Create(ctx, path)
 		if err != nil {
-			return err
+			return cmp.Or(k.explainPhantom(ctx, path), err)
 		}
 		_, err = file.Write([]byte("test\n"))
 		return errors.Join(err, file.Close())
 	}, func(from, to string) error {
-		return replaceFile(ctx, k.server, from, to, "write-test")
+		err := replaceFile(ctx, k.server, from, to, "write-test")
+		if isRefusal(err) {
+			return fmt.Errorf("%w; %s", err, renameRemedy)
+		}
+		return err
 	}, func(path string) error { return k.server.Remove(ctx, path) })
 }
 

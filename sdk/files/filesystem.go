@@ -53,6 +53,12 @@ type Appender interface {
 	Append(ctx context.Context, path string, size int64) (io.WriteCloser, error)
 }
 
+// Overwriter is a [FileSystem] that supports direct_upload.
+type Overwriter interface {
+	// Overwrite is like Create, but truncates an existing file.
+	Overwrite(ctx context.Context, path string) (io.WriteCloser, error)
+}
+
 // Resumer is a [FileSystem] that can resume an interrupted upload, for the resume property.
 type Resumer interface {
 	// Resume writes to an existing file starting at offset. Close behaves as for Create.

@@ -75,6 +75,9 @@ func (k *sink) renameToFinal(ctx context.Context, s *staged, m *sdk.Message, rep
 			}
 		}
 	}
+	if err := k.explainPhantom(ctx, path.Join(s.Directory, s.Name)); err != nil {
+		return err
+	}
 	return k.explainTaken(s.place) // in doubt: a rename by link may have taken the name and then failed
 }
 
@@ -119,6 +122,9 @@ func (k *sink) isOwnFile(ctx context.Context, s *staged, name string, m *sdk.Mes
 func (k *sink) explainTaken(at place) error {
 	if at.Second != "" {
 		return fmt.Errorf("files %s and %s already exist in %s; remove one of them", at.Name, at.Second, at.Directory)
+	}
+	if k.Placement.IfExists == ExistsReplace {
+		return fmt.Errorf("file %s already exists in %s, and the server refuses to replace it; %s", at.Name, at.Directory, renameRemedy)
 	}
 	return fmt.Errorf("file %s already exists in %s; remove it, or set if_exists to replace or rename", at.Name, at.Directory)
 }
@@ -179,7 +185,8 @@ func (k *sink) replace(ctx context.Context, from, to, id string) error {
 }
 
 // renameRemedy is appended to errors from servers that refuse renames.
-const renameRemedy = "grant the user permission to rename files, or set if_exists: append with {{fairlead.id}} in the name (readers may then see incomplete files)"
+const renameRemedy = "grant the user permission to rename files, or set direct_upload: true (readers may then see incomplete files); " +
+	"if the adapter lacks that property, set if_exists: append with {{fairlead.id}} in the name"
 
 // refused checks whether the server forbids all renames. If so, the port waits until the server
 // or the port is reconfigured. Otherwise the refusal applies only to this name.

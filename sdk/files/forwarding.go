@@ -75,6 +75,13 @@ func (c *Connections) Append(ctx context.Context, path string, size int64) (io.W
 	})
 }
 
+// Overwrite implements [Overwriter].
+func (c *Connections) Overwrite(ctx context.Context, path string) (io.WriteCloser, error) {
+	return c.write(ctx, func(ctx context.Context, on FileSystem) (io.WriteCloser, error) {
+		return openToOverwrite(ctx, on, path)
+	})
+}
+
 // Resume implements [Resumer].
 func (c *Connections) Resume(ctx context.Context, path string, offset int64) (io.WriteCloser, error) {
 	return c.write(ctx, func(ctx context.Context, on FileSystem) (io.WriteCloser, error) {
@@ -127,6 +134,13 @@ func statListed(ctx context.Context, on FileSystem, dir string, listed []fs.File
 func openToAppend(ctx context.Context, on FileSystem, path string, size int64) (io.WriteCloser, error) {
 	if a, ok := on.(Appender); ok {
 		return a.Append(ctx, path, size)
+	}
+	return nil, errors.ErrUnsupported
+}
+
+func openToOverwrite(ctx context.Context, on FileSystem, path string) (io.WriteCloser, error) {
+	if o, ok := on.(Overwriter); ok {
+		return o.Overwrite(ctx, path)
 	}
 	return nil, errors.ErrUnsupported
 }

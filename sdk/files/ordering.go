@@ -14,7 +14,7 @@ import (
 // replaces the file of another port.
 var renameLocks KeyedMutex
 
-// inOrder renames a file that may replace another, and reports the replacement. If the other file is
+// inOrder publishes a file that may replace another, and reports the replacement. If the other file is
 // from a newer message, the older message is dropped and counts as replaced.
 func (k *sink) inOrder(ctx context.Context, s *staged, target string, m *sdk.Message, rename func() error) error {
 	if k.ownsName(m) || k.Placement.WriteOnly {
@@ -35,9 +35,10 @@ func (k *sink) inOrder(ctx context.Context, s *staged, target string, m *sdk.Mes
 		return sdk.Disconnected(err)
 	}
 	defer done()
-	replaces, err := k.exists(ctx, target)
+	_, err = k.statFinal(ctx, target)
+	replaces := err == nil
 	if err != nil && !isRefusal(err) {
-		return beforeArrival(err)
+		return beforeArrival(fmt.Errorf("stat %s: %w", target, err))
 	}
 	if replaces && s.state == stateMarked {
 		// The marker's second name lets a successor report the replacement after a crash.
@@ -70,6 +71,9 @@ func (k *sink) inOrder(ctx context.Context, s *staged, target string, m *sdk.Mes
 // drop removes the file of a message that a newer one has superseded.
 func (k *sink) drop(ctx context.Context, s *staged, target string) error {
 	k.env.Log.Info("dropping a message because a newer one was already written to the same file; it counts as replaced", "file", Text(target), "message", s.id)
+	if k.DirectUpload {
+		return nil // nothing was written
+	}
 	if !s.hasReceipt() {
 		k.discard(ctx, s.path, s.id)
 		return nil

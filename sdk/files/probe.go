@@ -25,6 +25,7 @@ import (
 //     already taken the file.
 //   - An append leaves no evidence, so the result is Unknown, unless the name contains the message
 //     ID. Then the file's size decides.
+//   - A direct upload is Unknown: a file of the right size may still have gaps.
 func (k *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	at, err := k.placeOf(m)
 	known := k.records.get(m.DeliveryID())
@@ -32,7 +33,7 @@ func (k *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	if err != nil || absent {
 		return sdk.Absent, nil // either Send rejects the message with a reason, or every attempt failed before it could arrive
 	}
-	if k.Placement.IfExists != ExistsAppend && k.Placement.WriteOnly {
+	if k.DirectUpload || k.Placement.WriteOnly {
 		return sdk.Unknown, nil
 	}
 	arrival := sdk.Unknown
@@ -55,7 +56,7 @@ func (k *sink) probeAppended(ctx context.Context, target string, m *sdk.Message)
 	if !k.Name.Unique() {
 		return sdk.Unknown, nil
 	}
-	info, err := k.server.Stat(ctx, target)
+	info, err := k.statFinal(ctx, target)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return sdk.Unknown, nil // a consumer may have taken it
@@ -122,7 +123,7 @@ func (k *sink) arrived(ctx context.Context, at place, m *sdk.Message, shared boo
 // hasContent reports whether target is a file with the message's content. If the port replaces
 // files, any such file counts, because rewriting it would change nothing.
 func (k *sink) hasContent(ctx context.Context, target string, unique bool, m *sdk.Message) (bool, error) {
-	info, err := k.server.Stat(ctx, target)
+	info, err := k.statFinal(ctx, target)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}

@@ -86,7 +86,7 @@ func (k *sink) publishReceipt(ctx context.Context, s *staged, m *sdk.Message, re
 	return k.publish(ctx, s, m, repeated)
 }
 
-// publish is the second half of every send that does not append.
+// publish is the second half of every send with a temporary file.
 func (k *sink) publish(ctx context.Context, s *staged, m *sdk.Message, repeated bool) (sdk.Publication, error) {
 	err := k.renameToFinal(ctx, s, m, repeated)
 	var gone *goneError

@@ -54,6 +54,8 @@ type Port struct {
 	StagesAhead bool
 	// TimedByWrite means that a file's last write sets its modification time, not closing it.
 	TimedByWrite bool
+	// DirectUpload writes each file under its final name; see [UploadMode].
+	DirectUpload bool
 }
 
 // sink is a send port, or a send port on a single connection.
@@ -104,7 +106,7 @@ var (
 )
 
 // NewSink returns a sink for the port. Files appear under their final names complete or not at
-// all. Closing the sink closes server.
+// all, unless the port appends or uploads directly. Closing the sink closes server.
 func NewSink(p Port, server FileSystem, env sdk.Env) sdk.Sink {
 	p.TimePrecision = max(p.TimePrecision, 1)
 	if env.HoldsClaims {
@@ -124,11 +126,14 @@ func (k *sink) on(server FileSystem) *sink { return &sink{k.port, server} }
 // Close implements [sdk.Sink].
 func (k *sink) Close() error { return k.server.Close() }
 
-// Follows implements [sdk.StreamingSink]. It is false for appends, which cannot be undone, and for
+// writesInPlace reports whether the port writes to final names.
+func (p *port) writesInPlace() bool { return p.DirectUpload || p.Placement.IfExists == ExistsAppend }
+
+// Follows implements [sdk.StreamingSink]. It is false for writes in place, which cannot be undone, and for
 // resumable uploads, which would be left behind if the source failed. It is also false for shared
 // connections: an upload could hold the last one while its source needs that to finish the read.
 func (k *sink) Follows() bool {
-	return k.Placement.IfExists != ExistsAppend && !k.Resume && !k.SharesConnections
+	return !k.writesInPlace() && !k.Resume && !k.SharesConnections
 }
 
 // place is the destination of one message.
@@ -175,12 +180,15 @@ func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
 	defer report()
 	var s *staged
 	err := k.attempt(ctx, m, func(k *sink, at place) (err error) {
-		if k.Placement.IfExists == ExistsAppend {
+		switch {
+		case k.DirectUpload:
+			err = k.sendDirect(ctx, m, at)
+		case k.Placement.IfExists == ExistsAppend:
 			target := path.Join(at.Directory, at.Name)
 			if err = k.appendTo(ctx, m, target); err == nil {
 				m.ReportWritten(target)
 			}
-		} else {
+		default:
 			s = k.newStaged(m, at, false)
 			err = k.put(ctx, m, s)
 		}

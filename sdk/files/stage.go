@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,9 +12,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Stages implements [sdk.StagingSink]. An append has no invisible step, and a write-only account
+// Stages implements [sdk.StagingSink]. A write in place has no invisible step, and a write-only account
 // cannot see whether its staged file is still there.
-func (k *sink) Stages() bool { return k.Placement.IfExists != ExistsAppend && !k.Placement.WriteOnly }
+func (k *sink) Stages() bool { return !k.writesInPlace() && !k.Placement.WriteOnly }
 
 // StagesAhead implements [sdk.AheadStager].
 func (k *sink) StagesAhead() bool { return k.Port.StagesAhead && !k.OneTemporary }
@@ -71,7 +72,7 @@ func (k *sink) newStaged(m *sdk.Message, at place, twoStep bool) *staged {
 	return s
 }
 
-// stage is the first half of every send that does not append. Afterward the complete file is at
+// stage is the first half of every send with a temporary file. Afterward the complete file is at
 // s.path, unless an earlier attempt turns out to have delivered the message.
 func (k *sink) stage(ctx context.Context, s *staged, m *sdk.Message) error {
 	if err := k.reserve(s); err != nil {
@@ -93,6 +94,8 @@ func (k *sink) stage(ctx context.Context, s *staged, m *sdk.Message) error {
 			s.path = s.stagedPath()
 		} else if errors.Is(err, fs.ErrNotExist) && isFree(ctx, k.server, s.path) == nil {
 			err = k.takenAway(ctx, s.path)
+		} else if errors.Is(err, fs.ErrExist) {
+			err = cmp.Or(k.explainPhantom(ctx, s.stagedPath()), err)
 		}
 	}
 	if err != nil || s.hasReceipt() {
@@ -150,7 +153,8 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 		err = isFree(ctx, k.server, path.Join(s.Directory, s.Name))
 	}
 	if errors.Is(err, fs.ErrExist) {
-		return 0, sdk.NotSent(k.explainTaken(s.place))
+		phantom := k.explainPhantom(ctx, path.Join(s.Directory, s.Name))
+		return 0, cmp.Or(phantom, sdk.NotSent(k.explainTaken(s.place)))
 	}
 	return offset, beforeArrival(err)
 }

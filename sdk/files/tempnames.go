@@ -133,6 +133,11 @@ func (v nameMapper) Append(ctx context.Context, name string, size int64) (io.Wri
 	return openToAppend(ctx, v.FileSystem, v.as(name), size)
 }
 
+// Overwrite implements [Overwriter].
+func (v nameMapper) Overwrite(ctx context.Context, name string) (io.WriteCloser, error) {
+	return openToOverwrite(ctx, v.FileSystem, v.as(name))
+}
+
 // Resume implements [Resumer].
 func (v nameMapper) Resume(ctx context.Context, name string, offset int64) (io.WriteCloser, error) {
 	return openToResume(ctx, v.FileSystem, v.as(name), offset)
