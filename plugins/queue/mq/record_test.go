@@ -37,6 +37,9 @@ func TestRecordKeepsItsNameThroughAQueue(t *testing.T) {
 		{"http.method=POST http.path=/orders", "http.method=POST http.path=/orders", false},
 		{"http.method=PUT http.path=/orders/7", "http.method=DELETE http.path=/orders/7", true},
 		{"http.key=7", "http.key=7", true},
+		{"sql.record=t7 sql.name=1", "sql.record=t7 sql.name=2", true},
+		{"http.file_field=f http.name=a", "http.file_field=f http.name=a", true},
+		{"http.file_field=f http.name=a", "http.file_field=f http.name=b", false},
 		{"queue.header.Kafka-Key=7", "queue.header.Kafka-Key=7", true},
 		{"queue.header.Kafka-Key=7", "http.key=7", false},
 	} {

@@ -59,6 +59,11 @@ func (p Properties) item(table string, columns []string, row []database.Value) s
 		it.Record = identity(k)
 	}
 	it.Context = map[string]string{nameProperty: strings.ReplaceAll(it.Key, ":", "-")} // valid as a Windows file name
+	if it.Record != "" {
+		it.Context[recordProperty] = table + it.Record
+	} else if len(p.Cursor) == 0 && len(k) > 0 {
+		it.Context[recordProperty] = it.Key
+	}
 	for i, v := range row {
 		if text := v.String(); v.Kind != database.Null && propertyFits(text) {
 			it.Context[columnProperty+columns[i]] = text

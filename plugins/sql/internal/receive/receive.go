@@ -14,12 +14,14 @@ import (
 
 // Context properties of a received row.
 const (
-	nameProperty   = "sql.name"
+	nameProperty = "sql.name"
+	// recordProperty is the same for all versions of a row, so that a queue keeps them in order.
+	recordProperty = "sql.record"
 	columnProperty = "sql.column."
 )
 
 // Context lists the context properties that the sources set.
-var Context = []string{nameProperty, columnProperty}
+var Context = []string{nameProperty, recordProperty, columnProperty}
 
 // maxResult is the size limit of a row, a listing or a procedure's result, in bytes.
 const maxResult = 256 << 20
