@@ -8,7 +8,6 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/neterr"
@@ -63,7 +62,7 @@ func IsUnanswered(err error) bool {
 	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
 		return true
 	}
-	for _, broken := range []error{io.EOF, io.ErrUnexpectedEOF, net.ErrClosed, neterr.ErrReset, syscall.EPIPE} {
+	for _, broken := range []error{io.EOF, io.ErrUnexpectedEOF, net.ErrClosed, neterr.ErrReset, neterr.ErrBroken} {
 		if errors.Is(err, broken) {
 			return true
 		}

@@ -142,6 +142,9 @@ func (f *folder) Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]
 			return nil, ctx.Err()
 		}
 		info, err := os.Lstat(native(dir + "/" + l.Name()))
+		if errors.Is(err, fs.ErrPermission) && isDeleted(native(dir), l.Name()) {
+			continue
+		}
 		if err = f.classify(err); errors.Is(err, fs.ErrNotExist) {
 			continue
 		}

@@ -19,6 +19,7 @@ package main
 import (
 	"context"
 	"path"
+	"runtime"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/product"
@@ -57,6 +58,7 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 		SizeIs: sdk.Exact, Near: true, IgnoresCase: onWindows, NativePath: localpath.Native,
 		Keys:       files.Keys{Path: keyPath(directory), Version: versionText},
 		ChangeTime: files.LocalChangeTime, Local: true, Checkpoint: true,
+		AlwaysCompare: runtime.GOOS == "windows", // NTFS gives a replacement the old creation time
 	}
 	f := newFolder(native(directory), l.Wait(env), env)
 	if p.StableForUnset && p.MaxWritePause > 0 {

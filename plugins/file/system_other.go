@@ -22,3 +22,6 @@ func (w *writer) setTime(modified time.Time) error { return w.dir.Chtimes(w.name
 
 // checkVolume does nothing: this system has mount points instead of volumes.
 func checkVolume(string) error { return nil }
+
+// isDeleted is false, because only Windows lists a deleted file.
+func isDeleted(_, _ string) bool { return false }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/windows"
 
@@ -31,6 +32,30 @@ func openShared(path string, access, share uint32) (*os.File, error) {
 // open it until it is closed.
 func openReceived(path string) (*os.File, error) {
 	return openShared(path, windows.GENERIC_READ, windows.FILE_SHARE_READ|windows.FILE_SHARE_DELETE)
+}
+
+// isDeleted reports whether a listed file has been deleted. It stays listed until its last handle is
+// closed, and only the native API distinguishes that from "access denied".
+func isDeleted(dir, base string) bool {
+	parent, err := os.Open(dir)
+	if err != nil {
+		return false
+	}
+	defer parent.Close()
+	name, err := windows.NewNTUnicodeString(base)
+	if err != nil {
+		return false
+	}
+	object := windows.OBJECT_ATTRIBUTES{RootDirectory: windows.Handle(parent.Fd()), ObjectName: name}
+	object.Length = uint32(unsafe.Sizeof(object))
+	const shareAll = windows.FILE_SHARE_READ | windows.FILE_SHARE_WRITE | windows.FILE_SHARE_DELETE
+	var handle windows.Handle
+	err = windows.NtCreateFile(&handle, windows.FILE_READ_ATTRIBUTES, &object, new(windows.IO_STATUS_BLOCK),
+		nil, 0, shareAll, windows.FILE_OPEN, windows.FILE_OPEN_REPARSE_POINT, 0, 0)
+	if err == nil {
+		_ = windows.CloseHandle(handle)
+	}
+	return errors.Is(err, windows.STATUS_DELETE_PENDING) || errors.Is(err, windows.STATUS_OBJECT_NAME_NOT_FOUND)
 }
 
 // withoutWriters calls change while no program has the file open for writing. Windows would

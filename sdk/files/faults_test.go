@@ -290,12 +290,16 @@ func TestFileInUseIsRetriedLater(t *testing.T) {
 	}
 }
 
-func newSource(t testing.TB, server files.FileSystem) sdk.PolledSource {
+func newSource(t testing.TB, server files.FileSystem, edits ...func(*files.Location)) sdk.PolledSource {
 	t.Helper()
-	src, err := files.NewSource(files.Location{
+	l := files.Location{
 		Protocol: "file", Directory: ".", SizeIs: sdk.Exact,
 		Selection: files.Selection{Pattern: "*"}, Taking: files.PickupOptions{AfterDelivery: files.AfterDelete},
-	}, server, env(t))
+	}
+	for _, edit := range edits {
+		edit(&l)
+	}
+	src, err := files.NewSource(l, server, env(t))
 	if err != nil {
 		t.Fatal(err)
 	}

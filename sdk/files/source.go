@@ -56,6 +56,9 @@ type Location struct {
 	// Local means that the directory is mounted on the node. Its files wait for max_write_pause only
 	// if that is set.
 	Local bool
+	// AlwaysCompare means that a replaced file may keep all its attributes, so each file is read again
+	// before it is deleted or moved.
+	AlwaysCompare bool
 	// Guarded, if set, reports whether a file cannot be read while it is incomplete, because it appears
 	// atomically or because Open detects its writer. Such a file does not wait for max_write_pause.
 	Guarded func(path string, info fs.FileInfo) bool

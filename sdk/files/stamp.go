@@ -125,7 +125,8 @@ func (s *source) needsDigest() bool {
 // process read. info holds the file's current attributes.
 func (s *source) sameContent(ctx context.Context, l listed, info fs.FileInfo) error {
 	read, known := s.reads.Peek(s.versioned(l))
-	trusted := read.isCurrent(l, info) || time.Since(read.compared) < comparedFor
+	current := !s.AlwaysCompare && read.isCurrent(l, info)
+	trusted := current || time.Since(read.compared) < comparedFor
 	if !known || trusted {
 		return nil
 	}

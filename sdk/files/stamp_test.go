@@ -117,6 +117,22 @@ func TestReplacementWithSameSizeAndTimeIsNotDeleted(t *testing.T) {
 	}
 }
 
+func TestReplacementThatKeepsItsStampIsNotDeleted(t *testing.T) {
+	for content, gone := range map[string]bool{"pay 10": false, "pay 99": true} {
+		d := newDisk(t)
+		d.put(t, "a", []byte("pay 10"))
+		server := &stampedFolder{styledFolder: styledFolder{folder{d.dir}, replaces}, modified: time.Now()}
+		server.stamp.Store(1)
+		src := newSource(t, server, func(l *files.Location) { l.AlwaysCompare = true })
+		item := readOnlyItem(t, src)
+		d.put(t, "a", []byte(content))
+		err := src.Settle(t.Context(), item)
+		if kept := len(d.names(t)) == 1; kept != gone || sdk.IsGone(err) != gone {
+			t.Errorf("%s: Settle returned %v; file kept: %v", content, err, kept)
+		}
+	}
+}
+
 // slowFolder downloads one byte per second. As with FTP, an aborted download breaks the connection.
 type slowFolder struct {
 	stampedFolder

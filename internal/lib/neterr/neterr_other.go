@@ -7,6 +7,7 @@ import "syscall"
 // Errors of sockets, for errors.Is.
 const (
 	ErrAddressInUse = syscall.EADDRINUSE
+	ErrBroken       = syscall.EPIPE
 	ErrRefused      = syscall.ECONNREFUSED
 	ErrReset        = syscall.ECONNRESET
 )
