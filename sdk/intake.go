@@ -95,8 +95,8 @@ type Request struct {
 	// Feed names the sender, if it relies on order. A feed's requests are delivered in the order in
 	// which they were accepted, even if the location stores them first.
 	Feed string
-	// Record is as in [Item], for a stored request without a Feed. If it is empty, a request with the
-	// property ADAPTER.name is a version of the file with that name and ADAPTER.path.
+	// Record is as in [Item], for a stored request without a Feed. Include the sender in it, unless
+	// one sender's request can replace another's.
 	Record string
 	// LargeResponse allows a response above [MaxResponseBytes]. The listener must then use
 	// [Response.Reader] and call [Answer.Close].

@@ -12,10 +12,10 @@ import (
 )
 
 // upload offers a request for a file, without a feed.
-func (s *source) upload(key, name, content string) *adapterpb.Settle {
+func (s *source) upload(key, record, content string) *adapterpb.Settle {
 	return s.answerTo(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Offer{Offer: &adapterpb.Offer{
 		Location: "in", TimeoutMs: 30_000,
-		Item:    &adapterpb.Item{Key: key, Request: &adapterpb.Request{}, Context: map[string]string{"http.path": "/in", "http.name": name}},
+		Item:    &adapterpb.Item{Key: key, Request: &adapterpb.Request{}, Record: record, Context: map[string]string{"http.name": "orders.csv"}},
 		Content: &adapterpb.Content{Parts: []*adapterpb.Part{resultWith(0, content).GetContent()}},
 	}}})
 }

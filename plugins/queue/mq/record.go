@@ -2,7 +2,6 @@ package mq
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
@@ -25,8 +24,8 @@ func recordOf(m *Message, context map[string]string) string {
 	return original + "\n" + context[receivedAs[itemcontext.ResponsePort]] + "\n" + context[receivedAs[itemcontext.ErrorPort]]
 }
 
-// keyProperties name the records of Kafka, AMQP 1.0, http-poll and sql locations.
-var keyProperties = []string{propHeader + "Kafka-Key", propPrefix + "group_id", "http.key", "sql.record"}
+// keyProperties name the records of Kafka, AMQP 1.0, http, http-poll and sql locations.
+var keyProperties = []string{propHeader + "Kafka-Key", propPrefix + "group_id", "http.record", "http.key", "sql.record"}
 
 func originalRecord(context map[string]string) string {
 	for _, property := range keyProperties {
@@ -40,12 +39,6 @@ func originalRecord(context map[string]string) string {
 		if adapter, ok := strings.CutSuffix(property, ".directory"); ok && adapter != "custom" && context[adapter+".path"] != "" {
 			file = max(file, adapter+"="+directory+"\n"+context[adapter+".path"])
 		}
-	}
-	if context["http.file_field"] != "" { // an upload
-		return context["http.path"] + "\n" + context["http.name"]
-	}
-	if slices.Contains([]string{"PUT", "PATCH", "DELETE"}, context["http.method"]) {
-		return cmp.Or(file, context["http.path"])
 	}
 	return file
 }

@@ -14,7 +14,7 @@ import (
 // Context lists the properties of a request's message, for [sdk.Adapter].
 var Context = []string{
 	"http.method", "http.path", "http.query", "http.query.", "http.caller", "http.remote_address", "http.header.", "http.status",
-	"http.decoded", "http.name", "http.form.", "http.file_field", "http.file_number", "http.file_count",
+	"http.decoded", "http.name", "http.form.", "http.file_field", "http.file_number", "http.file_count", recordProperty,
 	tracecontext.ParentProperty, tracecontext.StateProperty,
 }
 

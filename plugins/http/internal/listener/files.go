@@ -43,6 +43,7 @@ func fileRequest(in *incoming, r sdk.Request, index int) sdk.Request {
 	f, number := in.form.files[index], strconv.Itoa(index+1)
 	r.Context = maps.Clone(r.Context)
 	maps.Copy(r.Context, map[string]string{"http.name": f.name, "http.file_field": f.field, "http.file_number": number, "http.header.content-type": f.contentType})
+	setRecord(&r)
 	r.Size, r.Open = f.size, opener(f.name, f.contentType, io.NewSectionReader(in.body.reader(), f.offset, f.size))
 	// The first file keeps the plain key, so that any reuse of it conflicts. No caller can choose the
 	// other keys, because they are not ASCII.

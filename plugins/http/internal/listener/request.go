@@ -127,17 +127,6 @@ func (l *location) submit(in *incoming) sdk.Answer {
 	return answer
 }
 
-// setOrder names the requests that a stored request must not overtake. The files of a form are
-// ordered by their names instead.
-func (l *location) setOrder(request *sdk.Request, in *incoming) {
-	switch {
-	case l.p.CallerOrder:
-		request.Feed = "caller " + in.caller // an address would change with the load balancer
-	case in.Method == http.MethodPut, in.Method == http.MethodPatch, in.Method == http.MethodDelete:
-		request.Record = in.URL.Path
-	}
-}
-
 // newRequest returns a request without content.
 func (l *location) newRequest(in *incoming) sdk.Request {
 	request := sdk.Request{Timeout: l.p.Timeout.D(), Sender: in.Context(), Context: l.properties(in.Request, in.caller)}

@@ -64,7 +64,7 @@ func (p receiveProperties) UnnamedRecords() string {
 	case "kafka", "kafkas", "amqp1", "amqps1":
 		return ""
 	}
-	return "this broker's messages have no key or group, unless a queue port has sent them"
+	return "this broker's messages have no key or group, and a queue port passes on only the records of files, rows and keys, not the order of a caller's POST requests"
 }
 
 func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
-	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // RecordID is a hash of the record that an item is a version of. It is 0 for an item without one.
@@ -16,30 +15,14 @@ type RecordID uint64
 // identify a file by its path.
 func RecordOf(c Candidate) RecordID {
 	switch {
-	case c.Kind == Accepted:
-		return recordOfRequest(c.Item)
-	case c.Kind != Listed && c.Kind != Pushed:
+	case c.Item.GetRequest().GetFeed() != "": // its lane keeps the order
+		return 0
+	case c.Kind != Listed && c.Kind != Pushed && c.Kind != Accepted:
 		return 0
 	case c.Item.GetRecord() != "":
 		return RecordID(hashText(c.Item.GetRecord()))
 	case c.Kind == Listed && !c.Item.GetMutable():
 		return RecordID(PathHash(c.Item.GetContext()))
-	}
-	return 0
-}
-
-// recordOfRequest returns the record of a stored request. A path alone names none, because unrelated
-// messages are often posted to one path.
-func recordOfRequest(item *adapterpb.Item) RecordID {
-	name, isFile := itemcontext.Find(item.GetContext(), "name")
-	switch {
-	case item.GetRequest().GetFeed() != "": // its lane keeps the order
-		return 0
-	case item.GetRecord() != "":
-		return RecordID(hashText(item.GetRecord()))
-	case isFile:
-		path, _ := itemcontext.Find(item.GetContext(), "path")
-		return RecordID(hashText(path + "/" + name))
 	}
 	return 0
 }
