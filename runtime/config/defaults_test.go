@@ -126,3 +126,27 @@ func TestDefaultsOfOtherToolsStayUnrelated(t *testing.T) {
 		}
 	}
 }
+
+func TestWritePauseThatLooksLikeTheDefaultGetsAWarning(t *testing.T) {
+	adapter := AdapterFacts{
+		ReceiveSchema: []byte(`{"type": "object", "properties": {"max_write_pause": {"type": "string", "x-fairlead-defaults": {"0.6": "30s"}}}}`),
+		SendSchema:    []byte(`{"type": "object"}`),
+	}
+	for location, want := range map[string]bool{
+		"file, endpoint: {max_write_pause: 30s}":                 true,
+		"file, endpoint: {max_write_pause: 0.5m}":                true,
+		"file, endpoint: {max_write_pause: 31s}":                 false,
+		"file, endpoint: {max_write_pause: 30s, stable_for: 9s}": false,
+		"sftp, endpoint: {max_write_pause: 30s}":                 false,
+		"file, endpoint: {}":                                     false,
+	} {
+		text := defaults.Line + "\nreceive_locations: {in: {adapter: " + location + ", to: [out]}}\nsend_ports: {out: {adapter: file, endpoint: {id: a}}}"
+		d, err := ParseDeployment("a.yaml", []byte(text), Facts{Adapters: map[string]AdapterFacts{"file": adapter, "sftp": adapter}})
+		if err != nil {
+			t.Fatalf("%s: %v", location, err)
+		}
+		if got := asJSON(t, d.Warnings); strings.Contains(got, "counts as the default") != want {
+			t.Errorf("%s: got %s, want a warning: %t", location, got, want)
+		}
+	}
+}

@@ -108,6 +108,7 @@ func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error)
 	if err := c.loadUsedAdapters(); err != nil {
 		return nil, err
 	}
+	c.checkWritePauses()
 	c.applyDefaults()
 	if err := c.shape(); err != nil {
 		return nil, err
