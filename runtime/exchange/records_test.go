@@ -339,3 +339,21 @@ func TestFileThatIsPutBackFollowsItsUnfinishedReplacement(t *testing.T) {
 		w.wantArrivals("a1", "a2", "a1")
 	})
 }
+
+func TestRemovedFileIsComparedWithTheLastVersionOfItsPath(t *testing.T) {
+	withRecords(t, nil, func(w *recordWorld) {
+		w.write("a1")
+		w.write("a2")
+		w.write("a1")
+		w.wantArrivals("a1", "a2", "a1")
+		w.write("a1")
+		w.wantArrivals("a1", "a2", "a1")
+
+		// As with a claim, the refused file stays listed beside the next version.
+		w.mu.Lock()
+		w.items["a3"] = "a3"
+		w.mu.Unlock()
+		w.poll(10)
+		w.wantArrivals("a1", "a2", "a1", "a3")
+	})
+}

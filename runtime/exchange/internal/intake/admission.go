@@ -145,6 +145,8 @@ func (m *Machine) NextAction(c items.Candidate, fate *pb.Fate) items.Action {
 		return items.NoAction
 	case c.Item.GetMutable() && m.Fates.hasLeft(c.Key()), m.Fates.replacementOf(c.Item, fate) != nil:
 		return items.DeliverAgain
+	case m.Removals.isPutBack(c.Item, fate):
+		return items.DeliverAgain
 	default:
 		if r := m.Removals.of(c.Key()); r != nil && r.failed() {
 			return items.NoAction

@@ -19,7 +19,7 @@ type fateTable struct {
 	counts fateCounts
 	// partial has the path hashes of the split items that have unfinished parts, by key.
 	partial map[string]uint64
-	// lastSent has the newest version of each kept record that a port may have.
+	// lastSent has the newest version of each record that a port may have.
 	lastSent map[items.RecordID]*knownItem
 }
 

@@ -7,33 +7,43 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A kept file's fate outlives the file by AbsentGrace. If the file is replaced and then put back with its
+// A file's fate outlives the file for a while. If the file is replaced and then put back with its
 // time, that fate says "delivered", although the ports have the replacement. So a file counts as delivered
 // only if no other content has been sent for its path since.
 
-// indexLastSent follows a change of a kept item's fate.
+// indexLastSent follows a change of an item's fate.
 func (t *fateTable) indexLastSent(k *knownItem, f *pb.Fate) {
-	if f == nil && k.fate.GetLikeness() != 0 {
+	if f == nil {
 		if _, record := items.OrderOf(k.fate); t.lastSent[record] == k {
 			delete(t.lastSent, record)
 		}
-	}
-	if f.GetLikeness() == 0 || !items.IsPartlySent(f) {
 		return
 	}
 	_, record := items.OrderOf(f)
 	last := t.lastSent[record]
 	newest := last == nil || last.fate.GetMessageId() < f.GetMessageId()
-	if record != 0 && newest {
+	if record != 0 && newest && items.IsPartlySent(f) {
 		t.lastSent[record] = k
 	}
 }
 
-// replacementOf returns the version that the ports got after a listed file with this fate, or nil.
+// replacementOf returns the version that the ports got after a kept file with this fate, or nil.
 func (t *fateTable) replacementOf(item *adapterpb.Item, fate *pb.Fate) *knownItem {
 	if !item.GetKept() || !isDone(fate) || items.HasReceipts(fate) {
 		return nil
 	}
+	return t.sentAfter(item, fate)
+}
+
+// isPutBack reports whether a removed file has returned after other content was sent for its path. It must
+// have been gone, because a claimed file that the server fails to remove is listed beside newer versions.
+func (t *removals) isPutBack(item *adapterpb.Item, fate *pb.Fate) bool {
+	r := t.byKey[item.GetKey()]
+	return r != nil && r.wasGone && isRemoved(fate) && t.fates.sentAfter(item, fate) != nil
+}
+
+// sentAfter returns the last version sent for a file's path, if it is newer than fate and has other content.
+func (t *fateTable) sentAfter(item *adapterpb.Item, fate *pb.Fate) *knownItem {
 	last := t.lastSent[items.RecordOf(items.Candidate{Item: item})]
 	if last == nil || last.fate.GetMessageId() <= fate.GetMessageId() || !items.IsPartlySent(last.fate) {
 		return nil

@@ -31,6 +31,8 @@ type removal struct {
 	settled time.Time
 	content uint64 // see items.ContentHash; 0 if unknown
 	absent  int    // consecutive complete listings without the item
+	// wasGone means that listings have confirmed the removal since the item was last read.
+	wasGone bool
 	// holdsFate means that Expired has skipped the item's fate, and must be reminded of it.
 	holdsFate bool
 	// name and failedAt are set if the source has kept the item.
@@ -92,6 +94,7 @@ func (t *removals) listed(has func(key string) bool, now time.Time) (expirable [
 			continue
 		}
 		r.absent++
+		r.wasGone = r.wasGone || r.absent >= ConfirmingListings
 		if r.absent >= ConfirmingListings && now.Sub(r.settled) >= SettledGrace {
 			expirable = t.drop(key, expirable)
 		}
@@ -154,6 +157,7 @@ func (t *removals) RemovedContent(key string) uint64 {
 func (t *removals) NotRemoved(key, name string) {
 	if r := t.byKey[key]; r != nil {
 		r.name = name
+		r.wasGone = false
 		r.failedAt = t.cfg.Now()
 		t.count(r)
 	}

@@ -19,7 +19,7 @@ const (
 	ConfirmItem                // redelivered after it was settled: acknowledge it again
 	CheckRemoval               // listed after it was settled
 	DeferItem                  // a request whose key is just being forgotten: its sender must repeat it
-	DeliverAgain               // a replay, or a mutable item or kept file that has returned to its source: its fate is that of an earlier message
+	DeliverAgain               // a replay, or a mutable item or a file that has returned to its source: its fate is that of an earlier message
 	ReplaceItem                // sent again after it was discarded: it becomes a new message
 )
 
