@@ -8,7 +8,6 @@ import (
 	"net"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
@@ -17,12 +16,7 @@ func TestExampleListener(t *testing.T) {
 }
 
 func newUploadFixture(t testing.TB) adaptertest.ListenerFixture {
-	port, release, err := freeport.Take(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(release)
-	address := fmt.Sprintf("127.0.0.1:%d", port)
+	address := adaptertest.FreeAddress(t)
 	return adaptertest.ListenerFixture{
 		Properties: map[string]any{"listen": address},
 		Send: func(ctx context.Context, content io.Reader, size int64) error {

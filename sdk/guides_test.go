@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -64,5 +65,21 @@ func TestGuideProperties(t *testing.T) {
 	p, err := sdk.DecodeProperties[properties]([]byte(`{"address": "dav.example.com:443", "user": "edi"}`))
 	if err != nil || p.Timeout.D() != 30*time.Second {
 		t.Errorf("got %+v, %v; want the default timeout", p, err)
+	}
+}
+
+func TestExamplesImportOnlyPublicPackages(t *testing.T) {
+	names, _ := filepath.Glob("example*_test.go")
+	if len(names) == 0 {
+		t.Fatal("found no examples")
+	}
+	for _, name := range names {
+		source, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(string(source), "/internal/") {
+			t.Errorf("%s imports an internal package, so other modules cannot copy it", name)
+		}
 	}
 }

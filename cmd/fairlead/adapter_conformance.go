@@ -67,6 +67,9 @@ Each check gets its own empty directory and port. See docs/writing-an-adapter.md
 			if binary.Err != nil {
 				return &usageError{binary.Err}
 			}
+			if err := adapterCase.ValidateFor(binary); err != nil {
+				return &usageError{fmt.Errorf("%s: %w", file, err)}
+			}
 			receive, send := adapterCase.Checks(binary)
 			return c.runChecks(ctx, binary.Name, slices.Concat(selectChecks("receive", receive, only), selectChecks("send", send, only)), only)
 		},

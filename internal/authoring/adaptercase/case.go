@@ -144,7 +144,6 @@ func (c *Case) problems() error {
 	}
 	need(c.Receive != nil || c.Send != nil, "the case needs `receive`, `send` or both")
 	if s := c.Receive; s != nil {
-		need(s.Folder != "" || s.Put != "" && s.Remaining != "", "receive needs `folder`, or the commands `put` and `remaining`")
 		need(s.ListingSize >= 0 && s.ListingSize <= maxListingSize, fmt.Sprintf("receive: `listing_size` must be between 1 and %d", maxListingSize))
 		need((s.Down == "") == (s.Up == ""), "receive: `down` and `up` must be set together")
 	}
@@ -153,6 +152,18 @@ func (c *Case) problems() error {
 		need((s.Down == "") == (s.Up == ""), "send: `down` and `up` must be set together")
 	}
 	return errors.Join(all...)
+}
+
+// ValidateFor returns an error if the case cannot create the items that the binary's checks need.
+func (c *Case) ValidateFor(b handler.Binary) error {
+	s := c.Receive
+	if s == nil || b.Listens() {
+		return nil
+	}
+	if s.Folder == "" && (s.Put == "" || s.Remaining == "") {
+		return errors.New("receive needs `folder`, or the commands `put` and `remaining`")
+	}
+	return nil
 }
 
 // folderListingSize is the default listing size if items can be created without running a command.

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
 func load(t *testing.T, text string) (*Case, error) {
@@ -21,7 +23,6 @@ func TestLoadRejectsInvalidCases(t *testing.T) {
 		"":                              "the case needs `receive`, `send` or both",
 		"timeout: 3s":                   "the case needs `receive`, `send` or both",
 		"receive:\n  foldr: in":         "line 2: field foldr not found",
-		"receive: {put: x}":             "receive needs `folder`, or the commands `put` and `remaining`",
 		"send: {}":                      "send needs `folder`, or the command `received`",
 		"send: {folder: out, down: x}":  "`down` and `up` must be set together",
 		"timeout: soon\nsend: {folder}": `line 1: "soon" is not a positive duration`,
@@ -89,5 +90,22 @@ send:
 	to.Take(t)
 	if names := visible(t, out); strings.Join(names, " ") != "running" {
 		t.Errorf("files remaining after Take: %q", names)
+	}
+}
+
+func TestOnlyAListenerNeedsNoWayToCreateItems(t *testing.T) {
+	listener := handler.Binary{Receive: &handler.Side{Schema: []byte(`{"x-fairlead-listens": true}`)}}
+	poller := handler.Binary{Receive: &handler.Side{Schema: []byte(`{}`)}}
+	for _, text := range []string{"receive: {endpoint: {}}", "receive: {put: x}"} {
+		c, err := load(t, text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := c.ValidateFor(listener); err != nil {
+			t.Errorf("%q for a listener: %v", text, err)
+		}
+		if err := c.ValidateFor(poller); err == nil || !strings.Contains(err.Error(), "receive needs `folder`") {
+			t.Errorf("%q for a polled source: got %v", text, err)
+		}
 	}
 }
