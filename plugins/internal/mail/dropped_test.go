@@ -31,6 +31,14 @@ func TestSplitDropsOnlyProvenPartsAndRecordsThem(t *testing.T) {
 			[]string{"*.pdf"}, "u1/1 u1/2 u1/3", "",
 		},
 		{
+			"PDFs with other types", "mixed",
+			[]string{
+				"application/x-pdf; name=a\n\nPDF", "application/octet-stream; name=No.4711\nContent-Transfer-Encoding: base64\n\nJVBERi0xLjQ=",
+				"application/download; name=c\n\n%PDF-1.4", "application/octet-stream; name=d\n\nMZ", "application/postscript; name=e.ai\n\n%PDF-1.4",
+			},
+			[]string{"*.pdf"}, "u1/1 u1/2 u1/3", "4 d (2 bytes): part_names; 5 e.ai (8 bytes): part_names",
+		},
+		{
 			"other types only without an extension", "mixed", []string{"text/xml; name=order\n\n<a/>", "text/xml; name=a.xsd\n\n<a/>"},
 			[]string{"*.xml"}, "u1/1", "2 a.xsd (4 bytes): part_names",
 		},

@@ -53,6 +53,10 @@ func namesToMatch(p parts.Part) []string {
 	extension := extensions[p.MediaType]
 	isDocument := strings.HasPrefix(p.MediaType, "application/") || extension == ".xml" || extension == ".csv"
 	lacksExtension := path.Ext(name) == "" && (p.Attached || name != "")
+	undeclaredPDF := p.StartsAsPDF && (lacksExtension || p.MediaType == parts.UnknownType)
+	if undeclaredPDF || p.MediaType == "application/x-pdf" {
+		extension = ".pdf"
+	}
 	if extension == ".pdf" || isDocument && lacksExtension {
 		return []string{name, strings.TrimSuffix(name, extension) + extension}
 	}

@@ -64,6 +64,8 @@ type Part struct {
 	Prose bool
 	// Size is the decoded size in bytes.
 	Size int64
+	// StartsAsPDF is set if the content has the signature of a PDF, whatever its declared type.
+	StartsAsPDF bool
 	// ResourceFork is set for the Macintosh metadata that accompanies a file (RFC 1740).
 	ResourceFork bool
 	// Guessed is set if the part comes from a container that did not declare its type. Missing is
@@ -98,11 +100,23 @@ func Read(at io.ReaderAt, size int64) (*Mail, error) {
 	return s.mail, nil
 }
 
+const pdfSignature = "%PDF-"
+
+// signature keeps the first bytes that are written to it.
+type signature []byte
+
+func (s *signature) Write(p []byte) (int, error) {
+	missing := len(pdfSignature) - len(*s)
+	*s = append(*s, p[:min(missing, len(p))]...)
+	return len(p), nil
+}
+
 // measure decodes every part to find its size and any encoding errors.
 func (m *Mail) measure() error {
 	for i := range m.Parts {
 		content := m.Open(i)
-		n, err := io.Copy(io.Discard, content)
+		var start signature
+		n, err := io.Copy(io.Discard, io.TeeReader(content, &start))
 		if err != nil {
 			return fmt.Errorf("part %d: %w", i+1, err)
 		}
@@ -111,6 +125,7 @@ func (m *Mail) measure() error {
 			m.remark("dropped text after the end of part %d: %q", i+1, d.footer)
 		}
 		m.Parts[i].Size = n
+		m.Parts[i].StartsAsPDF = string(start) == pdfSignature
 	}
 	return nil
 }
