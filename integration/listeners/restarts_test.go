@@ -8,12 +8,16 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
 const oneListener = `
@@ -52,6 +56,32 @@ func TestListenerWaitsForItsPortAndFinishesUploads(t *testing.T) {
 			t.Errorf("%v: the upload got status %d, and the port has %v", args, got, delivered(t, out))
 		}
 		check(t, command.Wait())
+	}
+}
+
+const separateHosts = `
+hosts: {intake: {clustered: true, drain_timeout: 5m}, outbound: {clustered: true, drain_timeout: 5m}, idle: {clustered: true}}
+receive_locations:
+  in: {host: intake, adapter: http, endpoint: {listen: %q, auth: none, read_timeout: 5m}, to: [out]}
+send_ports:
+  out: {host: outbound, adapter: file, endpoint: {directory: %q}}
+  unrelated: {host: idle, adapter: file, endpoint: {directory: %q}}
+`
+
+func TestShutdownKeepsAnotherHostsPortForAnUpload(t *testing.T) {
+	t.Parallel()
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "http"))
+	address, out := adaptertest.FreeAddress(t), t.TempDir()
+	c.MustDeploy(t, fmt.Sprintf(separateHosts, address, out, t.TempDir()), "intake", "outbound", "idle")
+	upload, replies := awaitUploadStatus(t, address, http.StatusContinue)
+
+	check(t, c.Nodes[0].Signal(syscall.SIGTERM))
+	c.AwaitStatus(t, "the unrelated host is released", func(s *api.Status) bool { return cluster.Owner(s, "idle") == "" })
+	awaitUploadStatus(t, address, http.StatusServiceUnavailable)
+	_, err := io.WriteString(upload, "order")
+	check(t, err)
+	if got := readStatus(replies); got != http.StatusAccepted || len(delivered(t, out)) != 1 {
+		t.Errorf("the upload got status %d, and the port has %v", got, delivered(t, out))
 	}
 }
 

@@ -127,6 +127,9 @@ func (g *group) stop(ctx context.Context, r restarts, next *plan) bool {
 	}
 	draining, cancel := withReserve(ctx)
 	g.drainLocations(draining, names)
+	if next == nil && g.isLeaving() {
+		g.awaitOtherListeners(draining)
+	}
 	cancel()
 
 	var stopping sync.WaitGroup

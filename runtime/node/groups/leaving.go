@@ -23,6 +23,44 @@ func (gs *Groups) StopSharing(ctx context.Context) {
 	}
 }
 
+// awaitOtherListeners waits for the begun requests of this node's other groups that need this group's
+// ports. All groups drain together at a shutdown, and there may be no other node to take the ports over.
+func (g *group) awaitOtherListeners(ctx context.Context) {
+	ports := g.appliedPlan().portNames()
+	isOwn := func(port string) bool { return ports[port] }
+	for _, other := range g.list() {
+		p := other.appliedPlan()
+		if other == g || p == nil || p.portsOf == nil {
+			continue
+		}
+		for _, l := range other.runningLocations() {
+			h := other.handlerOfLocation(l.Name)
+			if h == nil || !l.Listens || !slices.ContainsFunc(p.portsOf(l.Name), isOwn) {
+				continue
+			}
+			if wait := h.FinishRequests(ctx, l.Name); wait != nil {
+				wait()
+			}
+		}
+	}
+}
+
+// portNames returns the send ports that the group runs. p may be nil.
+func (p *plan) portNames() map[string]bool {
+	if p == nil {
+		return nil
+	}
+	names := map[string]bool{}
+	for id, h := range p.handlers {
+		for _, e := range h.Endpoints[id.adapter] {
+			if !e.Receive {
+				names[e.Name] = true
+			}
+		}
+	}
+	return names
+}
+
 func (gs *Groups) isLeaving() bool {
 	select {
 	case <-gs.leaving:

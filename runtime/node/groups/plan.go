@@ -42,6 +42,8 @@ type plan struct {
 	leaving      bool // the node had begun to shut down
 	// listenPaths has the address and path of every deployed listener, even a disabled one.
 	listenPaths map[handlerID][]processes.ListenPath
+	// portsOf returns the ports that a location can reach. It is nil without a deployment.
+	portsOf func(location string) []string
 	// handlers and locations index the plan.
 	handlers  map[handlerID]planning.Host
 	locations map[string]plannedLocation
@@ -129,6 +131,7 @@ func (gs *Groups) planFor(group string, running chosenBinaries) *plan {
 	if newest != nil {
 		next.listeners = listenersOf(newest.Deployment, func(adapter string) bool { return mayListen(binaries, adapter) })
 		next.markIgnoredCase(newest.Deployment, node.Schemas)
+		next.portsOf = newest.Deployment.PortsOf
 		next.listenPaths = listenPathsOf(newest.Deployment, binaries)
 	}
 	return next
