@@ -177,3 +177,18 @@ func TestInteropCreatesDirectoriesAndSuffixesNames(t *testing.T) {
 		})
 	}
 }
+
+func TestInteropRemovedSubfolderCostsNoAttempt(t *testing.T) {
+	t.Parallel()
+	s := startReal(t, "vsftpd")
+	k := newSink(t, with(s.props, "name", "{{ftp.path}}", "create_directories", true))
+	send(t, k, newMessage(t, []byte("1"), "ftp.path", "x/a"))
+	if err := os.RemoveAll(filepath.Join(s.Dir, "x")); err != nil {
+		t.Fatal(err)
+	}
+	next := newMessage(t, []byte("2"), "ftp.path", "x/b")
+	if err := k.Send(t.Context(), next); !sdk.IsDisconnected(err) {
+		t.Errorf("got %v, want an error that costs no attempt", err)
+	}
+	send(t, k, next)
+}

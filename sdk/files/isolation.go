@@ -43,6 +43,16 @@ func (k *sink) isolate(ctx context.Context, at place, err error) error {
 	return isolated(err)
 }
 
+// wasRemoved reports whether a denial is about a directory that the port has created, and that is
+// gone. An FTP server may answer the same for a missing directory as for a forbidden one.
+func (k *sink) wasRemoved(ctx context.Context, dir string, err error) bool {
+	if !errors.Is(err, fs.ErrPermission) || !k.Placement.CreateDirectories || k.Placement.WriteOnly || !k.hasOwnDirectories() {
+		return false
+	}
+	_, err = statDirectory(ctx, k.server, dir)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
 // isUnusable reports whether the server says that dir is missing, invalid or not a directory.
 func (k *sink) isUnusable(ctx context.Context, dir string) bool {
 	_, err := statDirectory(ctx, k.server, dir)

@@ -233,11 +233,15 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 	err = session(admitted.request(ctx, m.Body().Size), k.server, false, func(on FileSystem) (bool, error) {
 		k := k.on(on)
 		err := k.prepareDirectories(ctx, at)
-		if err == nil {
+		prepared := err == nil
+		if prepared {
 			err = do(k, at)
 		}
 		if err != nil {
 			k.dirs.Forget(at.temporary, at.Directory)
+		}
+		if prepared && k.wasRemoved(ctx, at.Directory, err) { // the next attempt creates it again
+			return !isInDoubt(err), err
 		}
 		return !isInDoubt(err), k.isolate(ctx, at, err)
 	})
