@@ -112,7 +112,12 @@ func folders(t *testing.T, steps string) string {
 // deliver starts a node, and passes one file through it. It returns the container and the result.
 func (e engine) deliver(t *testing.T, image, dir, options string) (id, result string) {
 	id = strings.TrimSpace(e.do(t, slices.Concat([]string{"run", "-d", "--network=none", "-v", dir + ":/edi"}, strings.Fields(options), []string{image})...))
-	t.Cleanup(func() { _, _ = e.try("rm", "-fv", id) })
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log(e.try("exec", id, "fairlead", "status"))
+		}
+		_, _ = e.try("rm", "-fv", id)
+	})
 	await.Success(t, 2*time.Minute, func() error {
 		_, err := e.try("exec", id, "fairlead", "status")
 		return err
@@ -169,7 +174,8 @@ func TestImageWithEngines(t *testing.T) {
 	} {
 		must(t, testcluster.PutFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
-	if _, got := e.deliver(t, e.build(t, "--target=engines"), dir, restricted); !strings.Contains(got, ">22</n>") {
+	const withScripts = " --env=FAIRLEAD_SECRETS__COMMAND_DIR=/usr/lib/fairlead/commands"
+	if _, got := e.deliver(t, e.build(t, "--target=engines"), dir, restricted+withScripts); !strings.Contains(got, ">22</n>") {
 		t.Errorf("delivered %q", got)
 	}
 }
