@@ -40,6 +40,7 @@ func TestClassicWithJMS(t *testing.T) {
 
 func (b activeMQ) runShared(t *testing.T) {
 	t.Run("keeps a durable subscription", b.keepsSubscription)
+	t.Run("refuses an expired message", b.refusesExpired)
 	t.Run("acknowledges after a stop", b.acknowledgesAfterStop)
 	t.Run("reports a removed dead letter", b.reportsRemovedDeadLetter)
 	for name, test := range map[string]func(*testing.T, *servers.JMS){
@@ -118,7 +119,7 @@ func (b activeMQ) dropsRepeats(t *testing.T) {
 	inherited := map[string]string{"queue.header._AMQ_DUPL_ID": "1"}
 	messages := []*sdk.Message{messageWith(t, "a", nil), messageWith(t, "b", inherited), messageWith(t, "c", inherited)}
 	for range 2 {
-		port := b.port(t, map[string]any{"queue": "once", "deduplicate": true})
+		port := b.port(t, map[string]any{"queue": "once", "deduplicate": true, "keep_message_id": true})
 		for _, m := range messages {
 			mustSend(t, port, m)
 		}
@@ -126,6 +127,21 @@ func (b activeMQ) dropsRepeats(t *testing.T) {
 	got := b.Connect(t, servers.Core).Browse(t, "once")
 	if bodies(got) != "a b c" || got[2].Properties["Fairlead-Original-Duplicate-Id"].Text != "1" {
 		t.Errorf("the queue has %+v, want a, b and c", got)
+	}
+}
+
+func (b activeMQ) refusesExpired(t *testing.T) {
+	expired := map[string]string{"queue.expires_at": "2020-01-01T00:00:00Z"}
+	port := b.port(t, map[string]any{"queue": "late"})
+	if err := port.Send(t.Context(), messageWith(t, "expired", expired)); !sdk.IsPermanent(err) {
+		t.Errorf("got %v, want a permanent error", err)
+	}
+	renewing := b.port(t, map[string]any{"queue": "late", "properties": map[string]any{"time_to_live": "1h"}})
+	mustSend(t, renewing, messageWith(t, "renewed", expired))
+	expired["fairlead.response_of"] = "m"
+	mustSend(t, port, messageWith(t, "response", expired))
+	if got := bodies(b.Connect(t, b.Native).Receive(t, "late", 2)); got != "renewed response" {
+		t.Errorf("the consumer got %q", got)
 	}
 }
 

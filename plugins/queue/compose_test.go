@@ -98,7 +98,13 @@ func TestRepliesGoOnlyToAllowedAddresses(t *testing.T) {
 	for _, address := range append(topics, "answers.0", "") {
 		mustSend(t, port, replyTo(address))
 	}
-	for topic, want := range map[string]int{"answers.0": 2, "answers.9": 1, "orders": 1, "payments": 0} {
+	mustSend(t, port, messageWith(t, "x", map[string]string{"queue.header.kafka_replyTopic": "answers.9", "queue.header.__TypeId__": "Order"}))
+	for _, r := range k.Records(t, "answers.9") {
+		if len(r.Headers) != 1 {
+			t.Errorf("the reply has the headers %q, want only its ID", r.Headers)
+		}
+	}
+	for topic, want := range map[string]int{"answers.0": 2, "answers.9": 2, "orders": 1, "payments": 0} {
 		if got := len(k.Records(t, topic)); got != want {
 			t.Errorf("%s has %d records, want %d", topic, got, want)
 		}

@@ -1,12 +1,15 @@
 package amqp10
 
 import (
+	"fmt"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/Azure/go-amqp"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // jmsProduct is a JMS broker that needs treatment of its own.
@@ -73,13 +76,25 @@ func fitsJMSType(m *amqp.Message, class int8) bool {
 	return true
 }
 
-// fitActiveMQ applies the port's settings that only ActiveMQ needs.
+// fitActiveMQ adapts the result of mq.Message.Fit to ActiveMQ.
 func (b *broker) fitActiveMQ(m *mq.Message, product jmsProduct, deliveryID string) {
+	if m.Raw == nil {
+		m.To = "" // a consumer would take the previous queue for JMSDestination
+	}
 	// A data section becomes a TextMessage if its content type is textual.
 	if b.cfg.AlwaysBytes && m.BodyKind == mq.BodyBytes {
 		m.BodyKind = mq.BodyBinaryValue
 	}
 	if b.cfg.Deduplicate && product == artemis {
-		m.SetDuplicateID(deliveryID, b.cfg.KeepMessageID)
+		m.SetDuplicateID(deliveryID)
 	}
+}
+
+// checkExpiry refuses a message that ActiveMQ would confirm, and then give to no consumer.
+func (b *broker) checkExpiry(m *mq.Message, product jmsProduct) error {
+	expired := !m.ExpiresAt.IsZero() && m.ExpiresAt.Before(time.Now())
+	if !expired || product == notActiveMQ || b.cfg.AllowLoss {
+		return nil
+	}
+	return sdk.Permanent(fmt.Errorf("the message expired at %s, so no consumer would get it; discard it, or set properties.time_to_live on the port and resume it; to let the broker drop such messages, set allow_loss: true", mq.Text(m.ExpiresAt)))
 }

@@ -162,6 +162,9 @@ func (s *sender) loseLocked() {
 
 // Publish implements mq.Sender.
 func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
+	if err := s.b.checkExpiry(m, s.c.product); err != nil {
+		return err
+	}
 	if err := s.begin(); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"iter"
+	"slices"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -28,6 +29,8 @@ type splitMessage struct {
 	body      []byte
 	separator []byte
 	count     int
+	// numbered has the indexes of the headers to which each record appends its number.
+	numbered []int
 }
 
 func split(m *mq.Message, topic, separator string) *splitMessage {
@@ -35,6 +38,18 @@ func split(m *mq.Message, topic, separator string) *splitMessage {
 	p.whole.Partition = partitionSeed(m.ID)
 	p.body = bytes.TrimSuffix(p.whole.Value, p.separator)
 	p.count = bytes.Count(p.body, p.separator) + 1
+	p.whole.Headers = slices.DeleteFunc(p.whole.Headers, func(h kgo.RecordHeader) bool {
+		if !mq.MeasuresBody(h.Key) {
+			return false
+		}
+		m.Drop("header "+h.Key, "it describes the whole message, which is split into records")
+		return true
+	})
+	for i, h := range p.whole.Headers {
+		if h.Key == headerID || mq.IdentifiesMessage(h.Key) {
+			p.numbered = append(p.numbered, i)
+		}
+	}
 	return p
 }
 
@@ -73,12 +88,10 @@ func (p *splitMessage) records() iter.Seq[*kgo.Record] {
 			from := len(headers)
 			headers = append(headers, p.whole.Headers...)
 			own := headers[from:len(headers):len(headers)]
-			for n := range own {
-				if own[n].Key == headerID {
-					from := len(ids)
-					ids = strconv.AppendInt(append(append(ids, p.id...), '/'), int64(number), 10)
-					own[n].Value = ids[from:len(ids):len(ids)]
-				}
+			for _, n := range p.numbered {
+				from := len(ids)
+				ids = strconv.AppendInt(append(append(ids, own[n].Value...), '/'), int64(number), 10)
+				own[n].Value = ids[from:len(ids):len(ids)]
 			}
 			records = append(records, kgo.Record{Topic: p.whole.Topic, Key: p.whole.Key, Value: value, Headers: own, Partition: p.whole.Partition})
 			if !yield(&records[len(records)-1]) {
@@ -96,7 +109,7 @@ func (p *splitMessage) check(limit int64) error {
 	if limit <= 0 {
 		return nil
 	}
-	shared := int64(len(p.whole.Key) + len("/") + len(strconv.Itoa(p.count)))
+	shared := int64(len(p.whole.Key) + len(p.numbered)*(len("/")+len(strconv.Itoa(p.count))))
 	for _, h := range p.whole.Headers {
 		shared += int64(len(h.Key) + len(h.Value) + 4)
 	}

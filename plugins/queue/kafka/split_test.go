@@ -54,3 +54,16 @@ func TestSplitAllocatesLazily(t *testing.T) {
 		t.Errorf("the first %d of %d records take %d bytes, want at most 10 MiB", n, p.count, got)
 	}
 }
+
+func TestSplitRevisesInheritedHeaders(t *testing.T) {
+	m := &mq.Message{ID: "m", Body: []byte("a\nb"), Headers: map[string]any{"ce_id": "e", "Content-Length": "3", "other": "x"}}
+	var got string
+	for r := range split(m, "t", "\n").records() {
+		for _, h := range r.Headers {
+			got += string(h.Value) + " "
+		}
+	}
+	if want := "m/1 e/1 x m/2 e/2 x "; got != want {
+		t.Errorf("got the headers %q, want %q", got, want)
+	}
+}

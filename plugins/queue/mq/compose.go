@@ -111,10 +111,14 @@ func (v Value) typeIn(m *sdk.Message) string {
 
 func (d *draft) setBodyKind(kind BodyKind) error {
 	body := d.origin.Body()
-	if BodyKind(d.origin.Context[propBodyKind]) == BodyNull && body.Size == 0 {
+	received := BodyKind(d.origin.Context[propBodyKind])
+	if received == BodyNull && body.Size == 0 {
 		return nil // a tombstone must stay one
 	}
 	if kind == BodyText && !canHaveEncoding(body, "utf-8") {
+		if received == BodyValue || received == BodySequence {
+			return errors.New("the port has body: text, but the message is a map or list; set body: json on its location")
+		}
 		return errors.New("the port has body: text, but the content is not UTF-8; convert it with the charset step, or set body: bytes")
 	}
 	d.remove(propBodyKind)

@@ -67,6 +67,15 @@ func statementOf(property string) statement {
 	return headerStatements[strings.ToLower(header)]
 }
 
+// IdentifiesMessage reports whether each part of a message needs its own value of a header.
+func IdentifiesMessage(header string) bool {
+	s := statementOf(propHeader + header)
+	return s == identifiesSend || s == identifiesSubject
+}
+
+// MeasuresBody reports whether a header has the length or checksum of the whole body.
+func MeasuresBody(header string) bool { return statementOf(propHeader+header) == measuresBody }
+
 // noteBody adds propBodySum to the context of a received message.
 func noteBody(context map[string]string, m *Message) {
 	if m.ContentType == claimType { // the properties describe the real body
@@ -93,6 +102,9 @@ func (d *draft) reviseInherited() {
 	onlyCopy := !newBody && !derived && m.DeliveryID() == m.ID
 
 	d.remove(propBodySum)
+	if m.Context[itemcontext.ResponseOf] != "" {
+		d.remove(propExpiresAt) // the request's deadline
+	}
 	stale := map[string]bool{}
 	for property, value := range m.Context {
 		switch statementOf(property) {
@@ -152,13 +164,10 @@ func canHaveEncoding(body *sdk.MessagePart, name string) bool {
 // IsPart reports whether an outgoing message was split from another.
 func (m *Message) IsPart() bool { return m.origin != nil && m.origin.Context[itemcontext.Part] != "" }
 
-// SetDuplicateID makes Artemis drop repeats of the result of [Message.Fit]. The sender's own ID stays
-// if keep is set, and otherwise moves to a header.
-func (m *Message) SetDuplicateID(deliveryID string, keep bool) {
+// SetDuplicateID makes Artemis drop repeats of the result of [Message.Fit]. The sender's own ID moves to
+// a header, because two senders may use the same one.
+func (m *Message) SetDuplicateID(deliveryID string) {
 	if own := Text(m.Headers[HeaderArtemisID]); own != "" && own != deliveryID {
-		if keep {
-			return
-		}
 		m.Headers[headerDuplicateID] = own
 	}
 	m.Headers[HeaderArtemisID] = deliveryID

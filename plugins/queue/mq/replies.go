@@ -1,6 +1,7 @@
 package mq
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -14,6 +15,8 @@ import (
 const (
 	// propReplyKind is 1 or 3 if a JMS request's reply-to address is a topic or a temporary topic.
 	propReplyKind = propAnnotation + "x-opt-jms-reply-to"
+	// propSpringReplyTo is the reply-to address of Spring for Apache Kafka.
+	propSpringReplyTo = propHeader + "kafka_replyTopic"
 	// maxIdleReplies limits the connections that stay open for further replies.
 	maxIdleReplies = 8
 )
@@ -48,12 +51,16 @@ func newReplies(b Broker, patterns []string, timeout time.Duration) *replies {
 
 // IsReply reports whether a message goes to its reply-to address instead of the sink's target.
 func (s *Sink) IsReply(m *sdk.Message) bool {
-	return len(s.cfg.ReplyAddresses) > 0 && m.Context[propReplyTo] != ""
+	return len(s.cfg.ReplyAddresses) > 0 && replyAddress(m) != ""
+}
+
+func replyAddress(m *sdk.Message) string {
+	return cmp.Or(m.Context[propReplyTo], m.Context[propSpringReplyTo])
 }
 
 // target returns where a reply goes. The requester chooses that, so it must be on the user's list.
 func (r *replies) target(m *sdk.Message) (Target, error) {
-	address := m.Context[propReplyTo]
+	address := replyAddress(m)
 	if !r.allows(address) && !r.allows(strings.TrimPrefix(address, "queue://")) {
 		return Target{}, sdk.Permanent(fmt.Errorf("the reply-to address %.200q matches none of the port's reply_addresses; add it there if the requester may use it", address))
 	}
@@ -108,6 +115,12 @@ func (r *replies) close() {
 	wg.Wait()
 }
 
+// requestProperties are not true of a reply. Spring's converters choose a class by the last two.
+var requestProperties = []string{
+	propReplyTo, propReplyKind, propReplyToGroupID, propSpringReplyTo, propPrefix + "to", propExpiresAt,
+	propPrefix + "type", propPrefix + "subject", propHeader + "_type", propHeader + "__TypeId__",
+}
+
 // answerRequest turns a request's properties into those of its reply. Requesters match a reply by
 // their correlation ID or, if they set none, by their message ID.
 func (d *draft) answerRequest() {
@@ -118,7 +131,7 @@ func (d *draft) answerRequest() {
 	if group := request[propReplyToGroupID]; group != "" {
 		d.set(propPrefix+"group_id", group)
 	}
-	for _, property := range []string{propReplyTo, propReplyKind, propReplyToGroupID, propPrefix + "to", propExpiresAt} {
+	for _, property := range requestProperties {
 		d.remove(property)
 	}
 }
@@ -127,7 +140,7 @@ func (d *draft) answerRequest() {
 // port waits for its own target. A reply-to address concerns one message, and may be gone for good.
 func (t Target) Refused(err error) error {
 	if t.Reply {
-		return sdk.Permanent(fmt.Errorf("reply-to address: %w", err))
+		return sdk.Permanent(fmt.Errorf("the broker refused the reply-to address; if the requester has disconnected, discard this reply: %w", err))
 	}
 	return sdk.Disconnected(err)
 }

@@ -184,6 +184,8 @@ func renamedReaders(before, after *config.Deployment, lookup lookupFunc) (warnin
 			"that were already delivered can be delivered again; keep the old name to prevent that", name, property, dropped[p.source], p.reader)
 		if b.UsesQueueServer(true, l.Endpoint) {
 			text += fmt.Sprintf(". If the change is intended, run `fairlead queue delete %s --reader %s` afterward", b.EmbeddedQueue(true, l.Endpoint), dropped[p.source])
+		} else {
+			text += ". A new subscription to a JMS topic starts empty instead: the backlog stays in the old one, which grows until you delete it"
 		}
 		warnings = append(warnings, text)
 	}
