@@ -62,17 +62,35 @@ func (k *sink) writeDirect(ctx context.Context, m *sdk.Message, target string) e
 		return sdk.Disconnected(fmt.Errorf("open content: %w", err))
 	}
 	defer content.Close()
+	sidecar := k.Placement.SidecarName(target)
+	if err := k.removeOldSidecar(ctx, sidecar); err != nil {
+		return err
+	}
 	sums := NewSums(k.Placement.Checksum)
 	if err := k.overwrite(ctx, target, io.TeeReader(content, sums), m.Body().Size); err != nil {
 		return err
 	}
-	if sidecar := k.Placement.SidecarName(target); sidecar != "" {
+	if sidecar != "" {
 		line := k.Placement.Sidecar(path.Base(target), sums)
 		if err := k.overwrite(ctx, sidecar, bytes.NewReader(line), int64(len(line))); err != nil {
 			return inDoubtAfter(err, fmt.Errorf("%s was uploaded, but its checksum file failed: %v", target, err))
 		}
 	}
 	m.ReportWritten(target)
+	return nil
+}
+
+// removeOldSidecar keeps an earlier file's checksum from announcing an unfinished upload.
+func (k *sink) removeOldSidecar(ctx context.Context, sidecar string) error {
+	if sidecar == "" || k.Placement.WriteOnly {
+		return nil
+	}
+	if _, err := k.statFinal(ctx, sidecar); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err := removeIfThere(ctx, k.server, sidecar); err != nil {
+		return beforeArrival(fmt.Errorf("remove the old checksum file %s: %w; allow the user to delete it, or set write_only: true", sidecar, err))
+	}
 	return nil
 }
 

@@ -57,6 +57,9 @@ func TestFailedDirectUploadIsInDoubtAndRewritten(t *testing.T) {
 			d := newDisk(t)
 			g := gatewayTo(d)
 			g.closed = fault
+			if err := os.WriteFile(g.at("order.md5"), []byte("of an earlier order"), 0o600); err != nil {
+				t.Fatal(err)
+			}
 			k, m := directSink(t, g, files.Placement{Checksum: files.SumMD5}), newMessage(t, "an order")
 			if err := k.Send(t.Context(), m); err == nil || sdk.IsDisconnected(err) || m.Written() != "" {
 				t.Errorf("got %v, written as %q; want a message in doubt", err, m.Written())

@@ -195,7 +195,8 @@ func (k *sink) refused(ctx context.Context, s *staged, err error) error {
 		if isFree(ctx, k.server, s.path) == nil {
 			return k.takenAway(ctx, s.path)
 		}
-		return beforeArrival(err) // the directory is missing
+		// An FTP server gives the same reply for a missing directory and for a denied rename.
+		return beforeArrival(fmt.Errorf("%w; if the directory exists, %s", err, renameRemedy))
 	}
 	finalUnusable := s.temporary != s.Directory && k.isUnusable(ctx, s.Directory)
 	if finalUnusable && !k.isUnusable(ctx, s.temporary) {
