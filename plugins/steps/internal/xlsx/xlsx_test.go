@@ -151,6 +151,7 @@ func TestCells(t *testing.T) {
 	} {
 		check(t, nil, sheets(rows("a,b", "x,"+c)), want)
 	}
+	check(t, nil, book{sheets: []string{rows("a", zero)}, extra: `<calcPr calcMode="manual" calcOnSave="0"/>`}, "error: no calculated result")
 	check(t, nil, book{sheets: []string{rows("a", zero)}, extra: `<calcPr fullCalcOnLoad="1"/>`}, "error: no calculated result")
 }
 
