@@ -90,7 +90,7 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 func timeOf(name, v string) (time.Time, error) {
 	at, ok := timetext.ParseZoned(v)
 	if !ok {
-		return at, BadRequest("invalid %s=%q: must be an RFC 3339 time, such as 2026-03-29T01:30:00Z", name, v)
+		return at, BadRequest("invalid %s=%q: must be an RFC 3339 time, such as 2026-03-29T01:30:00Z, including its zone", name, v)
 	}
 	return at, nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"time"
 	"strconv"
 )
 
@@ -40,6 +41,9 @@ func decode(r *http.Request, limit int64, into any) error {
 	var large *http.MaxBytesError
 	if errors.As(err, &large) {
 		return tooLarge(limit)
+	}
+	if invalid, ok := errors.AsType[*time.ParseError](err); ok {
+		return BadRequest("invalid JSON body: %.60q must be an RFC 3339 time, such as 2026-03-29T01:30:00+01:00", invalid.Value)
 	}
 	return BadRequest("invalid JSON body: %v", err)
 }
