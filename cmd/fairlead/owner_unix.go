@@ -22,6 +22,16 @@ func ownedByCaller(dir string) error {
 	if err != nil {
 		return fmt.Errorf("node.data_dir: %w", err)
 	}
+	// A container's volume is open to any user, so its content shows who uses it.
+	if info.IsDir() && info.Mode()&fs.ModeSticky != 0 {
+		entries, err := os.ReadDir(dir)
+		if len(entries) == 0 {
+			return err
+		}
+		if info, err = entries[0].Info(); err != nil {
+			return fmt.Errorf("node.data_dir: %w", err)
+		}
+	}
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	if !ok || int(stat.Uid) == os.Geteuid() {
 		return nil

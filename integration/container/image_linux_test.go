@@ -146,7 +146,8 @@ func TestImage(t *testing.T) {
 			const passphrase = "--env=FAIRLEAD_PASSPHRASE=a long test passphrase"
 			dir := folders(t, "")
 			must(t, testcluster.PutFile(dir+"/edi.age", []byte(e.do(t, "exec", passphrase, id, "fairlead", "backup", "-")), 0o644))
-			e.do(t, "run", "--rm", "--network=none", passphrase, "-v", dir+":/edi", image, "restore", "--verify-only", "/edi/edi.age")
+			restore := []string{passphrase, "-v", dir + ":/edi", image, "restore", "/edi/edi.age", "-c", "/etc/fairlead/node.yaml"}
+			e.do(t, append(strings.Fields("run --rm --network=none "+options), restore...)...)
 		})
 	}
 	t.Run("validate", func(t *testing.T) {
