@@ -6,8 +6,8 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"time"
 	"strconv"
+	"time"
 )
 
 // list turns a nil slice into an empty one, so that it encodes as [] instead of null.
