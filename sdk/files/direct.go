@@ -88,7 +88,7 @@ func (k *sink) removeOldSidecar(ctx context.Context, sidecar string) error {
 	if _, err := k.statFinal(ctx, sidecar); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err := removeIfThere(ctx, k.server, sidecar); err != nil {
+	if err := k.server.Remove(ctx, sidecar); err != nil { // FTP reports a denial like a missing file
 		return beforeArrival(fmt.Errorf("remove the old checksum file %s: %w; allow the user to delete it, or set write_only: true", sidecar, err))
 	}
 	return nil

@@ -143,3 +143,20 @@ func TestFirstAppendToUniqueNameAlwaysWrites(t *testing.T) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
+
+// undeletable answers a removal as an FTP server answers a user who may not delete.
+type undeletable struct{ *gateway }
+
+func (undeletable) Remove(context.Context, string) error { return fs.ErrNotExist }
+
+func TestDirectUploadWaitsWhileTheOldChecksumStays(t *testing.T) {
+	placement := files.Placement{IfExists: files.ExistsReplace, Checksum: files.SumMD5}
+	port := files.Port{Directory: here, Name: template(t, "order"), Placement: placement, DirectUpload: true, OneTemporary: true}
+	k := files.NewSink(port, undeletable{gatewayTo(newDisk(t))}, env(t))
+	if err := k.Send(t.Context(), newMessage(t, "first")); err != nil {
+		t.Fatal(err)
+	}
+	if err := k.Send(t.Context(), newMessage(t, "second")); !sdk.IsDisconnected(err) {
+		t.Errorf("got %v, want the port to wait", err)
+	}
+}
