@@ -159,7 +159,9 @@ func (s *server) examine(ctx context.Context, x *Examination, e *adapterpb.Endpo
 		return
 	}
 	defer func() { _ = closing() }() // nothing was changed, so an error does not matter
-	watches.run(env.warn)
+
+	// The checks come last, because they also report what the connections have found.
+	defer watches.run(env.warn)
 	step := "examine"
 	switch at := opened.(type) {
 	case Examiner:

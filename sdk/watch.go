@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/partnercerts"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
@@ -41,6 +42,7 @@ type watchList struct {
 
 func withWatchList(ctx context.Context) (context.Context, *watchList) {
 	w := &watchList{checks: map[string]func() string{}}
+	ctx = partnercerts.WithTracker(ctx)
 	return context.WithValue(ctx, watchKey{}, w), w
 }
 

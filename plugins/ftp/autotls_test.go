@@ -22,7 +22,7 @@ func TestAutoTLSEncryptsAPasswordThatLeavesTheMachine(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if cfg, err := e.props.tlsConfig(); err != nil || (cfg != nil) != want || (e.props.TLS == "required") != want {
+		if cfg, err := e.props.tlsConfig(e.dialer); err != nil || (cfg != nil) != want || (e.props.TLS == "required") != want {
 			t.Errorf("%s: got tls: %s, %v, want encryption = %t", properties, e.props.TLS, err, want)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	ftpclient "github.com/jlaffaye/ftp"
 
 	"github.com/fairlead-io/fairlead/plugins/ftp/internal/control"
+	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
 
 // mlsdSeeds are lines from RFC 3659 and real servers, plus invalid ones.
@@ -258,7 +259,7 @@ func FuzzStartTLS(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, said []byte) {
 		conn := &scriptConn{says: bytes.NewReader(said)}
-		cfg, err := decode[receiveProperties](t, map[string]any{"address": "localhost", "directory": "/", "tls": "explicit"}).tlsConfig()
+		cfg, err := decode[receiveProperties](t, map[string]any{"address": "localhost", "directory": "/", "tls": "explicit"}).tlsConfig(netconf.NewDialer(t.Context(), netconf.Client{}, 0))
 		if err != nil {
 			t.Fatal(err)
 		}

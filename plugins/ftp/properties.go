@@ -151,12 +151,12 @@ func (c connection) problems() []error {
 }
 
 // tlsConfig returns the configuration of a new session, or nil without TLS.
-func (c connection) tlsConfig() (*tls.Config, error) {
+func (c connection) tlsConfig(d *netconf.Dialer) (*tls.Config, error) {
 	host, _, err := c.hostPort()
 	if err != nil || c.TLS == tlsNone {
 		return nil, err
 	}
-	cfg, err := c.TLSConfig(host)
+	cfg, err := d.TLSConfig(host)
 	if err == nil && !c.TLS13 {
 		cfg.MaxVersion = tls.VersionTLS12
 	}

@@ -76,7 +76,7 @@ func (e *endpoint) connect(ctx context.Context) (*session, error) {
 		ftpclient.DialWithDisabledUTF8(e.names.charset != nil),
 	}
 	var err error
-	if s.tls, err = e.props.tlsConfig(); err != nil {
+	if s.tls, err = e.props.tlsConfig(e.dialer); err != nil {
 		return nil, e.connectError(stepConnect, err)
 	}
 	if s.tls != nil {

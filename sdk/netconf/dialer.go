@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/partnercerts"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/proxy"
 )
@@ -70,6 +71,7 @@ type Dialer struct {
 	// endpoint carries the lease. A dial's own context may lack it, because libraries also connect
 	// in the background.
 	endpoint context.Context
+	partners *partnercerts.Tracker
 }
 
 // NewDialer returns a dialer, and watches its certificates for expiry. ctx must be the context of
@@ -79,7 +81,7 @@ func NewDialer(ctx context.Context, c Client, timeout time.Duration) *Dialer {
 	if c.CAFile != "" || c.ClientCertificate != "" {
 		sdk.Watch(ctx, "client certificates", func() string { return c.ExpiryWarning(time.Now()) })
 	}
-	return &Dialer{client: c, timeout: timeout, endpoint: context.WithoutCancel(ctx)}
+	return &Dialer{client: c, timeout: timeout, endpoint: context.WithoutCancel(ctx), partners: watchPartners(ctx)}
 }
 
 // Open is like [NewDialer], but reports unusable certificates now instead of at each connection.
@@ -125,8 +127,11 @@ func (d *Dialer) Direct() *Dialer {
 // Client returns the properties of the dialer.
 func (d *Dialer) Client() Client { return d.client }
 
-// TLSConfig is [ClientTLS.TLSConfig] for the dialer's properties.
-func (d *Dialer) TLSConfig(host string) (*tls.Config, error) { return d.client.TLSConfig(host) }
+// TLSConfig is [ClientTLS.TLSConfig] for the dialer's properties. Its handshakes also raise an alert
+// if the server's certificate expires soon.
+func (d *Dialer) TLSConfig(host string) (*tls.Config, error) {
+	return d.trackedConfig(d.client.ClientTLS, host)
+}
 
 // Handshake starts TLS on a connection to address (host:port). The options adjust the
 // configuration. If it fails, it closes conn and returns an error that includes the remedy.

@@ -7,20 +7,18 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/contract/partnercerts"
 )
 
-const (
-	// maxNotice is how long before its expiry a long-lived certificate raises an alert.
-	maxNotice = 30 * 24 * time.Hour
-	// maxHandPicked is the number of certificates above which a CA file is treated as a vendor's
-	// bundle. Such a bundle always has some CA about to expire, so only CAs in use raise alerts.
-	maxHandPicked = 10
-)
+// maxHandPicked is the number of certificates above which a CA file is treated as a vendor's
+// bundle. Such a bundle always has some CA about to expire, so only CAs in use raise alerts.
+const maxHandPicked = 10
 
 // ExpiresSoon reports whether a certificate is overdue for renewal: it has less than 30 days and
 // less than a quarter of its lifetime left. Automatic renewal usually starts with a third left.
 func ExpiresSoon(c *x509.Certificate, now time.Time) bool {
-	return c.NotAfter.Sub(now) < min(maxNotice, c.NotAfter.Sub(c.NotBefore)/4)
+	return partnercerts.ExpiresSoon(c, now)
 }
 
 // ExpiryWarning describes the certificates that expire soon or cannot be read, or returns "".

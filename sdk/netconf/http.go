@@ -96,7 +96,7 @@ func (d *Dialer) LoginClient() (*http.Client, error) {
 
 func (d *Dialer) loginTransport() (*http.Transport, error) {
 	props := ClientTLS{CAFile: d.client.CAFile, ClientCertificate: d.client.ClientCertificate, ClientKey: d.client.ClientKey}
-	cfg, err := props.TLSConfig("")
+	cfg, err := d.trackedConfig(props, "")
 	if err != nil {
 		return nil, err
 	}

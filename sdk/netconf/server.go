@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/partnercerts"
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -77,6 +78,7 @@ type Server struct {
 	props       ServerTLS
 	certificate tls.Certificate
 	initialCAs  *bundle // nil if clients need no certificate
+	partners    *partnercerts.Tracker
 }
 
 // OpenServer loads the certificates and watches them for expiry. It returns nil if TLS is off. ctx
@@ -97,7 +99,7 @@ func OpenServer(ctx context.Context, props ServerTLS) (*Server, error) {
 		return nil, err
 	}
 	sdk.Watch(ctx, "server certificates", func() string { return props.ExpiryWarning(time.Now()) })
-	return &Server{props: props, certificate: pair, initialCAs: issuers}, nil
+	return &Server{props: props, certificate: pair, initialCAs: issuers, partners: watchPartners(ctx)}, nil
 }
 
 // Leaf returns the server's certificate.
@@ -122,6 +124,10 @@ func (s *Server) Config() *tls.Config {
 		cfg := SharedConfig(s)
 		if s.props.VerifiesClients() {
 			cfg.ClientAuth = tls.RequireAndVerifyClientCert
+			cfg.VerifyConnection = func(state tls.ConnectionState) error {
+				s.recordClient(state.VerifiedChains)
+				return nil
+			}
 		}
 		return cfg, nil
 	}}
@@ -153,6 +159,7 @@ func (s *Server) VerifyClient(leaf *x509.Certificate, intermediates []*x509.Cert
 	for _, c := range intermediates {
 		options.Intermediates.AddCert(c)
 	}
-	_, err := leaf.Verify(options)
+	chains, err := leaf.Verify(options)
+	s.recordClient(chains)
 	return err
 }

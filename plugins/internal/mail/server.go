@@ -154,7 +154,7 @@ func (s Connection) Dial(ctx context.Context, ports Ports) (*Conn, *tls.Config, 
 	if err != nil {
 		return nil, nil, err
 	}
-	cfg, err := s.TLSConfig(host)
+	cfg, err := s.dialer.TLSConfig(host)
 	if err != nil {
 		return nil, nil, err
 	}

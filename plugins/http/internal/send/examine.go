@@ -10,11 +10,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
 
-const (
-	// verdictTimeout is how long Examine waits for a TLS 1.3 server to reject the client.
-	verdictTimeout = 500 * time.Millisecond
-	expiryWarning  = 30 * 24 * time.Hour
-)
+// verdictTimeout is how long Examine waits for a TLS 1.3 server to reject the client.
+const verdictTimeout = 500 * time.Millisecond
 
 // Examine implements [sdk.Examiner]. It sends no request to url, because even a GET can have an
 // effect.
@@ -74,9 +71,6 @@ func (s *sink) examineTLS(ctx context.Context, c *conn, x *sdk.Examination) erro
 	certificate := c.tls.PeerCertificates[0]
 	expires := certificate.NotAfter.Format(time.DateOnly)
 	x.Step("TLS", fmt.Sprintf("%s; certificate %q, valid until %s", tls.VersionName(c.tls.Version), certificate.Subject, expires))
-	if time.Until(certificate.NotAfter) < expiryWarning {
-		x.Warn("the server's certificate expires on %s", expires)
-	}
 	if s.props.InsecureSkipVerify {
 		x.Warn("the server's certificate is not verified; set ca_file instead of insecure_skip_verify")
 	}

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -119,11 +120,11 @@ func (c Connection) servers() ([]server, error) {
 }
 
 // tlsConfig returns the TLS configuration for a host, or nil if TLS is off.
-func (c Connection) tlsConfig(host string) (*tls.Config, error) {
+func (c Connection) tlsConfig(endpoint context.Context, host string) (*tls.Config, error) {
 	if c.TLS == netconf.TLSNone || c.TLS != netconf.TLSRequired && c.AutoTLS(host, true) == netconf.TLSNone {
 		return nil, nil
 	}
-	return c.TLSConfig(host)
+	return netconf.NewDialer(endpoint, c.Client, c.Timeout.D()).TLSConfig(host)
 }
 
 // Target names the database in messages.

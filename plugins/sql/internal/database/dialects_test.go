@@ -11,7 +11,7 @@ import (
 
 func TestSQLServerConfig(t *testing.T) {
 	c := Connection{Driver: SQLServer, Address: "db.example", Instance: "EDI", Database: "a b", User: `CORP\svc`, Password: "p;w", TLS: "auto"}
-	cfg, err := sqlServerConfig(c)
+	cfg, err := sqlServerConfig(t.Context(), c)
 	if err != nil || cfg.Host != "db.example" || cfg.Instance != "EDI" || cfg.Port != 0 || cfg.Database != "a b" || cfg.User != `CORP\svc` || cfg.Password != "p;w" {
 		t.Fatalf("got %+v, %v", cfg, err)
 	}

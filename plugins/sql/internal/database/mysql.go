@@ -54,7 +54,7 @@ func connectMySQL(ctx context.Context, c Connection) (driver.Connector, error) {
 	cfg.ParseTime, cfg.InterpolateParams = false, false
 	cfg.DialFunc = c.dialer(ctx, nil)
 	cfg.Logger = &mysql.NopLogger{}
-	if cfg.TLS, err = c.tlsConfig(servers[0].host); err != nil {
+	if cfg.TLS, err = c.tlsConfig(ctx, servers[0].host); err != nil {
 		return nil, err
 	}
 	return mysql.NewConnector(cfg)

@@ -52,11 +52,11 @@ func PostgresConfig(ctx context.Context, c Connection) (*pgx.ConnConfig, error) 
 		cfg.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	}
 	cfg.Password, cfg.ConnectTimeout = c.Password.Reveal(), c.Timeout.D()
-	if cfg.TLSConfig, err = c.tlsConfig(cfg.Host); err != nil {
+	if cfg.TLSConfig, err = c.tlsConfig(ctx, cfg.Host); err != nil {
 		return nil, err
 	}
 	for _, fallback := range cfg.Fallbacks {
-		if fallback.TLSConfig, err = c.tlsConfig(fallback.Host); err != nil {
+		if fallback.TLSConfig, err = c.tlsConfig(ctx, fallback.Host); err != nil {
 			return nil, err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 var sqlServer = dialect{
 	connector: func(ctx context.Context, c Connection) (driver.Connector, error) {
-		cfg, err := sqlServerConfig(c)
+		cfg, err := sqlServerConfig(ctx, c)
 		if err != nil {
 			return nil, err
 		}
@@ -35,13 +35,13 @@ var sqlServer = dialect{
 	version:  "SELECT 'SQL Server ' + CAST(SERVERPROPERTY('ProductVersion') AS nvarchar(128))",
 }
 
-func sqlServerConfig(c Connection) (msdsn.Config, error) {
+func sqlServerConfig(ctx context.Context, c Connection) (msdsn.Config, error) {
 	servers, err := c.servers()
 	if err != nil {
 		return msdsn.Config{}, err
 	}
 	s := servers[0]
-	secure, err := c.tlsConfig(s.host)
+	secure, err := c.tlsConfig(ctx, s.host)
 	if err != nil {
 		return msdsn.Config{}, err
 	}

@@ -32,7 +32,7 @@ func withPartner(endpoint context.Context, c Connection, cfg msdsn.Config, setUp
 	partner := cfg
 	partner.Host, partner.Port = cfg.FailOverPartner, cmp.Or(cfg.FailOverPort, cfg.Port)
 	partner.ServerSPN = cmp.Or(cfg.FailOverPartnerSPN, cfg.ServerSPN)
-	secure, err := c.tlsConfig(partner.Host)
+	secure, err := c.tlsConfig(endpoint, partner.Host)
 	if err != nil {
 		return nil, err
 	}
