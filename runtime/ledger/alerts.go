@@ -102,7 +102,7 @@ func (m *Machine) updateAlerts(a *pb.Attend) error {
 		if c == nil || c.EndedMs != 0 {
 			continue
 		}
-		m.itemEvent(&pb.Event{Kind: "attention-over", GapMs: -1, Text: c.Text, Applications: c.Applications})
+		m.itemEvent(&pb.Event{Kind: "attention-over", Subject: aboutAlert(c), GapMs: -1, Text: c.Text, Applications: c.Applications})
 		c.EndedMs = m.at
 		m.pruneAlert(c)
 	}
@@ -133,7 +133,7 @@ func (m *Machine) raiseAlert(c *pb.Concern) {
 	}
 	m.s.Concerns[c.Key] = now
 	if was == nil || was.EndedMs != 0 {
-		m.itemEvent(&pb.Event{Kind: "attention-needed", GapMs: -1, Text: c.Text, Applications: now.Applications})
+		m.itemEvent(&pb.Event{Kind: "attention-needed", Subject: aboutAlert(now), GapMs: -1, Text: c.Text, Applications: now.Applications})
 	}
 }
 

@@ -186,7 +186,7 @@ func (m *Machine) editCounter(e *pb.EditCounter) error {
 		return fmt.Errorf("%w: %v", ErrIllegal, err)
 	}
 	c := m.s.Counters[e.Name]
-	event := &pb.Event{GapMs: -1, Text: e.Name}
+	event := &pb.Event{GapMs: -1, Subject: &pb.Subject{Kind: "counter", Name: e.Name}, Text: e.Name}
 	if e.Key != "" {
 		event.Text += fmt.Sprintf(", key %q", e.Key)
 	}

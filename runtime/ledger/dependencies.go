@@ -36,3 +36,12 @@ func (m *Machine) setDependencies(c *pb.SetDependencies) error {
 	s.Dependencies = c.GetDependencies()
 	return nil
 }
+
+func hasFailedDependency(s *pb.Session) bool {
+	for _, d := range s.GetDependencies() {
+		if d.GetError() != "" {
+			return true
+		}
+	}
+	return false
+}

@@ -122,7 +122,7 @@ func (m *Machine) transferLocations(group string) {
 			delete(m.s.Holders, location)
 		default:
 			m.s.Holders[location] = to
-			m.event(&pb.Event{Kind: "location-moved", Group: to, GapMs: -1, Text: movedText(location, group, to)})
+			m.event(&pb.Event{Kind: "location-moved", Subject: aboutLocation(location), Group: to, GapMs: -1, Text: movedText(location, group, to)})
 		}
 	}
 }

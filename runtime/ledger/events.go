@@ -15,18 +15,33 @@ const maxEvents = 1000
 //
 // Text that the state machine generates is stored too. Do not reword it: nodes of different
 // versions apply the same log and should store the same bytes.
-func (m *Machine) event(e *pb.Event) {
+func (m *Machine) event(e *pb.Event) { m.addEvent(&m.s.Events, withSubject(e)) }
+
+func (m *Machine) itemEvent(e *pb.Event) { m.addEvent(&m.s.ItemEvents, withSubject(e)) }
+
+func (m *Machine) addEvent(list *[]*pb.Event, e *pb.Event) {
 	e.Index = m.index
 	e.AtMs = m.at
 	e.By = m.by
-	m.s.Events = appendBounded(m.s.Events, e, maxEvents)
+	*list = appendBounded(*list, e, maxEvents)
 }
 
-func (m *Machine) itemEvent(e *pb.Event) {
-	e.Index = m.index
-	e.AtMs = m.at
-	e.By = m.by
-	m.s.ItemEvents = appendBounded(m.s.ItemEvents, e, maxEvents)
+// withSubject gives an event without an object an empty subject, so that no reader parses its text.
+func withSubject(e *pb.Event) *pb.Event {
+	if e.Subject == nil {
+		e.Subject = &pb.Subject{}
+	}
+	return e
+}
+
+func aboutLocation(name string) *pb.Subject { return &pb.Subject{Kind: "location", Name: name} }
+
+func aboutMessage(location, id string) *pb.Subject {
+	return &pb.Subject{Kind: "location", Name: location, Message: id}
+}
+
+func aboutAlert(c *pb.Concern) *pb.Subject {
+	return &pb.Subject{Kind: c.Kind, Name: c.Name, AlertKey: c.Key, AlertType: c.Type}
 }
 
 func appendBounded[T any](list []T, v T, limit int) []T {

@@ -147,8 +147,10 @@ func (m *Machine) recordEffects(g *pb.Group, changes []*pb.FateChange) {
 	m.applyDraws(changes)
 	for _, c := range changes {
 		if s := c.GetSuspend(); s != nil {
+			id := m.s.Locations[c.GetLocation()].GetFates()[c.GetKey()].GetMessageId()
 			m.itemEvent(&pb.Event{Kind: "item-suspended", Group: g.Name, Epoch: g.Epoch, GapMs: -1,
-				Text: fmt.Sprintf("location %s, %s: %s", m.locationOf(c.GetLocation()), m.describeItem(c), s.GetReason())})
+				Subject: aboutMessage(m.locationOf(c.GetLocation()), id),
+				Text:    fmt.Sprintf("location %s, %s: %s", m.locationOf(c.GetLocation()), m.describeItem(c), s.GetReason())})
 		}
 		if r := m.s.Records[c.GetLocation()]; r != nil && c.GetPoll() != nil {
 			r.Poll = c.GetPoll()
@@ -161,7 +163,8 @@ func (m *Machine) recordEffects(g *pb.Group, changes []*pb.FateChange) {
 				port = ""
 			}
 			m.itemEvent(&pb.Event{Kind: n.GetKind(), Group: g.Name, Epoch: g.Epoch, GapMs: -1,
-				Text: fmt.Sprintf("location %s, message %s (%s)%s: %s", m.locationOf(c.GetLocation()), n.GetMessageId(), n.GetName(), port, n.GetText())})
+				Subject: aboutMessage(m.locationOf(c.GetLocation()), n.GetMessageId()),
+				Text:    fmt.Sprintf("location %s, message %s (%s)%s: %s", m.locationOf(c.GetLocation()), n.GetMessageId(), n.GetName(), port, n.GetText())})
 		}
 	}
 }
@@ -303,7 +306,8 @@ func (m *Machine) resumeOrDiscard(o *pb.OrderItems) error {
 		if len(ids) > 1 {
 			of = fmt.Sprintf("%s and %d others", of, len(ids)-1)
 		}
-		m.itemEvent(&pb.Event{Kind: kind, GapMs: -1, Text: fmt.Sprintf("location %s, message %s: %s", location, of, text)})
+		m.itemEvent(&pb.Event{Kind: kind, Subject: aboutMessage(location, ids[0]), GapMs: -1,
+			Text: fmt.Sprintf("location %s, message %s: %s", location, of, text)})
 	}
 	return nil
 }

@@ -48,6 +48,7 @@ func (m *Machine) changeOwner(g *pb.Group, next *pb.Placement, cause string, unt
 	g.MovingPin = false
 	g.Reason = next.GetReason()
 	e := &pb.Event{Group: g.Name, From: from, Epoch: g.Epoch, Cause: cause, GapMs: -1, Text: next.GetReason()}
+	e.Subject = &pb.Subject{DependencyFailed: hasFailedDependency(m.s.Sessions[g.Incarnation])}
 	s := m.live(next.GetIncarnation())
 	if s == nil || s.Node != next.GetNode() {
 		g.Owner = ""

@@ -74,7 +74,8 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 		}
 		delete(m.s.Held, o.GetRecord())
 		m.doubtUntil(o.GetRecord(), 0)
-		m.event(&pb.Event{Kind: "location-released", GapMs: -1, Text: m.locationOf(o.GetRecord()) + ": " + text})
+		location := m.locationOf(o.GetRecord())
+		m.event(&pb.Event{Kind: "location-released", Subject: aboutLocation(location), GapMs: -1, Text: location + ": " + text})
 		return nil
 	}
 	record := RecordOf(m.s, o.GetLocation())
@@ -97,7 +98,7 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 		}
 		text = "unknown items that arrived until " + time.UnixMilli(ms).UTC().Format(time.RFC3339) + " " + earlier + ", and later ones are new"
 	}
-	m.event(&pb.Event{Kind: "location-released", GapMs: -1, Text: o.GetLocation() + ": " + text})
+	m.event(&pb.Event{Kind: "location-released", Subject: aboutLocation(o.GetLocation()), GapMs: -1, Text: o.GetLocation() + ": " + text})
 	return nil
 }
 

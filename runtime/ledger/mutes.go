@@ -35,6 +35,7 @@ func (m *Machine) setMute(o *pb.Mute) error {
 		}
 	}
 	event := &pb.Event{Application: o.GetApplication(), GapMs: -1, Text: o.GetKind() + " " + o.GetName()}
+	event.Subject = &pb.Subject{Kind: o.GetKind(), Name: o.GetName()}
 	switch {
 	case o.GetUntilMs() == previous.GetUntilMs() && o.GetReason() == previous.GetReason():
 		return nil

@@ -58,11 +58,12 @@ func (m *Machine) note(o *pb.Note) error {
 	if len(o.GetText()) > maxNote {
 		return fmt.Errorf("%w: note is too long (%d bytes)", ErrIllegal, len(o.GetText()))
 	}
+	e := &pb.Event{Kind: o.GetKind(), Subject: o.GetSubject(), GapMs: -1, Text: o.GetText()}
 	switch o.GetKind() {
 	case NoteQueuePurged, NoteQueueDeleted, NoteBackup, NoteExport, NoteTested, NotePosition, NoteAdapterUploaded:
-		m.event(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
+		m.addEvent(&m.s.Events, e)
 	case NotePoll, NoteQueuePut, NoteResent, NoteContentRead, NoteBatchClosed, NoteExited:
-		m.itemEvent(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
+		m.addEvent(&m.s.ItemEvents, e)
 	case NoteAcknowledged:
 		return m.acknowledgeNotices(o.GetText())
 	default:

@@ -102,6 +102,6 @@ func (m *Machine) acknowledgeNotices(port string) error {
 			}
 		}
 	}
-	m.itemEvent(&pb.Event{Kind: NoteAcknowledged, GapMs: -1, Text: port})
+	m.itemEvent(&pb.Event{Kind: NoteAcknowledged, Subject: &pb.Subject{Kind: "port", Name: port}, GapMs: -1, Text: port})
 	return nil
 }

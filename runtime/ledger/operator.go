@@ -144,6 +144,7 @@ func (m *Machine) setEndpoint(o *pb.SetEndpoint) error {
 		of = m.s.StoppedLocations
 		kind = "location"
 	}
+	subject := &pb.Subject{Kind: kind, Name: o.GetName()}
 	if o.GetStopped() {
 		of[o.GetName()] = m.at
 		kind += "-stopped"
@@ -151,6 +152,6 @@ func (m *Machine) setEndpoint(o *pb.SetEndpoint) error {
 		delete(of, o.GetName())
 		kind += "-started"
 	}
-	m.event(&pb.Event{Kind: kind, GapMs: -1, Text: o.GetName() + ", by an operator"})
+	m.event(&pb.Event{Kind: kind, Subject: subject, GapMs: -1, Text: o.GetName() + ", by an operator"})
 	return nil
 }

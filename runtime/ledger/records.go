@@ -154,7 +154,7 @@ func (m *Machine) pruneRecords() {
 			}
 		}
 		if ended > 0 {
-			m.event(&pb.Event{Kind: "fates-ended", GapMs: -1, Text: fmt.Sprintf(
+			m.event(&pb.Event{Kind: "fates-ended", Subject: aboutLocation(r.Location), GapMs: -1, Text: fmt.Sprintf(
 				"location %s: %s of %s forgotten: none of the last %d deployments reads that source", r.Location, countOf(ended, "item"), r.Source, retainedDeployments)})
 		}
 		if len(m.s.Locations[key].GetFates()) == 0 {
@@ -250,7 +250,7 @@ func (m *Machine) inheritResolved(key string) {
 		return
 	}
 	was := m.s.Records[earlier]
-	m.event(&pb.Event{Kind: "location-moved", GapMs: -1, Text: fmt.Sprintf(
+	m.event(&pb.Event{Kind: "location-moved", Subject: aboutLocation(r.Location), GapMs: -1, Text: fmt.Sprintf(
 		"location %s took over the source of location %s, with %s", r.Location, was.Location, countOf(len(m.s.Locations[earlier].GetFates()), "known item"))})
 	if was.Location != r.Location {
 		if at := m.s.StoppedLocations[was.Location]; at != 0 && m.s.Version >= versionOfRenames {

@@ -44,8 +44,9 @@ func (m *Machine) replaceItem(r *pb.ReplaceItem) error {
 	next.IntendedAtMs = m.at
 	m.setFate(record, r.GetKey(), next)
 	m.setFate(record, ref.GetKey(), replaced(now, id))
-	m.itemEvent(&pb.Event{Kind: EventReplaced, GapMs: -1, Text: fmt.Sprintf("location %s, message %s (SHA-256 %x): replaced by message %s (SHA-256 %x)",
-		m.locationOf(record), ref.GetMessageId(), r.GetOriginalSha256(), id, r.GetSha256())})
+	m.itemEvent(&pb.Event{Kind: EventReplaced, Subject: aboutMessage(m.locationOf(record), ref.GetMessageId()), GapMs: -1,
+		Text: fmt.Sprintf("location %s, message %s (SHA-256 %x): replaced by message %s (SHA-256 %x)",
+			m.locationOf(record), ref.GetMessageId(), r.GetOriginalSha256(), id, r.GetSha256())})
 	return nil
 }
 

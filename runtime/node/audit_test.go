@@ -15,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/handler"
+	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -248,6 +249,22 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 			recorded(ctx, t, c, path, orders[path])
 		}
 	}
+	checkSubjects(t, a)
+}
+
+// checkSubjects checks that events name the same objects without their text as earlier releases read from it.
+func checkSubjects(t *testing.T, n *Node) {
+	t.Helper()
+	n.ledger.View(func(s *pb.State) {
+		for _, e := range slices.Concat(s.GetEvents(), s.GetItemEvents()) {
+			parsed := eventtext.SubjectOf(&pb.Event{Kind: e.Kind, Text: e.Text})
+			typed := eventtext.SubjectOf(&pb.Event{Kind: e.Kind, Text: "scrambled", Subject: e.Subject})
+			agrees := typed.Kind == parsed.Kind && typed.Name == parsed.Name && typed.Message == parsed.Message
+			if parsed.Name != "" && !agrees {
+				t.Errorf("%s %q has the subject {%v}, want {%v}", e.Kind, e.Text, typed, parsed)
+			}
+		}
+	})
 }
 
 // recorded runs a command and checks its event.

@@ -19,7 +19,7 @@ const (
 	// Asked means that Port was probed for the message. Text has the result and the resulting
 	// action.
 	Asked     = "asked"
-	Counted   = "counted"   // Text has the record counts of one step of the location, or of Port
+	Counted   = "counted"   // Counts has the record counts of one step of the location, or of Port
 	Processed = "processed" // the steps of the location, or of Port, have set the properties in Context
 	Split     = "split"     // steps have split the item; each part is a message with its own history
 	Routed    = "routed"    // the message goes to Port; one step for each port
@@ -33,7 +33,7 @@ const (
 	Discarded = "discarded" // an operator has discarded the message
 	Finished  = "finished"  // an item that stays at its source needs no further delivery, or Text counts finished parts
 	Settled   = "settled"   // the source has confirmed the item's settlement
-	Resent    = "resent"    // an operator has sent the content again; Text has the new message's ID
+	Resent    = "resent"    // an operator has sent the content again; Copy has the new message's ID
 	// ResendStarted is recorded before the copy is stored. Without a matching Resent, the outcome is unknown.
 	ResendStarted = "resend-started"
 )

@@ -17,6 +17,10 @@ type Facts struct {
 	Confirms bool `json:"confirms,omitempty"`
 	// Decision is set if the step decides an outcome.
 	Decision *Decision `json:"decision,omitempty"`
+	// Counts belongs to a counted step.
+	Counts *apitypes.StepCounts `json:"counts,omitempty"`
+	// Copy is the ID of the message that a resend creates.
+	Copy string `json:"copy,omitempty"`
 }
 
 // Decision is what a step has decided about a message. Its values are [apitypes.Outcomes].
@@ -57,7 +61,9 @@ const (
 	MaxChecksums = 32
 )
 
-func (f *Facts) isEmpty() bool { return f.Parts == nil && f.Receipt == nil && f.Decision == nil }
+func (f *Facts) isEmpty() bool {
+	return f.Parts == nil && f.Receipt == nil && f.Decision == nil && f.Counts == nil && f.Copy == ""
+}
 
 // encode returns nil if there are no facts. If they are too large, it omits the variable-length fields.
 func (f *Facts) encode() []byte {

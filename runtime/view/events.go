@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
@@ -35,6 +36,11 @@ func eventOf(e *pb.Event) api.Event {
 		Group: e.GetGroup(), Host: e.GetHost(), From: e.GetFrom(), To: e.GetTo(), Epoch: e.GetEpoch(),
 		Cause: e.GetCause(), Text: e.GetText(), By: e.GetBy(),
 	}
+	s := eventtext.SubjectOf(e)
+	out.Subject = apitypes.EventSubject{Kind: s.GetKind(), Name: s.GetName(), Message: s.GetMessage(), Alert: s.GetAlertKey()}
+	if e.GetKind() == "attention-over" {
+		out.Text = recoveryText(s, e.GetText())
+	}
 	if e.GetKind() == "group-owned" && hasGap(e) {
 		gap := e.GetGapMs()
 		out.GapMS = &gap
@@ -42,12 +48,20 @@ func eventOf(e *pb.Event) api.Event {
 	return out
 }
 
+// recoveryText replaces the stored text of a resolved alert, which describes the fault.
+func recoveryText(s *pb.Subject, stored string) string {
+	if s.GetAlertType() == "" {
+		return "this alert has cleared: " + stored
+	}
+	return alerts.Recovery(s.GetAlertType(), s.GetKind(), s.GetName(), s.GetAlertKey())
+}
+
 // hasGap reports whether the ledger knows how long the group was not running. It records 0 for a
 // restart after a late lease renewal and for a move after a failed dependency, although the work had
 // stopped earlier.
 func hasGap(e *pb.Event) bool {
 	restart := e.GetCause() == "lease" && e.GetFrom() == e.GetTo()
-	blocked := e.GetCause() == "policy" && eventtext.IsDependencyMove(e.GetFrom(), e.GetText())
+	blocked := e.GetCause() == "policy" && eventtext.SubjectOf(e).GetDependencyFailed()
 	return e.GetGapMs() > 0 || e.GetGapMs() == 0 && !restart && !blocked
 }
 

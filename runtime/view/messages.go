@@ -9,9 +9,8 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/lib/search"
-	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -269,10 +268,9 @@ func (v *View) stepOf(e *tracking.Entry) api.Step {
 	if name, ok := strings.CutPrefix(e.Text, tracking.WrittenPrefix); ok && e.Kind == tracking.Sent {
 		step.Written = name
 	}
-	if e.Kind == tracking.Counted {
-		if counts, ok := pipeline.ParseCounts(e.Text); ok {
-			step.Counts = (*apitypes.StepCounts)(&counts)
-		}
+	step.Counts = e.Counts
+	if e.Kind == tracking.Counted && e.Counts == nil {
+		step.Counts = eventtext.CountsOf(e.Text)
 	}
 	if e.Kind == tracking.Processed {
 		var pairs []string

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -49,8 +50,11 @@ func (v *View) Resends(ctx context.Context, id string) ([]Resend, error) {
 // resendEvents returns the ledger's events about resends of a message, as steps.
 func resendEvents(s *pb.State, id string) (steps []tracking.Entry) {
 	for _, e := range s.GetItemEvents() {
-		if e.GetKind() == ledger.NoteResent && strings.HasPrefix(eventtext.SubjectOf(e.GetKind(), e.GetText()).Message, id) {
-			steps = append(steps, tracking.Entry{At: time.UnixMilli(e.GetAtMs()), Kind: tracking.Resent, Text: e.GetText()})
+		if e.GetKind() != ledger.NoteResent {
+			continue
+		}
+		if subject := eventtext.SubjectOf(e); strings.HasPrefix(subject.GetMessage(), id) {
+			steps = append(steps, tracking.Entry{At: time.UnixMilli(e.GetAtMs()), Kind: tracking.Resent, Facts: tracking.Facts{Copy: subject.GetCopy()}})
 		}
 	}
 	return steps
@@ -63,7 +67,7 @@ func resendsIn(steps []tracking.Entry) (all []Resend) {
 		if !isResendStep(step.Kind) {
 			continue
 		}
-		id := eventtext.CopyOf(step.Text)
+		id := cmp.Or(step.Copy, eventtext.CopyOf(step.Text))
 		confirmed := step.Kind == tracking.Resent
 		if i := slices.IndexFunc(all, func(r Resend) bool { return r.Copy == id }); i < 0 {
 			all = append(all, Resend{Copy: id, At: step.At, Confirmed: confirmed})

@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/internal/testkit/chromium"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // withCopy is an estate whose messages all have the same stored copy.
@@ -75,11 +76,11 @@ func TestEventLinks(t *testing.T) {
 	r := &request{status: &newEstate(0).status}
 	r.health = health.NewIndex(r.status)
 	for want, e := range map[string]api.Event{
-		"/locations/payments m1":      {Kind: "item-suspended", Group: "banking", Text: "location payments, message m1 (a.xml): refused"},
-		"/ports/warehouse":            {Kind: "port-stopped", Text: "warehouse, by an operator"},
+		"/locations/payments m1":      {Kind: "item-suspended", Group: "banking", Subject: apitypes.EventSubject{Kind: "location", Name: "payments", Message: "m1"}},
+		"/ports/warehouse":            {Kind: "port-stopped", Subject: apitypes.EventSubject{Kind: "port", Name: "warehouse"}},
 		"/nodes/node-a":               {Kind: "node-left", Node: "node-a"},
 		"/deployments?application=hr": {Kind: "deployed", Application: "hr"},
-		"":                            {Kind: "port-stopped", Text: "removed, by an operator"},
+		"":                            {Kind: "port-stopped", Subject: apitypes.EventSubject{Kind: "port", Name: "removed"}},
 	} {
 		row := r.eventRow(e)
 		if got := strings.TrimSpace(row.Page + " " + row.Message); got != want {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
 )
 
 // eventRow is an event with links to its object and message.
@@ -27,9 +26,9 @@ var timeOfDay = regexp.MustCompile(` \d\d:\d\d\b`)
 
 // objectOf returns the most specific object that an event names.
 func objectOf(e api.Event) (kind, name string) {
-	switch subject := eventtext.SubjectOf(e.Kind, e.Text); {
-	case subject.Name != "":
-		return subject.Kind, subject.Name
+	switch {
+	case e.Subject.Name != "" && e.Subject.Kind != "cluster":
+		return e.Subject.Kind, e.Subject.Name
 	case e.Kind == "deployed", e.Application != "":
 		return "application", cmp.Or(e.Application, appname.Default)
 	case e.Host != "":
@@ -42,7 +41,7 @@ func objectOf(e api.Event) (kind, name string) {
 
 func (r *request) eventRow(e api.Event) eventRow {
 	kind, name := objectOf(e)
-	row := eventRow{Event: e, Object: name, Page: r.existingPage(kind, name), Message: eventtext.SubjectOf(e.Kind, e.Text).Message}
+	row := eventRow{Event: e, Object: name, Page: r.existingPage(kind, name), Message: e.Subject.Message}
 	row.HasNodeTime = strings.HasPrefix(e.Kind, "attention-") && timeOfDay.MatchString(e.Text)
 	return row
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // legacyFacts recovers facts from the status of an older node, which lists no alerts and gives these
@@ -26,4 +27,13 @@ func legacyFacts(s *api.Status, zone *time.Location) Facts {
 		}
 	}
 	return facts
+}
+
+// legacyStepWarnings splits the warnings from a node of release 0.6.0 or earlier.
+func legacyStepWarnings(lines []string) (all []apitypes.StepWarning) {
+	for _, line := range lines {
+		step, text, _ := strings.Cut(line, ": ")
+		all = append(all, apitypes.StepWarning{Step: step, Text: text})
+	}
+	return all
 }

@@ -2,7 +2,6 @@ package alerts
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -21,13 +20,16 @@ func (l *list) steps(of subject, s *api.StepsStatus) {
 			action: "messages wait, and the node retries automatically; fix the step's settings, secret or plugin; for details", command: show,
 		})
 	}
+	warnings := s.WarningDetails
+	if warnings == nil {
+		warnings = legacyStepWarnings(s.Warnings)
+	}
 	// A warning's text may count down, so it cannot identify the alert.
 	count := map[string]int{}
-	for _, warning := range s.Warnings {
-		step, cause, _ := strings.Cut(warning, ": ")
-		count[step]++
+	for _, w := range warnings {
+		count[w.Step]++
 		l.add(of, alert{
-			typ: typeStepWarning, id: fmt.Sprint(step, " warning ", count[step]), title: step + " of " + name + " has a warning", cause: cause,
+			typ: typeStepWarning, id: fmt.Sprint(w.Step, " warning ", count[w.Step]), title: w.Step + " of " + name + " has a warning", cause: w.Text,
 			action: "follow the warning, which may require new settings or a new secret; for details", command: show,
 		})
 	}

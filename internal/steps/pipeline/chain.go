@@ -65,15 +65,29 @@ func (r *Runner) Chain(endpoint string, steps []Step) *Chain {
 
 func (s *openStep) label() string { return s.title }
 
-// Warnings opens every step and returns their current warnings. The error describes the steps
+// Warning is a condition that a step reports. Step is its number and name.
+type Warning struct{ Step, Text string }
+
+func (w Warning) String() string { return w.Step + ": " + w.Text }
+
+// Warnings is like [Chain.Check], with each warning as a line.
+func (c *Chain) Warnings(ctx context.Context) (lines []string, err error) {
+	warnings, err := c.Check(ctx)
+	for _, w := range warnings {
+		lines = append(lines, w.String())
+	}
+	return lines, err
+}
+
+// Check opens every step and returns their current warnings. The error describes the steps
 // that cannot be opened.
-func (c *Chain) Warnings(ctx context.Context) (warnings []string, err error) {
+func (c *Chain) Check(ctx context.Context) (warnings []Warning, err error) {
 	var errs []error
 	for _, s := range c.steps {
 		_, own, err := c.open(ctx, s, true)
 		errs = append(errs, err)
 		for _, text := range own {
-			warnings = append(warnings, s.label()+": "+mask.Text(text))
+			warnings = append(warnings, Warning{s.label(), mask.Text(text)})
 		}
 	}
 	return warnings, errors.Join(errs...)

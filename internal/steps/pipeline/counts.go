@@ -2,7 +2,6 @@ package pipeline
 
 import (
 	"fmt"
-	"strings"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -27,20 +26,13 @@ type Counts struct {
 	FailedParts int64 `json:"failed_parts,omitempty"`
 }
 
-// String returns the text that the history stores and shows; see [ParseCounts].
+// String returns the text that the history shows.
 func (c Counts) String() string {
 	text := fmt.Sprintf("%s: %s in %d, out %d, skipped %d", c.Step, c.Unit, c.In, c.Out, c.Skipped)
 	if c.FailedParts > 0 {
 		text += fmt.Sprintf(", failed parts %d", c.FailedParts)
 	}
 	return text
-}
-
-// ParseCounts is the inverse of [Counts.String].
-func ParseCounts(text string) (c Counts, ok bool) {
-	c.Step, text, _ = strings.Cut(text, ": ")
-	n, _ := fmt.Sscanf(text, "%s in %d, out %d, skipped %d, failed parts %d", &c.Unit, &c.In, &c.Out, &c.Skipped, &c.FailedParts)
-	return c, n >= 4
 }
 
 // add counts an input, given its final result and the number of its good parts.

@@ -50,8 +50,6 @@ func TestCountsCoverAllParts(t *testing.T) {
 		"step 3 (rows): records in 10, out 8, skipped 2",
 	} {
 		equal(t, r.Steps[i].String(), want)
-		parsed, ok := ParseCounts(want)
-		equal(t, ok && parsed == r.Steps[i], true)
 	}
 }
 

@@ -32,6 +32,19 @@ type Event struct {
 	// night from 10.0.0.7 on node-a". It is empty for automatic actions and for events recorded
 	// by older versions.
 	By string `json:"by,omitempty"`
+	// Subject is set if the event is about an endpoint, a message, a counter, an adapter process or an alert.
+	Subject EventSubject `json:"subject,omitzero"`
+}
+
+// EventSubject is the object of an event. Scripts should use it instead of the text, which may be reworded.
+type EventSubject struct {
+	// Kind is location, port, counter, host, node, application or cluster.
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+	// Message is the ID of a message of that location.
+	Message string `json:"message,omitempty"`
+	// Alert is the key of the alert that was raised or resolved. Events from release 0.6.0 or earlier lack it.
+	Alert string `json:"alert,omitempty"`
 }
 
 // EventKinds lists the kinds of events. Later versions add kinds, so scripts should ignore

@@ -13,4 +13,13 @@ type StepsStatus struct {
 	// Warnings are conditions that the steps report, such as a key that expires soon. Each starts
 	// with the step's number and name.
 	Warnings []string `json:"warnings,omitempty"`
+	// WarningDetails has the same warnings as fields. It is absent if the node runs release 0.6.0 or earlier.
+	WarningDetails []StepWarning `json:"warning_details,omitempty"`
+}
+
+// StepWarning is a condition that a step reports.
+type StepWarning struct {
+	// Step is the step's number and name, such as "step 2 (pgp)".
+	Step string `json:"step"`
+	Text string `json:"text"`
 }

@@ -1,25 +1,20 @@
-// Package eventtext decodes the facts that the ledger stores only in the text of an event: its
-// endpoint, its message, and the copy that a resend has made.
+// Package eventtext recovers the facts of events and history steps from release 0.6.0 or earlier, which
+// stored them only as text. Later records have fields, and their text is not parsed.
 //
-// Replicas of different releases must store identical events, so the parts of a text that this package
-// reads are a storage format, and cannot be reworded.
+// The wording that this package reads must stay while nodes of those releases can be in a cluster.
 package eventtext
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // CopyPrefix precedes the copy's ID in the event and the history of a resend.
 const CopyPrefix = "as message "
-
-// Subject is the object that an event's text starts with. Every field may be empty.
-type Subject struct {
-	// Kind is location, port, counter, host or node.
-	Kind, Name string
-	// Message is the ID of a message of that object.
-	Message string
-}
 
 // unlabeled has the kind of object for each kind of event whose text starts with a bare name.
 var unlabeled = map[string]string{
@@ -35,19 +30,27 @@ var (
 	messageID   = regexp.MustCompile(`^(?:location \S+, message|Message) ([^ ,:]+)`)
 )
 
-// SubjectOf returns the subject of an event.
-func SubjectOf(kind, text string) (s Subject) {
-	if object := unlabeled[kind]; object != "" {
-		return Subject{Kind: object, Name: bareName.FindString(text)}
+// SubjectOf returns the subject of an event. The caller must not modify it.
+func SubjectOf(e *pb.Event) *pb.Subject {
+	if e.GetSubject() != nil {
+		return e.GetSubject()
 	}
-	if strings.HasPrefix(kind, "group-") { // the text is the cause, which may name another object
-		return s
+	text := e.GetText()
+	if object := unlabeled[e.GetKind()]; object != "" {
+		return &pb.Subject{Kind: object, Name: bareName.FindString(text)}
 	}
+	if strings.HasPrefix(e.GetKind(), "group-") { // the text is the cause, which may name another object
+		return &pb.Subject{DependencyFailed: strings.HasPrefix(text, e.GetFrom()+": dependency ")}
+	}
+	s := &pb.Subject{}
 	if found := labeledName.FindStringSubmatch(text); found != nil {
 		s.Kind, s.Name = found[1], found[2]
 	}
 	if found := messageID.FindStringSubmatch(text); found != nil {
 		s.Message = found[1]
+	}
+	if e.GetKind() == "message-resent" {
+		s.Copy = CopyOf(text)
 	}
 	return s
 }
@@ -59,5 +62,13 @@ func CopyOf(text string) string {
 	return id
 }
 
-// IsDependencyMove reports whether a group left a node because a dependency had failed there.
-func IsDependencyMove(from, text string) bool { return strings.HasPrefix(text, from+": dependency ") }
+// CountsOf returns the counts of a processing step, or nil.
+func CountsOf(text string) *apitypes.StepCounts {
+	var c apitypes.StepCounts
+	c.Step, text, _ = strings.Cut(text, ": ")
+	n, _ := fmt.Sscanf(text, "%s in %d, out %d, skipped %d, failed parts %d", &c.Unit, &c.In, &c.Out, &c.Skipped, &c.FailedParts)
+	if n < 4 { // the last number is optional
+		return nil
+	}
+	return &c
+}

@@ -297,7 +297,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112, 0}
 }
 
 type FateDetails_Gap int32
@@ -348,7 +348,7 @@ func (x FateDetails_Gap) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FateDetails_Gap.Descriptor instead.
 func (FateDetails_Gap) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113, 0}
 }
 
 type EditCounter_Action int32
@@ -397,7 +397,7 @@ func (x EditCounter_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EditCounter_Action.Descriptor instead.
 func (EditCounter_Action) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{124, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{125, 0}
 }
 
 type Command struct {
@@ -6889,6 +6889,7 @@ type Note struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // the event kind
 	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Subject       *Subject               `protobuf:"bytes,3,opt,name=subject,proto3" json:"subject,omitempty"` // see Event.subject
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6935,6 +6936,13 @@ func (x *Note) GetText() string {
 		return x.Text
 	}
 	return ""
+}
+
+func (x *Note) GetSubject() *Subject {
+	if x != nil {
+		return x.Subject
+	}
+	return nil
 }
 
 // SetToken creates or revokes an API token.
@@ -8707,7 +8715,10 @@ type Event struct {
 	By          string `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`                    // see Command.by
 	Application string `protobuf:"bytes,160,opt,name=application,proto3" json:"application,omitempty"` // of a deployment; empty for the default one
 	// Version 7: Concern.applications, in the events of an alert.
-	Applications  []string `protobuf:"bytes,161,rep,name=applications,proto3" json:"applications,omitempty"`
+	Applications []string `protobuf:"bytes,161,rep,name=applications,proto3" json:"applications,omitempty"`
+	// Absent if release 0.6.0 or earlier stored the event or proposed its note; the text then has these
+	// facts. No command depends on it, so it needs no version.
+	Subject       *Subject `protobuf:"bytes,892,opt,name=subject,proto3" json:"subject,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8847,6 +8858,108 @@ func (x *Event) GetApplications() []string {
 	return nil
 }
 
+func (x *Event) GetSubject() *Subject {
+	if x != nil {
+		return x.Subject
+	}
+	return nil
+}
+
+// Subject has the facts of an event that access checks, links and resends depend on. Every field may be empty.
+type Subject struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Kind    string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // location, port, counter, host, node, application or cluster
+	Name    string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Message string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"` // the ID of a message of that location
+	Copy    string                 `protobuf:"bytes,4,opt,name=copy,proto3" json:"copy,omitempty"`       // the ID of the message that a resend has created
+	// In the events of an alert: Concern.key and Concern.type.
+	AlertKey  string `protobuf:"bytes,5,opt,name=alert_key,json=alertKey,proto3" json:"alert_key,omitempty"`
+	AlertType string `protobuf:"bytes,6,opt,name=alert_type,json=alertType,proto3" json:"alert_type,omitempty"`
+	// In a change of owner: a dependency had failed on the previous owner.
+	DependencyFailed bool `protobuf:"varint,7,opt,name=dependency_failed,json=dependencyFailed,proto3" json:"dependency_failed,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *Subject) Reset() {
+	*x = Subject{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Subject) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Subject) ProtoMessage() {}
+
+func (x *Subject) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Subject.ProtoReflect.Descriptor instead.
+func (*Subject) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
+}
+
+func (x *Subject) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Subject) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Subject) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *Subject) GetCopy() string {
+	if x != nil {
+		return x.Copy
+	}
+	return ""
+}
+
+func (x *Subject) GetAlertKey() string {
+	if x != nil {
+		return x.AlertKey
+	}
+	return ""
+}
+
+func (x *Subject) GetAlertType() string {
+	if x != nil {
+		return x.AlertType
+	}
+	return ""
+}
+
+func (x *Subject) GetDependencyFailed() bool {
+	if x != nil {
+		return x.DependencyFailed
+	}
+	return false
+}
+
 type Session struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Incarnation    string                 `protobuf:"bytes,1,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
@@ -8901,7 +9014,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8913,7 +9026,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8926,7 +9039,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -9132,7 +9245,7 @@ type AdapterStore struct {
 
 func (x *AdapterStore) Reset() {
 	*x = AdapterStore{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9144,7 +9257,7 @@ func (x *AdapterStore) String() string {
 func (*AdapterStore) ProtoMessage() {}
 
 func (x *AdapterStore) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9157,7 +9270,7 @@ func (x *AdapterStore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterStore.ProtoReflect.Descriptor instead.
 func (*AdapterStore) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *AdapterStore) GetPlatform() string {
@@ -9203,7 +9316,7 @@ type PushedAdapter struct {
 
 func (x *PushedAdapter) Reset() {
 	*x = PushedAdapter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9215,7 +9328,7 @@ func (x *PushedAdapter) String() string {
 func (*PushedAdapter) ProtoMessage() {}
 
 func (x *PushedAdapter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9228,7 +9341,7 @@ func (x *PushedAdapter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushedAdapter.ProtoReflect.Descriptor instead.
 func (*PushedAdapter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *PushedAdapter) GetName() string {
@@ -9286,7 +9399,7 @@ type PushAdapter struct {
 
 func (x *PushAdapter) Reset() {
 	*x = PushAdapter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9298,7 +9411,7 @@ func (x *PushAdapter) String() string {
 func (*PushAdapter) ProtoMessage() {}
 
 func (x *PushAdapter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9311,7 +9424,7 @@ func (x *PushAdapter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAdapter.ProtoReflect.Descriptor instead.
 func (*PushAdapter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *PushAdapter) GetAdapter() *PushedAdapter {
@@ -9353,7 +9466,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9365,7 +9478,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9378,7 +9491,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -9455,7 +9568,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9467,7 +9580,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9480,7 +9593,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Group) GetName() string {
@@ -9617,7 +9730,7 @@ type SetAddresses struct {
 
 func (x *SetAddresses) Reset() {
 	*x = SetAddresses{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9629,7 +9742,7 @@ func (x *SetAddresses) String() string {
 func (*SetAddresses) ProtoMessage() {}
 
 func (x *SetAddresses) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9642,7 +9755,7 @@ func (x *SetAddresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddresses.ProtoReflect.Descriptor instead.
 func (*SetAddresses) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{106}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *SetAddresses) GetIncarnation() string {
@@ -9678,7 +9791,7 @@ type AddressClaim struct {
 
 func (x *AddressClaim) Reset() {
 	*x = AddressClaim{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9690,7 +9803,7 @@ func (x *AddressClaim) String() string {
 func (*AddressClaim) ProtoMessage() {}
 
 func (x *AddressClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9703,7 +9816,7 @@ func (x *AddressClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddressClaim.ProtoReflect.Descriptor instead.
 func (*AddressClaim) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{107}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *AddressClaim) GetIncarnation() string {
@@ -9740,7 +9853,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9752,7 +9865,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9765,7 +9878,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{108}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -9826,7 +9939,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9838,7 +9951,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[109]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9851,7 +9964,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{109}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -9968,7 +10081,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9980,7 +10093,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9993,7 +10106,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -10033,7 +10146,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10045,7 +10158,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10058,7 +10171,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -10200,7 +10313,7 @@ type FateDetails struct {
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10212,7 +10325,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10225,7 +10338,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -10402,7 +10515,7 @@ type Correction struct {
 
 func (x *Correction) Reset() {
 	*x = Correction{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10414,7 +10527,7 @@ func (x *Correction) String() string {
 func (*Correction) ProtoMessage() {}
 
 func (x *Correction) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10427,7 +10540,7 @@ func (x *Correction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Correction.ProtoReflect.Descriptor instead.
 func (*Correction) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Correction) GetReplaces() string {
@@ -10472,7 +10585,7 @@ type ReplaceItem struct {
 
 func (x *ReplaceItem) Reset() {
 	*x = ReplaceItem{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10484,7 +10597,7 @@ func (x *ReplaceItem) String() string {
 func (*ReplaceItem) ProtoMessage() {}
 
 func (x *ReplaceItem) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10497,7 +10610,7 @@ func (x *ReplaceItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceItem.ProtoReflect.Descriptor instead.
 func (*ReplaceItem) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ReplaceItem) GetIncarnation() string {
@@ -10566,7 +10679,7 @@ type DeliverySeeds struct {
 
 func (x *DeliverySeeds) Reset() {
 	*x = DeliverySeeds{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10578,7 +10691,7 @@ func (x *DeliverySeeds) String() string {
 func (*DeliverySeeds) ProtoMessage() {}
 
 func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10591,7 +10704,7 @@ func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *DeliverySeeds) GetOverrides() []*DeliverySeeds_Override {
@@ -10616,7 +10729,7 @@ type BeforeRedirect struct {
 
 func (x *BeforeRedirect) Reset() {
 	*x = BeforeRedirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10628,7 +10741,7 @@ func (x *BeforeRedirect) String() string {
 func (*BeforeRedirect) ProtoMessage() {}
 
 func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10641,7 +10754,7 @@ func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeforeRedirect.ProtoReflect.Descriptor instead.
 func (*BeforeRedirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{116}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *BeforeRedirect) GetPending() []string {
@@ -10683,7 +10796,7 @@ type SetDependencies struct {
 
 func (x *SetDependencies) Reset() {
 	*x = SetDependencies{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10695,7 +10808,7 @@ func (x *SetDependencies) String() string {
 func (*SetDependencies) ProtoMessage() {}
 
 func (x *SetDependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10708,7 +10821,7 @@ func (x *SetDependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDependencies.ProtoReflect.Descriptor instead.
 func (*SetDependencies) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *SetDependencies) GetIncarnation() string {
@@ -10738,7 +10851,7 @@ type DependencyState struct {
 
 func (x *DependencyState) Reset() {
 	*x = DependencyState{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10750,7 +10863,7 @@ func (x *DependencyState) String() string {
 func (*DependencyState) ProtoMessage() {}
 
 func (x *DependencyState) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10763,7 +10876,7 @@ func (x *DependencyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DependencyState.ProtoReflect.Descriptor instead.
 func (*DependencyState) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *DependencyState) GetHost() string {
@@ -10808,7 +10921,7 @@ type Counter struct {
 
 func (x *Counter) Reset() {
 	*x = Counter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10820,7 +10933,7 @@ func (x *Counter) String() string {
 func (*Counter) ProtoMessage() {}
 
 func (x *Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10833,7 +10946,7 @@ func (x *Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counter.ProtoReflect.Descriptor instead.
 func (*Counter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{119}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Counter) GetSettings() *CounterSettings {
@@ -10876,7 +10989,7 @@ type CounterSettings struct {
 
 func (x *CounterSettings) Reset() {
 	*x = CounterSettings{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10888,7 +11001,7 @@ func (x *CounterSettings) String() string {
 func (*CounterSettings) ProtoMessage() {}
 
 func (x *CounterSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10901,7 +11014,7 @@ func (x *CounterSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterSettings.ProtoReflect.Descriptor instead.
 func (*CounterSettings) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{120}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *CounterSettings) GetPer() string {
@@ -10945,7 +11058,7 @@ type Number struct {
 
 func (x *Number) Reset() {
 	*x = Number{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10957,7 +11070,7 @@ func (x *Number) String() string {
 func (*Number) ProtoMessage() {}
 
 func (x *Number) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10970,7 +11083,7 @@ func (x *Number) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Number.ProtoReflect.Descriptor instead.
 func (*Number) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{121}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Number) GetPort() string {
@@ -11014,7 +11127,7 @@ type Draw struct {
 
 func (x *Draw) Reset() {
 	*x = Draw{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11026,7 +11139,7 @@ func (x *Draw) String() string {
 func (*Draw) ProtoMessage() {}
 
 func (x *Draw) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[122]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11039,7 +11152,7 @@ func (x *Draw) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draw.ProtoReflect.Descriptor instead.
 func (*Draw) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{122}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Draw) GetMessageId() string {
@@ -11080,7 +11193,7 @@ type Mute struct {
 
 func (x *Mute) Reset() {
 	*x = Mute{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[123]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11092,7 +11205,7 @@ func (x *Mute) String() string {
 func (*Mute) ProtoMessage() {}
 
 func (x *Mute) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[123]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11105,7 +11218,7 @@ func (x *Mute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mute.ProtoReflect.Descriptor instead.
 func (*Mute) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{123}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Mute) GetKind() string {
@@ -11172,7 +11285,7 @@ type EditCounter struct {
 
 func (x *EditCounter) Reset() {
 	*x = EditCounter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[124]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11184,7 +11297,7 @@ func (x *EditCounter) String() string {
 func (*EditCounter) ProtoMessage() {}
 
 func (x *EditCounter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[124]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11197,7 +11310,7 @@ func (x *EditCounter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditCounter.ProtoReflect.Descriptor instead.
 func (*EditCounter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{124}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *EditCounter) GetAction() EditCounter_Action {
@@ -11246,7 +11359,7 @@ type DeliverySeeds_Override struct {
 
 func (x *DeliverySeeds_Override) Reset() {
 	*x = DeliverySeeds_Override{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[181]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11258,7 +11371,7 @@ func (x *DeliverySeeds_Override) String() string {
 func (*DeliverySeeds_Override) ProtoMessage() {}
 
 func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[181]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11271,7 +11384,7 @@ func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds_Override.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds_Override) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{116, 0}
 }
 
 func (x *DeliverySeeds_Override) GetPort() string {
@@ -11887,10 +12000,11 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06shares\x18\x02 \x03(\v2(.fairlead.ledger.v1.ShareKey.SharesEntryR\x06shares\x1aT\n" +
 	"\vSharesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
-	"\x05value\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.ShareR\x05value:\x028\x01\".\n" +
+	"\x05value\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.ShareR\x05value:\x028\x01\"e\n" +
 	"\x04Note\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"g\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x125\n" +
+	"\asubject\x18\x03 \x01(\v2\x1b.fairlead.ledger.v1.SubjectR\asubject\"g\n" +
 	"\bSetToken\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\x05token\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.TokenR\x05token\x12\x16\n" +
@@ -12122,7 +12236,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05Drill\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x16\n" +
 	"\x06passed\x18\x02 \x01(\bR\x06passed\x12\x18\n" +
-	"\asummary\x18\x03 \x01(\tR\asummary\"\xd7\x02\n" +
+	"\asummary\x18\x03 \x01(\tR\asummary\"\x8f\x03\n" +
 	"\x05Event\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x12\n" +
@@ -12139,7 +12253,17 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x04host\x18\f \x01(\tR\x04host\x12\x0e\n" +
 	"\x02by\x18\x1e \x01(\tR\x02by\x12!\n" +
 	"\vapplication\x18\xa0\x01 \x01(\tR\vapplication\x12#\n" +
-	"\fapplications\x18\xa1\x01 \x03(\tR\fapplications\"\x94\t\n" +
+	"\fapplications\x18\xa1\x01 \x03(\tR\fapplications\x126\n" +
+	"\asubject\x18\xfc\x06 \x01(\v2\x1b.fairlead.ledger.v1.SubjectR\asubject\"\xc8\x01\n" +
+	"\aSubject\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12\x12\n" +
+	"\x04copy\x18\x04 \x01(\tR\x04copy\x12\x1b\n" +
+	"\talert_key\x18\x05 \x01(\tR\balertKey\x12\x1d\n" +
+	"\n" +
+	"alert_type\x18\x06 \x01(\tR\talertType\x12+\n" +
+	"\x11dependency_failed\x18\a \x01(\bR\x10dependencyFailed\"\x94\t\n" +
 	"\aSession\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
@@ -12432,7 +12556,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 184)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 185)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
@@ -12541,90 +12665,91 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*RecordDrill)(nil),            // 104: fairlead.ledger.v1.RecordDrill
 	(*Drill)(nil),                  // 105: fairlead.ledger.v1.Drill
 	(*Event)(nil),                  // 106: fairlead.ledger.v1.Event
-	(*Session)(nil),                // 107: fairlead.ledger.v1.Session
-	(*AdapterStore)(nil),           // 108: fairlead.ledger.v1.AdapterStore
-	(*PushedAdapter)(nil),          // 109: fairlead.ledger.v1.PushedAdapter
-	(*PushAdapter)(nil),            // 110: fairlead.ledger.v1.PushAdapter
-	(*AdapterInfo)(nil),            // 111: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),                  // 112: fairlead.ledger.v1.Group
-	(*SetAddresses)(nil),           // 113: fairlead.ledger.v1.SetAddresses
-	(*AddressClaim)(nil),           // 114: fairlead.ledger.v1.AddressClaim
-	(*Failure)(nil),                // 115: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),             // 116: fairlead.ledger.v1.Deployment
-	(*Location)(nil),               // 117: fairlead.ledger.v1.Location
-	(*Fate)(nil),                   // 118: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),            // 119: fairlead.ledger.v1.FateDetails
-	(*Correction)(nil),             // 120: fairlead.ledger.v1.Correction
-	(*ReplaceItem)(nil),            // 121: fairlead.ledger.v1.ReplaceItem
-	(*DeliverySeeds)(nil),          // 122: fairlead.ledger.v1.DeliverySeeds
-	(*BeforeRedirect)(nil),         // 123: fairlead.ledger.v1.BeforeRedirect
-	(*SetDependencies)(nil),        // 124: fairlead.ledger.v1.SetDependencies
-	(*DependencyState)(nil),        // 125: fairlead.ledger.v1.DependencyState
-	(*Counter)(nil),                // 126: fairlead.ledger.v1.Counter
-	(*CounterSettings)(nil),        // 127: fairlead.ledger.v1.CounterSettings
-	(*Number)(nil),                 // 128: fairlead.ledger.v1.Number
-	(*Draw)(nil),                   // 129: fairlead.ledger.v1.Draw
-	(*Mute)(nil),                   // 130: fairlead.ledger.v1.Mute
-	(*EditCounter)(nil),            // 131: fairlead.ledger.v1.EditCounter
-	nil,                            // 132: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                            // 133: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                            // 134: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                            // 135: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                            // 136: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                            // 137: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                            // 138: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                            // 139: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                            // 140: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                            // 141: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                            // 142: fairlead.ledger.v1.Deploy.CountersEntry
-	nil,                            // 143: fairlead.ledger.v1.Layout.LocationHostsEntry
-	nil,                            // 144: fairlead.ledger.v1.Layout.PortHostsEntry
-	nil,                            // 145: fairlead.ledger.v1.Layout.HostGroupsEntry
-	nil,                            // 146: fairlead.ledger.v1.Telling.RevisionsEntry
-	nil,                            // 147: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                            // 148: fairlead.ledger.v1.Reply.SummaryEntry
-	nil,                            // 149: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                            // 150: fairlead.ledger.v1.Backup.VotersEntry
-	nil,                            // 151: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                            // 152: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                            // 153: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                            // 154: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                            // 155: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                            // 156: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                            // 157: fairlead.ledger.v1.State.SessionsEntry
-	nil,                            // 158: fairlead.ledger.v1.State.GroupsEntry
-	nil,                            // 159: fairlead.ledger.v1.State.LocationsEntry
-	nil,                            // 160: fairlead.ledger.v1.State.NodesEntry
-	nil,                            // 161: fairlead.ledger.v1.State.HostsEntry
-	nil,                            // 162: fairlead.ledger.v1.State.HoldersEntry
-	nil,                            // 163: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                            // 164: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                            // 165: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                            // 166: fairlead.ledger.v1.State.HeldEntry
-	nil,                            // 167: fairlead.ledger.v1.State.RecordsEntry
-	nil,                            // 168: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                            // 169: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                            // 170: fairlead.ledger.v1.State.DrillsEntry
-	nil,                            // 171: fairlead.ledger.v1.State.AddressesEntry
-	nil,                            // 172: fairlead.ledger.v1.State.GrantsEntry
-	nil,                            // 173: fairlead.ledger.v1.State.CountersEntry
-	nil,                            // 174: fairlead.ledger.v1.State.TokensEntry
-	nil,                            // 175: fairlead.ledger.v1.State.PortsEntry
-	nil,                            // 176: fairlead.ledger.v1.State.NoticesEntry
-	nil,                            // 177: fairlead.ledger.v1.State.LocksEntry
-	nil,                            // 178: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                            // 179: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                            // 180: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                            // 181: fairlead.ledger.v1.Session.DependenciesEntry
-	nil,                            // 182: fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	nil,                            // 183: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                            // 184: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                            // 185: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                            // 186: fairlead.ledger.v1.Location.FatesEntry
-	nil,                            // 187: fairlead.ledger.v1.FateDetails.ContextEntry
-	(*DeliverySeeds_Override)(nil), // 188: fairlead.ledger.v1.DeliverySeeds.Override
-	nil,                            // 189: fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	nil,                            // 190: fairlead.ledger.v1.Counter.NextEntry
+	(*Subject)(nil),                // 107: fairlead.ledger.v1.Subject
+	(*Session)(nil),                // 108: fairlead.ledger.v1.Session
+	(*AdapterStore)(nil),           // 109: fairlead.ledger.v1.AdapterStore
+	(*PushedAdapter)(nil),          // 110: fairlead.ledger.v1.PushedAdapter
+	(*PushAdapter)(nil),            // 111: fairlead.ledger.v1.PushAdapter
+	(*AdapterInfo)(nil),            // 112: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),                  // 113: fairlead.ledger.v1.Group
+	(*SetAddresses)(nil),           // 114: fairlead.ledger.v1.SetAddresses
+	(*AddressClaim)(nil),           // 115: fairlead.ledger.v1.AddressClaim
+	(*Failure)(nil),                // 116: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),             // 117: fairlead.ledger.v1.Deployment
+	(*Location)(nil),               // 118: fairlead.ledger.v1.Location
+	(*Fate)(nil),                   // 119: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),            // 120: fairlead.ledger.v1.FateDetails
+	(*Correction)(nil),             // 121: fairlead.ledger.v1.Correction
+	(*ReplaceItem)(nil),            // 122: fairlead.ledger.v1.ReplaceItem
+	(*DeliverySeeds)(nil),          // 123: fairlead.ledger.v1.DeliverySeeds
+	(*BeforeRedirect)(nil),         // 124: fairlead.ledger.v1.BeforeRedirect
+	(*SetDependencies)(nil),        // 125: fairlead.ledger.v1.SetDependencies
+	(*DependencyState)(nil),        // 126: fairlead.ledger.v1.DependencyState
+	(*Counter)(nil),                // 127: fairlead.ledger.v1.Counter
+	(*CounterSettings)(nil),        // 128: fairlead.ledger.v1.CounterSettings
+	(*Number)(nil),                 // 129: fairlead.ledger.v1.Number
+	(*Draw)(nil),                   // 130: fairlead.ledger.v1.Draw
+	(*Mute)(nil),                   // 131: fairlead.ledger.v1.Mute
+	(*EditCounter)(nil),            // 132: fairlead.ledger.v1.EditCounter
+	nil,                            // 133: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                            // 134: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                            // 135: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                            // 136: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                            // 137: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                            // 138: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                            // 139: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                            // 140: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                            // 141: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                            // 142: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                            // 143: fairlead.ledger.v1.Deploy.CountersEntry
+	nil,                            // 144: fairlead.ledger.v1.Layout.LocationHostsEntry
+	nil,                            // 145: fairlead.ledger.v1.Layout.PortHostsEntry
+	nil,                            // 146: fairlead.ledger.v1.Layout.HostGroupsEntry
+	nil,                            // 147: fairlead.ledger.v1.Telling.RevisionsEntry
+	nil,                            // 148: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                            // 149: fairlead.ledger.v1.Reply.SummaryEntry
+	nil,                            // 150: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                            // 151: fairlead.ledger.v1.Backup.VotersEntry
+	nil,                            // 152: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 153: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 154: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 155: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 156: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 157: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 158: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 159: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 160: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 161: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 162: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 163: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 164: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 165: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 166: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 167: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 168: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 169: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 170: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 171: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 172: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 173: fairlead.ledger.v1.State.GrantsEntry
+	nil,                            // 174: fairlead.ledger.v1.State.CountersEntry
+	nil,                            // 175: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 176: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 177: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 178: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 179: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 180: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 181: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 182: fairlead.ledger.v1.Session.DependenciesEntry
+	nil,                            // 183: fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	nil,                            // 184: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 185: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 186: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 187: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 188: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 189: fairlead.ledger.v1.DeliverySeeds.Override
+	nil,                            // 190: fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	nil,                            // 191: fairlead.ledger.v1.Counter.NextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	8,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -12643,7 +12768,7 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	24,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
 	42,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
 	70,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
-	121, // 16: fairlead.ledger.v1.Command.replace_item:type_name -> fairlead.ledger.v1.ReplaceItem
+	122, // 16: fairlead.ledger.v1.Command.replace_item:type_name -> fairlead.ledger.v1.ReplaceItem
 	72,  // 17: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
 	27,  // 18: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
 	22,  // 19: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
@@ -12661,42 +12786,42 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	84,  // 31: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
 	11,  // 32: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
 	87,  // 33: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
-	110, // 34: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
-	131, // 35: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
-	130, // 36: fairlead.ledger.v1.Command.set_mute:type_name -> fairlead.ledger.v1.Mute
+	111, // 34: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
+	132, // 35: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
+	131, // 36: fairlead.ledger.v1.Command.set_mute:type_name -> fairlead.ledger.v1.Mute
 	13,  // 37: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	113, // 38: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
-	124, // 39: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
-	107, // 40: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	114, // 38: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	125, // 39: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
+	108, // 40: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
 	14,  // 41: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	132, // 42: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	133, // 43: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	133, // 42: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	134, // 43: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
 	14,  // 44: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
 	14,  // 45: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
 	1,   // 46: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
 	25,  // 47: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	134, // 48: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	135, // 49: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	136, // 50: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	137, // 51: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	138, // 52: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	139, // 53: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	140, // 54: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	141, // 55: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	135, // 48: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	136, // 49: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	137, // 50: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	138, // 51: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	139, // 52: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	140, // 53: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	141, // 54: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	142, // 55: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
 	30,  // 56: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
 	30,  // 57: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
-	142, // 58: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
-	143, // 59: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
-	144, // 60: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
-	145, // 61: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
+	143, // 58: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
+	144, // 59: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
+	145, // 60: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
+	146, // 61: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
 	31,  // 62: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
 	37,  // 63: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
 	35,  // 64: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
 	36,  // 65: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
 	40,  // 66: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
 	39,  // 67: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	146, // 68: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
-	147, // 69: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	147, // 68: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
+	148, // 69: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
 	44,  // 70: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
 	48,  // 71: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
 	61,  // 72: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
@@ -12713,153 +12838,155 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	65,  // 83: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
 	67,  // 84: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
 	0,   // 85: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
-	129, // 86: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
+	130, // 86: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
 	45,  // 87: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
 	51,  // 88: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
 	52,  // 89: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
 	49,  // 90: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	122, // 91: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	123, // 91: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
 	5,   // 92: fairlead.ledger.v1.Intend.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
 	50,  // 93: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
-	148, // 94: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
+	149, // 94: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
 	54,  // 95: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	118, // 96: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	119, // 96: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
 	53,  // 97: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
 	2,   // 98: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
 	51,  // 99: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
 	57,  // 100: fairlead.ledger.v1.Progress.result:type_name -> fairlead.ledger.v1.Result
-	118, // 101: fairlead.ledger.v1.Result.fate:type_name -> fairlead.ledger.v1.Fate
-	118, // 102: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	119, // 101: fairlead.ledger.v1.Result.fate:type_name -> fairlead.ledger.v1.Fate
+	119, // 102: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
 	52,  // 103: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
 	50,  // 104: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
-	149, // 105: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	150, // 105: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
 	66,  // 106: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
 	64,  // 107: fairlead.ledger.v1.Suspend.code:type_name -> fairlead.ledger.v1.ReasonCode
 	3,   // 108: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
 	71,  // 109: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
 	80,  // 110: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	150, // 111: fairlead.ledger.v1.Backup.voters:type_name -> fairlead.ledger.v1.Backup.VotersEntry
-	151, // 112: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	152, // 113: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	153, // 114: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	154, // 115: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	86,  // 116: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	155, // 117: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	156, // 118: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	157, // 119: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	158, // 120: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	159, // 121: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	116, // 122: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	160, // 123: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	161, // 124: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	106, // 125: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	106, // 126: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	162, // 127: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	19,  // 128: fairlead.ledger.v1.State.removals:type_name -> fairlead.ledger.v1.Removal
-	163, // 129: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	164, // 130: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	165, // 131: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	166, // 132: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	167, // 133: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	99,  // 134: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	168, // 135: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	169, // 136: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	170, // 137: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	171, // 138: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	89,  // 139: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	77,  // 140: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
-	172, // 141: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	109, // 142: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
-	173, // 143: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
-	130, // 144: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
-	174, // 145: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	12,  // 146: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	101, // 147: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
-	175, // 148: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	176, // 149: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	177, // 150: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	178, // 151: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	96,  // 152: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	59,  // 153: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	179, // 154: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	36,  // 155: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	47,  // 156: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	46,  // 157: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 158: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	111, // 159: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	180, // 160: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	181, // 161: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	108, // 162: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
-	111, // 163: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
-	182, // 164: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	109, // 165: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
-	115, // 166: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	183, // 167: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	184, // 168: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	185, // 169: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	186, // 170: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 171: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	187, // 172: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	66,  // 173: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	56,  // 174: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	62,  // 175: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	51,  // 176: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	123, // 177: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	52,  // 178: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	53,  // 179: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	49,  // 180: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	122, // 181: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 182: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	128, // 183: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
-	120, // 184: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
-	64,  // 185: fairlead.ledger.v1.FateDetails.code:type_name -> fairlead.ledger.v1.ReasonCode
-	71,  // 186: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
-	118, // 187: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
-	188, // 188: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	189, // 189: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	127, // 190: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
-	190, // 191: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
-	128, // 192: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
-	6,   // 193: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
-	26,  // 194: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	26,  // 195: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	33,  // 196: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	31,  // 197: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	31,  // 198: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	127, // 199: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
-	41,  // 200: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	90,  // 201: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	90,  // 202: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	90,  // 203: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	91,  // 204: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	107, // 205: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	112, // 206: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	117, // 207: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	102, // 208: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	103, // 209: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	74,  // 210: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	100, // 211: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	97,  // 212: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	40,  // 213: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	105, // 214: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	114, // 215: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	88,  // 216: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	126, // 217: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
-	86,  // 218: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	32,  // 219: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	95,  // 220: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	93,  // 221: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	94,  // 222: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	98,  // 223: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	125, // 224: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	26,  // 225: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	118, // 226: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	125, // 227: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	228, // [228:228] is the sub-list for method output_type
-	228, // [228:228] is the sub-list for method input_type
-	228, // [228:228] is the sub-list for extension type_name
-	228, // [228:228] is the sub-list for extension extendee
-	0,   // [0:228] is the sub-list for field type_name
+	151, // 111: fairlead.ledger.v1.Backup.voters:type_name -> fairlead.ledger.v1.Backup.VotersEntry
+	152, // 112: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	153, // 113: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	154, // 114: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	155, // 115: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	107, // 116: fairlead.ledger.v1.Note.subject:type_name -> fairlead.ledger.v1.Subject
+	86,  // 117: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	156, // 118: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	157, // 119: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	158, // 120: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	159, // 121: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	160, // 122: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	117, // 123: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	161, // 124: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	162, // 125: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	106, // 126: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	106, // 127: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	163, // 128: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	19,  // 129: fairlead.ledger.v1.State.removals:type_name -> fairlead.ledger.v1.Removal
+	164, // 130: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	165, // 131: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	166, // 132: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	167, // 133: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	168, // 134: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	99,  // 135: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	169, // 136: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	170, // 137: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	171, // 138: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	172, // 139: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	89,  // 140: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	77,  // 141: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
+	173, // 142: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	110, // 143: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
+	174, // 144: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
+	131, // 145: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
+	175, // 146: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	12,  // 147: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	101, // 148: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
+	176, // 149: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	177, // 150: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	178, // 151: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	179, // 152: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	96,  // 153: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	59,  // 154: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	180, // 155: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	36,  // 156: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	47,  // 157: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	46,  // 158: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 159: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	107, // 160: fairlead.ledger.v1.Event.subject:type_name -> fairlead.ledger.v1.Subject
+	112, // 161: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	181, // 162: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	182, // 163: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	109, // 164: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
+	112, // 165: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
+	183, // 166: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	110, // 167: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
+	116, // 168: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	184, // 169: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	185, // 170: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	186, // 171: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	187, // 172: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 173: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	188, // 174: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	66,  // 175: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	56,  // 176: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	62,  // 177: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	51,  // 178: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	124, // 179: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	52,  // 180: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	53,  // 181: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	49,  // 182: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	123, // 183: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 184: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	129, // 185: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
+	121, // 186: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
+	64,  // 187: fairlead.ledger.v1.FateDetails.code:type_name -> fairlead.ledger.v1.ReasonCode
+	71,  // 188: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
+	119, // 189: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
+	189, // 190: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	190, // 191: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	128, // 192: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
+	191, // 193: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
+	129, // 194: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
+	6,   // 195: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
+	26,  // 196: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	26,  // 197: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	33,  // 198: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	31,  // 199: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	31,  // 200: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	128, // 201: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
+	41,  // 202: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	90,  // 203: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	90,  // 204: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	90,  // 205: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	91,  // 206: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	108, // 207: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	113, // 208: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	118, // 209: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	102, // 210: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	103, // 211: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	74,  // 212: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	100, // 213: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	97,  // 214: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	40,  // 215: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	105, // 216: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	115, // 217: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	88,  // 218: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	127, // 219: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
+	86,  // 220: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	32,  // 221: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	95,  // 222: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	93,  // 223: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	94,  // 224: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	98,  // 225: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	126, // 226: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	26,  // 227: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	119, // 228: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	126, // 229: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	230, // [230:230] is the sub-list for method output_type
+	230, // [230:230] is the sub-list for method input_type
+	230, // [230:230] is the sub-list for extension type_name
+	230, // [230:230] is the sub-list for extension extendee
+	0,   // [0:230] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -12934,7 +13061,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   184,
+			NumMessages:   185,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -69,11 +69,14 @@ func (f *Finder) ResendMessage(ctx context.Context, id string, r api.ResendReque
 	if r.Port != "" {
 		text += " to port " + r.Port
 	}
-	f.cfg.Copies.Note(tracking.Entry{Message: m.ID, Location: m.Location, Key: m.Key, Kind: tracking.Resent, Node: f.cfg.Node, Text: text})
-	// View.Resends finds the event by the start of this summary.
+	step := tracking.Entry{Message: m.ID, Location: m.Location, Key: m.Key, Kind: tracking.Resent, Node: f.cfg.Node, Text: text}
+	step.Copy = request.GetMessage()
+	f.cfg.Copies.Note(step)
+	// Nodes of release 0.6.0 and earlier parse this summary.
 	result := &api.ResendReply{ID: request.GetMessage(), Original: m.ID, Summary: fmt.Sprintf("Message %s of location %s was resent %s", m.ID, m.Location, text)}
+	subject := &pb.Subject{Kind: "location", Name: m.Location, Message: m.ID, Copy: result.ID}
 	// The message is on its way, so an error here must not invite a retry.
-	if err := f.cfg.Peers.Note(context.WithoutCancel(ctx), ledger.NoteResent, result.Summary); err != nil {
+	if err := f.cfg.Peers.NoteAbout(context.WithoutCancel(ctx), ledger.NoteResent, subject, result.Summary); err != nil {
 		result.Summary += ", but the event could not be recorded: " + err.Error()
 	}
 	return result, nil
@@ -191,6 +194,7 @@ func (f *Finder) awaitConditionalResend(ctx context.Context) error {
 func (f *Finder) startResend(ctx context.Context, r *peerpb.ResendRequest) error {
 	id := r.GetOriginal()
 	step := tracking.Entry{Message: id, Location: r.GetLocation(), Kind: tracking.ResendStarted, Node: f.cfg.Node, Text: view.CopyPrefix + r.GetMessage()}
+	step.Copy = r.GetMessage()
 	if r.IfResends == nil {
 		f.cfg.Copies.Note(step)
 		return nil

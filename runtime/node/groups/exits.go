@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 const (
@@ -51,7 +52,7 @@ func (l *exitLog) add(id handlerID, cause error) {
 }
 
 // flush passes the events that are due to record. It must not be called concurrently.
-func (l *exitLog) flush(node string, now time.Time, record func(text string) error) {
+func (l *exitLog) flush(node string, now time.Time, record func(host, text string) error) {
 	l.mu.Lock()
 	all := maps.Clone(l.byHandler)
 	l.mu.Unlock()
@@ -63,7 +64,7 @@ func (l *exitLog) flush(node string, now time.Time, record func(text string) err
 		if e.count > 1 {
 			text = fmt.Sprintf("host %s on %s: %d exits; the last: %v", id.host, node, e.count, e.last)
 		}
-		if record(ledger.TruncateNote(mask.Text(text))) == nil {
+		if record(id.host, ledger.TruncateNote(mask.Text(text))) == nil {
 			e.limit.AllowN(now, 1)
 			l.reported(id, e.count)
 		}
@@ -81,11 +82,11 @@ func (l *exitLog) reported(id handlerID, count int) {
 // reportExits records the events for exits until ctx is done.
 func (gs *Groups) reportExits(ctx context.Context) {
 	pause.Every(ctx, exitFlushEvery, func() {
-		gs.exits.flush(gs.cfg.Node, time.Now(), func(text string) error {
+		gs.exits.flush(gs.cfg.Node, time.Now(), func(host, text string) error {
 			if gs.cfg.Peers.Version() < ledger.VersionOfExits {
 				return nil // older nodes cannot apply the note, so only the log has the exit
 			}
-			return gs.cfg.Peers.Note(ctx, ledger.NoteExited, text)
+			return gs.cfg.Peers.NoteAbout(ctx, ledger.NoteExited, &pb.Subject{Kind: "host", Name: host}, text)
 		})
 	})
 }

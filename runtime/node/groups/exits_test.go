@@ -10,14 +10,14 @@ import (
 func TestExitsAboveTheRateAreCombined(t *testing.T) {
 	var log exitLog
 	var events []string
-	record := func(text string) error {
+	record := func(_, text string) error {
 		events = append(events, text)
 		return nil
 	}
 	now := time.Now()
 	for i := range exitBurst + 10 {
 		log.add(handlerID{"h", "erp"}, fmt.Errorf("exit status %d", i))
-		log.flush("a", now, func(string) error { return errors.New("no leader") })
+		log.flush("a", now, func(_, _ string) error { return errors.New("no leader") })
 		log.flush("a", now, record)
 	}
 	log.flush("a", now.Add(time.Hour), record)

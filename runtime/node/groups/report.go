@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/node/survivors"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
@@ -77,7 +78,12 @@ func (g *group) report(to *view.Report, p *plan) (running []survivors.Hosts) {
 	}
 	for _, h := range g.chains.Health() {
 		if h.Error != "" || len(h.Warnings) > 0 {
-			to.AddSteps(h.Endpoint, h.Receive, &api.StepsStatus{Node: g.cfg.Node, Error: h.Error, Since: api.Time(h.Since), Warnings: h.Warnings})
+			status := &api.StepsStatus{Node: g.cfg.Node, Error: h.Error, Since: api.Time(h.Since)}
+			for _, w := range h.Warnings {
+				status.Warnings = append(status.Warnings, w.String())
+				status.WarningDetails = append(status.WarningDetails, apitypes.StepWarning(w))
+			}
+			to.AddSteps(h.Endpoint, h.Receive, status)
 		}
 	}
 	return running

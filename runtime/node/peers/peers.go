@@ -85,12 +85,17 @@ const noteWithin = 5 * time.Second
 // Note records an audit event for a command that does not change the ledger. It does nothing
 // until all nodes support such events.
 func (p *Peers) Note(ctx context.Context, kind, text string) error {
+	return p.NoteAbout(ctx, kind, nil, text)
+}
+
+// NoteAbout is like Note for an event about an object, whose application may then see it.
+func (p *Peers) NoteAbout(ctx context.Context, kind string, subject *pb.Subject, text string) error {
 	if p.Version() < ledger.VersionOfSecrets {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, noteWithin)
 	defer cancel()
-	return p.Propose(ctx, &pb.Command{Kind: &pb.Command_Note{Note: &pb.Note{Kind: kind, Text: text}}})
+	return p.Propose(ctx, &pb.Command{Kind: &pb.Command_Note{Note: &pb.Note{Kind: kind, Subject: subject, Text: text}}})
 }
 
 func (p *Peers) propose(ctx context.Context, c *pb.Command) (index uint64, err error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // maxBatches is how many batches one request lists or closes.
@@ -117,7 +118,8 @@ func (m *Manager) CloseBatches(ctx context.Context, port string, r apitypes.Batc
 		case err != nil || len(list.Batches) == 0:
 			return list, err
 		}
-		if err := m.record(ctx, ledger.NoteBatchClosed, "%s: %s", port, cmp.Or(r.ID, "all open batches")); err != nil {
+		text := port + ": " + cmp.Or(r.ID, "all open batches")
+		if err := m.recordAbout(ctx, ledger.NoteBatchClosed, &pb.Subject{Kind: "port", Name: port}, text); err != nil {
 			return nil, err
 		}
 		var open []string

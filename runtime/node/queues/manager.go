@@ -15,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
@@ -37,11 +38,15 @@ func (q *Queues) Manager() *Manager { return &Manager{q} }
 // record adds an event with the caller's name. Call it before the change, so that no change goes
 // unrecorded.
 func (m *Manager) record(ctx context.Context, kind, format string, args ...any) error {
+	return m.recordAbout(ctx, kind, &pb.Subject{}, fmt.Sprintf(format, args...))
+}
+
+func (m *Manager) recordAbout(ctx context.Context, kind string, subject *pb.Subject, text string) error {
 	p := m.queues.cfg.Peers
 	if err := p.AwaitVersion(ctx, ledger.VersionOfQueues, "this command"); err != nil {
 		return err
 	}
-	if err := p.Note(ctx, kind, fmt.Sprintf(format, args...)); err != nil {
+	if err := p.NoteAbout(ctx, kind, subject, text); err != nil {
 		return api.Unavailable("nothing was changed, because the cluster cannot record the command: %v", err)
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -234,7 +235,8 @@ func (j *journal) recordCounts(port string, result *pipeline.Result) {
 		return
 	}
 	for _, counts := range result.Steps {
-		j.addEvent(Event{Kind: "counted", Port: port, Text: counts.String()})
+		facts := tracking.Facts{Counts: (*apitypes.StepCounts)(&counts)}
+		j.addEvent(Event{Kind: tracking.Counted, Port: port, Text: counts.String(), Facts: facts})
 	}
 }
 

@@ -39,3 +39,19 @@ func TestTeamSeesItsAlertsButNotWhoSharesThem(t *testing.T) {
 		}
 	}
 }
+
+func TestWordingDoesNotDecideWhoSeesAnEvent(t *testing.T) {
+	e := &api.Event{Kind: "item-suspended", Text: "location tax.in, message a: refused"}
+	for subject, owner := range map[apitypes.EventSubject]string{
+		{Kind: "location", Name: "billing.in"}: "billing",
+		{Kind: "cluster", Name: "edi"}:         "",
+		{}:                                     "",
+	} {
+		e.Subject = subject
+		for _, team := range []string{"billing", "tax", "default"} {
+			if got := ownsEvent(api.ApplicationSet{Names: []string{team}}, e); got != (team == owner) {
+				t.Errorf("%s sees an event about %+v: %v", team, subject, got)
+			}
+		}
+	}
+}

@@ -8,12 +8,13 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // Recorder adds events to the ledger.
 type Recorder interface {
 	Version() uint32
-	Note(ctx context.Context, kind, text string) error
+	NoteAbout(ctx context.Context, kind string, subject *pb.Subject, text string) error
 }
 
 const (
@@ -33,10 +34,10 @@ type auditor struct {
 
 // read returns an error if the content must be withheld, because the read cannot be recorded. The
 // node's socket keeps working without a quorum, and leaves only the log line then.
-func (a *auditor) read(ctx context.Context, object string) error {
+func (a *auditor) read(ctx context.Context, subject *pb.Subject, object string) error {
 	key := [2]string{api.Caller(ctx), object}
 	if a.recorder.Version() >= ledger.VersionOfRights && !a.isRecent(key) {
-		if err := a.recorder.Note(ctx, ledger.NoteContentRead, object); err == nil {
+		if err := a.recorder.NoteAbout(ctx, ledger.NoteContentRead, subject, object); err == nil {
 			a.remember(key)
 		} else if api.PrincipalFrom(ctx) != nil {
 			return api.Unavailable("cannot record that you read this content: %v; try again, or use the node's socket", err)

@@ -7,7 +7,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
-	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
 )
 
 // Events implements api.Backend.
@@ -54,8 +53,10 @@ func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
 		"item-suspended", "items-resumed", "items-discarded", "message-resent", "message-replaced", "content-read", "attention-needed", "attention-over", "adapter-exited",
 		apitypes.NoticePossibleDuplicate, apitypes.NoticeFileReplaced, apitypes.NoticeDeliveryInferred, apitypes.NoticeResponseLost,
 		apitypes.NoticeCleanupPostponed:
-		subject := eventtext.SubjectOf(e.Kind, e.Text)
-		return subject.Name != "" && subject.Kind != "node" && own.Owns(subject.Name)
+		switch e.Subject.Kind {
+		case "location", "port", "host", "counter":
+			return e.Subject.Name != "" && own.Owns(e.Subject.Name)
+		}
 	}
 	return false
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // narrow restricts a search before it runs, so that its limit counts only the caller's messages.
@@ -114,7 +115,7 @@ func (f *Filter) Content(ctx context.Context, id string, part int) (*api.Content
 	if err != nil {
 		return nil, err
 	}
-	return f.audited(ctx, content, fmt.Sprintf("location %s, message %s, part %d", m.Location, m.ID, part))
+	return f.audited(ctx, content, m, fmt.Sprintf("part %d", part))
 }
 
 // Output implements api.OutputStore, with the same rights as Content.
@@ -134,12 +135,13 @@ func (f *Filter) Output(ctx context.Context, id string, s api.OutputSelector) (*
 	if s.Response {
 		what = "response of port " + s.Port
 	}
-	return f.audited(ctx, content, fmt.Sprintf("location %s, message %s, %s", m.Location, m.ID, what))
+	return f.audited(ctx, content, m, what)
 }
 
 // audited returns content once the read is recorded.
-func (f *Filter) audited(ctx context.Context, content *api.Content, object string) (*api.Content, error) {
-	if err := f.audit.read(ctx, object); err != nil {
+func (f *Filter) audited(ctx context.Context, content *api.Content, m *api.Message, what string) (*api.Content, error) {
+	subject := &pb.Subject{Kind: "location", Name: m.Location, Message: m.ID}
+	if err := f.audit.read(ctx, subject, fmt.Sprintf("location %s, message %s, %s", m.Location, m.ID, what)); err != nil {
 		_ = content.Body.Close()
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/grants"
 )
 
@@ -72,7 +73,7 @@ func (f *Filter) PeekQueue(ctx context.Context, name string, from uint64, limit 
 		if from > 0 {
 			start = strconv.FormatUint(from, 10)
 		}
-		err = f.audit.read(ctx, fmt.Sprintf("queue %s, up to %d messages from %s", name, limit, start))
+		err = f.audit.read(ctx, &pb.Subject{}, fmt.Sprintf("queue %s, up to %d messages from %s", name, limit, start))
 	}
 	if err != nil {
 		return nil, err
@@ -87,7 +88,7 @@ func (f *Filter) QueueMessage(ctx context.Context, name string, sequence uint64)
 	}
 	m, err := f.source.QueueMessage(ctx, name, sequence)
 	if err == nil {
-		err = f.audit.read(ctx, fmt.Sprintf("queue %s, message %d", name, sequence))
+		err = f.audit.read(ctx, &pb.Subject{}, fmt.Sprintf("queue %s, message %d", name, sequence))
 	}
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/grants"
 )
 
@@ -42,7 +43,7 @@ func (*queueSource) QueueMessage(context.Context, string, uint64) (*api.QueueMes
 
 func (*queueSource) Version() uint32 { return ledger.VersionOfRights }
 
-func (s *queueSource) Note(_ context.Context, _, text string) error {
+func (s *queueSource) NoteAbout(_ context.Context, _ string, _ *pb.Subject, text string) error {
 	s.notes = append(s.notes, text)
 	return s.failure
 }

@@ -428,8 +428,8 @@ func TestAlertIsSentAgainWhenItBecomesCritical(t *testing.T) {
 
 func TestSubjectNamesTheMostUrgentAlert(t *testing.T) {
 	for template, want := range map[string][]string{
-		"":               {"erp is failing (2 things", "over: port-failing alert for port erp (2 things"},
-		"{{.Alert.Key}}": {"erp is failing (1 thing", "a bad file (1 thing", "over: port-failing", "over: messages-suspended"},
+		"":               {"erp is failing (2 things", "over: port erp is no longer failing (2 things"},
+		"{{.Alert.Key}}": {"erp is failing (1 thing", "a bad file (1 thing", "over: port erp is no longer failing", "no longer has suspended messages"},
 	} {
 		simulate(t, ledger.MachineVersion, func(s *site) {
 			s.nodes[0].cfg.Notify.Template = template

@@ -70,14 +70,15 @@ func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, a
 	return change
 }
 
-// canUpdate reports whether an open alert's record can be updated immediately. Two changes are common
+// canUpdate reports whether an open alert's record can be updated immediately. Three changes are common
 // during recovery, so they must last as long as a new alert: a symptom outlasts its outage while the
-// backlog drains, and a dead node's alert loses its applications while the node starts.
+// backlog drains, and a dead node's alert loses its applications and its severity while the node starts.
 func canUpdate(c *pb.Concern, a api.Attention) bool {
 	open := c != nil && c.GetEndedMs() == 0
 	outlasted := c.GetType() == alerts.TypeSymptom && a.Type != alerts.TypeSymptom
 	narrowed := slices.ContainsFunc(c.GetApplications(), func(name string) bool { return !a.Applications.Has(name) })
-	return open && !outlasted && !narrowed
+	eased := isCritical(c.GetType()) && !isCritical(a.Type) && a.Type != alerts.TypeSymptom
+	return open && !outlasted && !narrowed && !eased
 }
 
 func concernOf(a api.Attention, sinceMs int64) *pb.Concern {
@@ -101,6 +102,7 @@ func hasChanged(was, now *pb.Concern) bool {
 
 // hasEscalated reports whether an alert has become critical, as when a suspect node dies.
 func hasEscalated(was, now *pb.Concern) bool {
-	isCritical := func(c *pb.Concern) bool { return alerts.TypeOf(c.Type).Severity == alerts.Critical }
-	return was.Type != "" && !isCritical(was) && isCritical(now) // older ledgers have no types
+	return was.Type != "" && !isCritical(was.Type) && isCritical(now.Type) // older ledgers have no types
 }
+
+func isCritical(typ string) bool { return alerts.TypeOf(typ).Severity == alerts.Critical }

@@ -40,3 +40,16 @@ func TestOnlyLastingAlertsAreRecorded(t *testing.T) {
 		}
 	}
 }
+
+func TestDeadNodeDoesNotResolveAsSuspect(t *testing.T) {
+	start := time.Now()
+	known := map[string]*pb.Concern{"node/a/dead": {Key: "node/a/dead", Type: "node-dead"}}
+	starting := []api.Attention{{Key: "node/a/dead", Type: "node-suspect"}}
+	seen := debouncer{lasts: 30 * time.Second, updates: true}
+	if change := seen.changes(starting, known, start); change != nil {
+		t.Errorf("while the node starts: %v", change)
+	}
+	if change := seen.changes(starting, known, start.Add(time.Minute)); len(change.GetBegin()) != 1 {
+		t.Errorf("if it stays suspect: %v", change)
+	}
+}

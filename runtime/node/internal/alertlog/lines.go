@@ -2,8 +2,6 @@ package alertlog
 
 import (
 	"context"
-	"fmt"
-	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
@@ -12,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/notify"
 )
 
-// recordedLine describes an alert from its record alone. The title stays true once the alert is resolved.
+// recordedLine describes an alert from its record alone.
 func recordedLine(c *pb.Concern) notify.Line {
 	l := notify.Line{
 		Key: c.GetKey(), Kind: c.GetKind(), Name: c.GetName(), Text: c.GetText(),
@@ -22,9 +20,8 @@ func recordedLine(c *pb.Concern) notify.Line {
 		l.Type = c.GetType()
 	}
 	l.Severity = alerts.TypeOf(l.Type).Severity
-	l.Title = strings.TrimSpace(fmt.Sprintf("%s alert for %s %s", l.Type, l.Kind, l.Name))
-	if l.Kind == "cluster" || l.Type == "" { // only the key names the queue, token or condition
-		l.Title += ": " + strings.TrimPrefix(l.Key, l.Kind+"/"+l.Name+"/")
+	if c.GetEndedMs() != 0 {
+		l.Title = alerts.Recovery(l.Type, l.Kind, l.Name, l.Key)
 	}
 	return l
 }

@@ -72,7 +72,10 @@ func (c *channel) reportQuorum(ctx context.Context, r round) {
 	switch {
 	case r.quorum.lostAt.IsZero():
 		for _, l := range c.lostQuorum {
-			over = append(over, recordedLine(&pb.Concern{Key: l.Key, Kind: l.Kind, Name: l.Name, Type: l.Type, Text: l.Text, SinceMs: l.Since.UnixMilli()}))
+			over = append(over, recordedLine(&pb.Concern{
+				Key: l.Key, Kind: l.Kind, Name: l.Name, Type: l.Type, Text: l.Text,
+				SinceMs: l.Since.UnixMilli(), EndedMs: r.at.UnixMilli(),
+			}))
 		}
 	case c.lostQuorum != nil && r.at.Sub(c.lostQuorumSent) < remindAfter:
 	case c.lostQuorum != nil:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 )
 
 const (
@@ -27,7 +28,7 @@ type Health struct {
 	// Error describes the steps that cannot be opened, and Since is when that began.
 	Error    string
 	Since    time.Time
-	Warnings []string
+	Warnings []pipeline.Warning
 }
 
 // Health returns the state of the planned steps that are open or being opened.
@@ -46,10 +47,10 @@ func (s *Set) Health() (all []Health) {
 // monitor opens a chain's steps and collects their warnings until ctx is done.
 func (s *Set) monitor(ctx context.Context, c *chain) {
 	for failures := 0; ; {
-		var warnings []string
+		var warnings []pipeline.Warning
 		err := c.invalid
 		if err == nil {
-			warnings, err = c.Warnings(ctx)
+			warnings, err = c.Check(ctx)
 		}
 		if ctx.Err() != nil {
 			return
@@ -68,7 +69,7 @@ func (s *Set) monitor(ctx context.Context, c *chain) {
 	}
 }
 
-func (s *Set) record(c *chain, warnings []string, err error) {
+func (s *Set) record(c *chain, warnings []pipeline.Warning, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	h := &c.health

@@ -26,7 +26,7 @@ func (rn *Runner) SetLocation(ctx context.Context, name, command string) (*api.L
 		if err := rn.poll(ctx, l); err != nil {
 			return nil, err
 		}
-		if err := rn.cfg.Peers.Note(ctx, ledger.NotePoll, name+", by an operator"); err != nil {
+		if err := rn.cfg.Peers.NoteAbout(ctx, ledger.NotePoll, &pb.Subject{Kind: "location", Name: name}, name+", by an operator"); err != nil {
 			rn.cfg.Log.Warn("cannot record the poll in the event log", "location", name, "by", api.Caller(ctx), "error", err)
 		}
 		return rn.cfg.View.Location(ctx, name)

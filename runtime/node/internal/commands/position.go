@@ -53,6 +53,7 @@ func (rn *Runner) SetPosition(ctx context.Context, name, position string) (*api.
 	}
 	short := func(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxNotedPosition)], "") }
 	note := &pb.Note{Kind: ledger.NotePosition, Text: fmt.Sprintf("%s, from %s to %s", name, short(l.Position), short(position))}
+	note.Subject = &pb.Subject{Kind: "location", Name: name}
 	if reply.GetError() != "" {
 		note.Text += " (unconfirmed)"
 	}

@@ -21,7 +21,7 @@ func after(s *pb.State, kind string, index uint64) (names []string) {
 			break
 		}
 		if e.GetKind() == kind {
-			names = append(names, eventtext.SubjectOf(kind, e.GetText()).Name)
+			names = append(names, eventtext.SubjectOf(e).GetName())
 		}
 	}
 	return names
