@@ -220,8 +220,6 @@ send_ports:
     # Combine each response with its message first, and route the results by condition:
     #   response_steps: [{step: transform, with: {program: '$request + {customer: .}'}}]
     #   response_routes: [{when: 'context["http.status"] == "202"', to: [pending]}]
-    # Keep only the message's custom properties, instead of all of them:
-    #   response_keeps: custom
     # With ordered, hold makes later items wait for one that is suspended on its way to this port.
     #   on_failure: suspend
     # Give each message a number, as the property counter.interchange:
@@ -234,7 +232,6 @@ send_ports:
     # Gather messages and send them as one file: see docs/how-to/batches.md.
     #   batch:
     #     format: csv                # or json, xml, lines, zip
-    #     own_format: false          # true: ignore the delimiter and encoding of the port's steps
     #     group_by: custom.customer  # one batch per value of this property
     #     max_messages: 500          # the first of these four conditions closes a batch
     #     max_bytes: 10MiB
@@ -254,9 +251,6 @@ send_ports:
     # If a message may have arrived before a failover and the adapter cannot check: resend it
     # with fairlead.redelivered set (default), or suspend it for an operator to decide.
     in_doubt: resend
-
-    # For file ports: refuse a name that can repeat unless if_exists is set (default), or only warn.
-    #   implicit_overwrite: refuse
 
     # Maximum number of concurrent sends. Default: 16.
     max_in_flight: 16

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -129,13 +130,13 @@ func TestFullSamplesShowEveryKey(t *testing.T) {
 	}
 }
 
-// keysOf collects the names of all properties of a schema.
+// keysOf collects the names of all properties of a schema, except the switches that keep an old result.
 func keysOf(schema map[string]any) []string {
 	var keys []string
 	properties, _ := schema["properties"].(map[string]any)
 	for name, sub := range properties {
-		keys = append(keys, name)
-		if sub, ok := sub.(map[string]any); ok {
+		if sub, _ := sub.(map[string]any); sub[defaults.LegacyKeyword] != true {
+			keys = append(keys, name)
 			keys = append(keys, keysOf(sub)...)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/control/overlap"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // renderAdapter prints the reference of an adapter's endpoint properties.
@@ -81,6 +82,7 @@ type schema struct {
 	Description string          `json:"description"`
 	Default     any             `json:"default"`
 	Versions    defaults.Row    `json:"x-fairlead-defaults"`
+	Legacy      bool            `json:"doNotSuggest"`
 	Enum        []any           `json:"enum"`
 	Examples    []any           `json:"examples"`
 	Required    []string        `json:"required"`
@@ -129,6 +131,9 @@ func properties(prefix string, raw json.RawMessage) ([]property, error) {
 		inner, err := parseSchema(named.raw)
 		if err != nil {
 			return nil, fmt.Errorf("property %s: %w", named.name, err)
+		}
+		if inner.Legacy {
+			continue
 		}
 		all = append(all, property{
 			name:        prefix + named.name,
@@ -199,6 +204,9 @@ func (s schema) description() string {
 		add("At least %s.", s.Minimum)
 	case s.Maximum != "":
 		add("At most %s.", s.Maximum)
+	}
+	if len(s.Examples) > 0 && s.Examples[0] == (sdk.Template{}).JSONSchema().Examples[0] {
+		s.Examples = s.Examples[1:] // every template has this file name, even a directory or an address
 	}
 	if len(s.Examples) > 0 {
 		examples := make([]string, len(s.Examples))

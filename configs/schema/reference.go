@@ -26,6 +26,8 @@ type described struct {
 	Items       *described      `json:"items"`
 	// Versions has the values in other versions of the defaults.
 	Versions defaults.Row `json:"x-fairlead-defaults"`
+	// Legacy marks a switch that only the page of the defaults describes.
+	Legacy bool `json:"doNotSuggest"`
 	// Secret marks a value that should come from a reference.
 	Secret bool `json:"writeOnly"`
 	// Context lists the context properties that an adapter sets.
@@ -106,6 +108,9 @@ func (s *described) rows(page *strings.Builder, prefix string) error {
 	}
 	for p := s.Properties.Oldest(); p != nil; p = p.Next() {
 		key, v := prefix+p.Key, p.Value
+		if v.Legacy {
+			continue
+		}
 		value, meaning := v.defaultValue()
 		value = withVersions(value, v.Versions)
 		if slices.Contains(s.Required, p.Key) {

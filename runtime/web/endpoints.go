@@ -3,7 +3,9 @@ package web
 import (
 	"context"
 	"html/template"
+	"slices"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/control/flowgraph"
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -48,6 +50,19 @@ type endpointView[T any] struct {
 	BatchPort string
 }
 
+// omit removes the settings that have the given values.
+func (v *endpointView[T]) omit(values map[string]any) {
+	omitted := settingsOf(values)
+	isShown := func(s setting) bool { return !slices.Contains(omitted, s) }
+	v.Properties = only(v.Properties, isShown)
+	v.Settings = only(v.Settings, isShown)
+	for _, steps := range [][]stepView{v.Processing.Steps, v.Processing.ResponseSteps} {
+		for i := range steps {
+			steps[i].Settings = only(steps[i].Settings, isShown)
+		}
+	}
+}
+
 type locationView struct {
 	endpointView[api.LocationStatus]
 
@@ -71,6 +86,7 @@ func locationPage(r *request) (string, any, error) {
 	}}
 	v.Properties, v.Settings = settingsOf(deployed.Endpoint), settingsOf(deployed, "description", "endpoint", "steps")
 	v.Processing = processingOf(deployed.Steps, deployed.FailedTo)
+	v.omit(r.deployment().impliedSwitches[appname.Of(l.Name)])
 	v.BatchPort = r.deployment().BatchPortOf(l.Name, true)
 	v.Processing.FailsPart = deployed.OnBadPart == "fail_part"
 	if l.State == "stopped" && !l.Stopped && l.LastError != "" && r.mayOperate(l.Host, l.Name) {
@@ -92,7 +108,7 @@ func portPage(r *request) (string, any, error) {
 		return "", nil, err
 	}
 	deployed := r.deployment().SendPorts[p.Name]
-	return p.Name, endpointView[api.PortStatus]{
+	v := endpointView[api.PortStatus]{
 		row: r.portRow(p), Alerts: r.alerts(r.health.Alerts("port", p.Name)),
 		Flows:      r.diagram(flowgraph.Filter{Focus: flowgraph.Port + "/" + p.Name}),
 		Charts:     r.charts(api.TrafficReader.PortTraffic, p.Name, p.Host),
@@ -101,7 +117,9 @@ func portPage(r *request) (string, any, error) {
 		Batches: r.batchesOf(p), BatchPort: r.deployment().BatchPortOf(p.Name, false),
 		Counters:   r.counters(deployed.Counters),
 		Processing: processingOfPort(deployed),
-	}, nil
+	}
+	v.omit(r.deployment().impliedSwitches[appname.Of(p.Name)])
+	return p.Name, v, nil
 }
 
 // member is a location or port on the page of the host that runs it.

@@ -95,7 +95,8 @@ func (r *request) loadTraffic() *api.TrafficSummary {
 type configuration struct {
 	*config.Deployment
 
-	queues []api.QueueUse
+	queues          []api.QueueUse
+	impliedSwitches map[string]map[string]any
 }
 
 // configurationCache saves decoding a large deployment for every page.
@@ -121,7 +122,7 @@ func (r *request) deployment() configuration {
 			r.log.Error("cannot show the deployment in the console", "error", err)
 			return none
 		}
-		cache.from, cache.decoded = from, configuration{d, from.Queues}
+		cache.from, cache.decoded = from, configuration{d, from.Queues, from.ImpliedSwitches}
 	}
 	return cache.decoded
 }

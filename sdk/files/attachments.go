@@ -8,7 +8,7 @@ import (
 
 // AttachmentNaming is the part of [Placement] that names the files of email attachments.
 type AttachmentNaming struct {
-	AttachmentNames bool `json:"attachment_names" defaults:"0.6=true" jsonschema:"default=false" jsonschema_description:"If name is unset, add an email attachment's own name to the message ID, as in ID-invoice.pdf."`
+	AttachmentNames bool `json:"attachment_names" defaults:"0.6=true,legacy" jsonschema:"default=false" jsonschema_description:"If name is unset, add an email attachment's own name to the message ID, as in ID-invoice.pdf."`
 	// NameUnset means that the name property is the default, and not the user's choice.
 	NameUnset bool `json:"-" unset:"name"`
 }

@@ -27,6 +27,9 @@ const (
 
 	// Keyword holds the [Row] of a top-level property in a JSON Schema.
 	Keyword = "x-fairlead-defaults"
+	// LegacyKeyword marks a switch that exists only to keep an old result. Forms and reference pages omit
+	// it. Editors know this keyword, and omit it from their suggestions.
+	LegacyKeyword = "doNotSuggest"
 )
 
 // Versions lists the versions, oldest first.
@@ -57,20 +60,26 @@ func (r Row) At(version string) any {
 type Table map[string]Row
 
 // Of returns the table that a JSON Schema declares. Malformed rows are left out.
-func Of(schema []byte) Table {
+func Of(schema []byte) Table { return tableOf(schema, false) }
+
+// LegacyOf is like [Of], but returns only the settings with [LegacyKeyword].
+func LegacyOf(schema []byte) Table { return tableOf(schema, true) }
+
+func tableOf(schema []byte, onlyLegacy bool) Table {
 	if !bytes.Contains(schema, []byte(Keyword)) {
 		return nil
 	}
 	var declared struct {
 		Properties map[string]struct {
-			Row Row `json:"x-fairlead-defaults"`
+			Row    Row  `json:"x-fairlead-defaults"`
+			Legacy bool `json:"doNotSuggest"`
 		} `json:"properties"`
 	}
 	_ = json.Unmarshal(schema, &declared) // it skips values of other types, such as the schema "true"
 	table := Table{}
 	for name, property := range declared.Properties {
 		maps.DeleteFunc(property.Row, func(_ string, value any) bool { return !isScalar(value) })
-		if len(property.Row) > 0 {
+		if len(property.Row) > 0 && (property.Legacy || !onlyLegacy) {
 			table[name] = property.Row
 		}
 	}

@@ -10,10 +10,11 @@ import (
 	"github.com/invopop/jsonschema"
 )
 
-// Mark adds the tags of the struct t, such as defaults:"0.6=30s", to its schema.
+// Mark adds the tags of the struct t, such as defaults:"0.6=30s", to its schema. A tag that ends in
+// ",legacy" also sets [LegacyKeyword].
 func Mark(s *jsonschema.Schema, t reflect.Type) error {
 	for _, f := range reflect.VisibleFields(t) {
-		tag := f.Tag.Get(Key)
+		tag, isLegacy := strings.CutSuffix(f.Tag.Get(Key), ",legacy")
 		// Other libraries use this tag's name too.
 		if !slices.ContainsFunc(Versions, func(v string) bool { return strings.HasPrefix(tag, v+"=") }) {
 			continue
@@ -31,6 +32,9 @@ func Mark(s *jsonschema.Schema, t reflect.Type) error {
 			property.Extras = map[string]any{}
 		}
 		property.Extras[Keyword] = row
+		if isLegacy {
+			property.Extras[LegacyKeyword] = true
+		}
 	}
 	return nil
 }

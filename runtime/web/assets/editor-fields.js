@@ -83,10 +83,14 @@ function parse(schema, text) {
   }
 }
 
+// Every template has this example, even a directory or an address. See sdk.Template.
+const anyTemplate = "{{fairlead.id}}.xml";
+
 function describe(schema) {
+  const example = schema.examples?.find((text) => text !== anyTemplate);
   const parts = [schema.description];
   if (isDuration(schema)) parts.push("A duration, such as 30s, 5m or 2h.");
-  else if (schema.examples) parts.push(`Example: ${textOf(schema.examples[0])}`);
+  else if (example !== undefined) parts.push(`Example: ${textOf(example)}`);
   if (Array.isArray(schema.type) && schema.properties) parts.push(`For details, write JSON with the keys ${Object.keys(schema.properties).join(", ")}.`);
   return parts.filter(Boolean).join(" ");
 }
@@ -216,7 +220,8 @@ function groupField(schema, value, options) {
 // removed. options.of has options by key; its property field replaces the generated field.
 export function properties(schema, value, options) {
   const required = schema.required ?? [];
-  const keys = new Set([...(options.first ?? required), ...Object.keys(schema.properties ?? {}), ...Object.keys(value ?? {})]);
+  const offered = Object.keys(schema.properties ?? {}).filter((key) => !schema.properties[key].doNotSuggest);
+  const keys = new Set([...(options.first ?? required), ...offered, ...Object.keys(value ?? {})]);
   const fields = new Map();
   for (const name of keys) {
     const own = { name, required: required.includes(name), root: options.root, ...valueAt(options.of, [name]) };

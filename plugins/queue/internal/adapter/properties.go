@@ -79,7 +79,7 @@ type receiveProperties struct {
 	Sessions          int          `json:"sessions,omitempty" jsonschema:"minimum=1,maximum=1024" jsonschema_description:"Number of sessions to receive from concurrently. Order is preserved within each session. Required for Azure Service Bus queues that use sessions, and rejected for other queues. AMQP 1.0 only."`
 	SessionIdle       sdk.Duration `json:"session_idle" jsonschema:"default=10s" jsonschema_description:"How long to hold a session that has no messages before moving on to the next one. AMQP 1.0 only."`
 	Body              string       `json:"body,omitempty" jsonschema:"enum=json" jsonschema_description:"With json, a map or list, such as a JMS MapMessage or StreamMessage, is received as JSON. Text and bytes are unchanged. AMQP 1.0 only. Default: AMQP's encoding, which an AMQP 1.0 port restores."`
-	StableIDs         bool         `json:"stable_ids" defaults:"0.6=true" jsonschema:"default=false" jsonschema_description:"Derive each message ID from the queued message, so that it is the same after a restore. The time in the ID, and fairlead.received_at, is then when the message entered the queue. Applies only to embedded queues."`
+	StableIDs         bool         `json:"stable_ids" defaults:"0.6=true,legacy" jsonschema:"default=false" jsonschema_description:"Derive each message ID from the queued message, so that it is the same after a restore. The time in the ID, and fairlead.received_at, is then when the message entered the queue. Applies only to embedded queues."`
 	MessageIDHeader   string       `json:"message_id_header,omitempty" jsonschema_description:"Header that uniquely identifies a message, for senders that do not set a message ID. AMQP only."`
 }
 

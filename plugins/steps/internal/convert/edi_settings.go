@@ -20,8 +20,8 @@ type EDISettings struct {
 	ControlNumbers map[string]string `json:"control_numbers,omitempty" jsonschema_description:"To X12, EDIFACT or HL7: the properties that hold control numbers, by element, such as ISA13, GS06, UNB5 or MSH_10. They replace the message's own."`
 
 	AcceptWrongTrailers bool  `json:"accept_wrong_trailers,omitempty" jsonschema_description:"From X12, EDIFACT or HL7: accept wrong counts and control numbers in trailers, with a warning. A missing trailer still fails."`
-	KeepEDIEncoding     bool  `json:"keep_edi_encoding,omitempty" defaults:"0.6=true" jsonschema_description:"Write X12, EDIFACT or HL7 in the character set that was read, instead of the declared one or UTF-8. Text that does not fit fails. Set it on the step that reads. From CSV: a file without its header fails, unless on_empty is set."`
-	CheckRepeats        *bool `json:"check_repeats,omitempty" defaults:"0.7=true" jsonschema_description:"From X12, EDIFACT or HL7, without other_repeats: fail a later program that changes only the first repetition of an element. If it is not set, that check applies unless keep_edi_encoding is set."`
+	KeepEDIEncoding     bool  `json:"keep_edi_encoding,omitempty" defaults:"0.6=true,legacy" jsonschema_description:"Write X12, EDIFACT or HL7 in the character set that was read, instead of the declared one or UTF-8. Text that does not fit fails. Set it on the step that reads. From CSV: a file without its header fails, unless on_empty is set."`
+	CheckRepeats        *bool `json:"check_repeats,omitempty" defaults:"0.7=true,legacy" jsonschema_description:"From X12, EDIFACT or HL7, without other_repeats: fail a later program that changes only the first repetition of an element. If it is not set, that check applies unless keep_edi_encoding is set."`
 }
 
 var standards = map[string]*segments.Standard{"x12": edi.X12Standard, "edifact": edi.EDIFACTStandard, "hl7": hl7file.Standard}

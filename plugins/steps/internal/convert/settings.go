@@ -40,7 +40,7 @@ type settings struct {
 	blanks flatfile.Blanks
 
 	Layout     string `json:"layout,omitempty" jsonschema_description:"Layout of a flat file with several record types. It must be listed under the step's files."`
-	KeepBlanks bool   `json:"keep_blanks,omitempty" defaults:"0.4=true" jsonschema_description:"When writing with a layout, leave a null or empty value blank instead of using the field's default. Zero-padded, totaled and not_blank fields still get theirs."`
+	KeepBlanks bool   `json:"keep_blanks,omitempty" defaults:"0.4=true,legacy" jsonschema_description:"When writing with a layout, leave a null or empty value blank instead of using the field's default. Zero-padded, totaled and not_blank fields still get theirs."`
 
 	Path      string `json:"path,omitempty" jsonschema_description:"Path to the records in JSON input, such as data.orders. Default: the whole document."`
 	JSONStyle string `json:"json_style,omitempty" jsonschema:"enum=array,enum=lines,enum=object" jsonschema_description:"JSON output: an array of objects, one object per line, or a single object, which requires exactly one record. Default: array, or object for a single X12, EDIFACT or HL7 message."`
@@ -53,7 +53,7 @@ type settings struct {
 	DocumentSettings
 	EDISettings
 
-	OutputEncoding string `json:"output_encoding,omitempty" jsonschema_description:"Character set of any output but JSON. Default: UTF-8. For X12, EDIFACT and HL7, the one that the header declares, or with keep_edi_encoding the one that was read."`
+	OutputEncoding string `json:"output_encoding,omitempty" jsonschema_description:"Character set of any output but JSON. Default: UTF-8. For X12, EDIFACT and HL7, the one that was read, or else the one that the header declares."`
 	BOM            bool   `json:"bom,omitempty" jsonschema_description:"Start the output with a byte order mark, which Excel needs to recognize UTF-8."`
 	LineEndings    string `json:"line_endings" jsonschema:"enum=lf,enum=crlf,default=lf" jsonschema_description:"Line endings of the output."`
 	KeepName       bool   `json:"keep_name,omitempty" jsonschema_description:"Keep the file name, instead of giving it the extension of the output's format."`

@@ -25,7 +25,7 @@ type settings struct {
 	Output   string `json:"output,omitempty" jsonschema:"enum=document,enum=lines,enum=array,enum=text" jsonschema_description:"How results are written: exactly one as a document, as JSON Lines, as an array, or strings as lines of text. Default: the same as input."`
 	Encoding string `json:"encoding,omitempty" jsonschema_description:"Character set of the input. The output is always UTF-8. Default: UTF-8, or as detected."`
 
-	KeyOrder jq.Order `json:"key_order" jsonschema:"enum=written,enum=inferred,default=written" defaults:"0.4=inferred" jsonschema_description:"Order of the keys in a merged or changed object: as first written, like jq, or inferred from their names, with the input's keys first."`
+	KeyOrder jq.Order `json:"key_order" jsonschema:"enum=written,enum=inferred,default=written" defaults:"0.4=inferred,legacy" jsonschema_description:"Order of the keys in a merged or changed object: as first written, like jq, or inferred from their names, with the input's keys first."`
 
 	OnNoOutput string `json:"on_no_output" jsonschema:"enum=fail,enum=skip,default=fail" jsonschema_description:"Whether a record without a result fails the message, or is skipped and counted. A message is dropped if all its records are skipped."`
 	OnEmpty    string `json:"on_empty" jsonschema:"enum=fail,enum=drop,enum=keep,default=fail" jsonschema_description:"Whether a message without records fails, is dropped with a reason in its history, or continues without records."`

@@ -31,7 +31,7 @@ type settings struct {
 	SplitSheets      bool     `json:"split_sheets,omitempty" jsonschema_description:"Make each sheet with data a message of its own. Only for receive locations."`
 	Header           bool     `json:"header" jsonschema:"default=true" jsonschema_description:"Whether the first row with data holds the column names."`
 	SkipRows         int      `json:"skip_rows,omitempty" jsonschema:"minimum=0" jsonschema_description:"Number of rows to discard at the top of the sheet, such as a title."`
-	NumericHeader    bool     `json:"numeric_header,omitempty" defaults:"0.4=true" jsonschema_description:"Accept numbers and dates in the header below skip_rows. A sheet that lacks its title then loses its first record, unless a later step lists the columns."`
+	NumericHeader    bool     `json:"numeric_header,omitempty" defaults:"0.4=true,legacy" jsonschema_description:"Accept numbers and dates in the header below skip_rows. A sheet that lacks its title then loses its first record, unless a later step lists the columns."`
 	AsDisplayed      []string `json:"as_displayed,omitempty" jsonschema_description:"Columns to read as Excel displays them, which may round numbers. Use their names, or their letters with header: false."`
 	ErrorCells       string   `json:"error_cells" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a cell with an error such as #N/A fails the workbook, or is passed on as text, so that a later step can reject only its record."`
 	ZeroFormulas     string   `json:"zero_formulas" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a sheet fails if all its formulas are 0 and come from a library that stores 0 for a formula without a result. Use keep only if the sender calculates them."`
