@@ -90,7 +90,7 @@ func (c *cli) confirmRemovals(ctx context.Context, r *api.DeployReply) error {
 
 func renderChanges(p *page, r *api.DeployReply) {
 	for _, d := range r.Differences {
-		p.linef(plain, "%s", d)
+		p.linef(styleOfDifference(d), "%s", d)
 	}
 	for _, e := range r.Effects {
 		p.linef(warn, "%s", e)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/lib/linediff"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -158,11 +159,21 @@ Secret values are hidden. To see the effect on items in flight, deploy or roll b
 
 func renderDifferences(p *page, lines []string) {
 	for _, line := range lines {
-		p.linef(plain, "%s", line)
+		p.linef(styleOfDifference(line), "%s", line)
 	}
 	if len(lines) == 0 {
 		p.linef(plain, "No differences")
 	}
+}
+
+func styleOfDifference(line string) style {
+	switch linediff.Kind(line) {
+	case "removed":
+		return bad
+	case "added":
+		return good
+	}
+	return plain
 }
 
 // diffCall asks a node for differences.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -10,11 +11,17 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/defaults"
+	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/lib/linediff"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// longestValue is the maximum number of characters of a value shown in a diff.
-const longestValue = 80
+const (
+	// longestValue is the maximum number of characters of a value in a sentence.
+	longestValue = 80
+	// longestPair is the combined length of an old and a new value above which they get their own lines.
+	longestPair = 60
+)
 
 // sectionNouns maps each section to the noun for its entries.
 var sectionNouns = map[string]string{
@@ -23,8 +30,20 @@ var sectionNouns = map[string]string{
 
 // Difference describes each difference between two deployments in a line. It omits the values of
 // secret properties, and all values of endpoints whose adapter is unknown here. A nil deployment
-// counts as empty.
+// counts as empty. The indented lines of a line diff follow the change of a long value.
 func Difference(before, after *Deployment, adapters map[string]AdapterFacts) ([]string, error) {
+	c := comparison{adapters: adapters, schemas: map[string]*schema{}}
+	return c.deployments(before, after)
+}
+
+// DifferenceWithFiles is like [Difference], but also shows the changed lines of the mappings and
+// schemas in the steps' files. It is for users who may download those files.
+func DifferenceWithFiles(before, after *Deployment, adapters map[string]AdapterFacts) ([]string, error) {
+	c := comparison{adapters: adapters, schemas: map[string]*schema{}, showsFiles: true}
+	return c.deployments(before, after)
+}
+
+func (c *comparison) deployments(before, after *Deployment) ([]string, error) {
 	was, err := plainDeployment(before)
 	if err != nil {
 		return nil, err
@@ -33,7 +52,6 @@ func Difference(before, after *Deployment, adapters map[string]AdapterFacts) ([]
 	if err != nil {
 		return nil, err
 	}
-	c := comparison{adapters: adapters, schemas: map[string]*schema{}}
 	if before != nil {
 		c.compare("", defaults.Key, was[defaults.Key], is[defaults.Key], shown)
 	}
@@ -108,6 +126,8 @@ type comparison struct {
 	adapters map[string]AdapterFacts
 	schemas  map[string]*schema // compiled once, by section and adapter; nil: not known
 	lines    []string
+
+	showsFiles bool
 }
 
 // entry compares two hosts, locations or ports of one name.
@@ -214,9 +234,14 @@ func (c *comparison) compare(of, path string, was, is any, show func(path string
 		}
 		return
 	}
+	before := displayed(was, "")
+	after := displayed(is, "")
 	switch {
-	case !show(path), was != nil && is != nil && brief(was) == brief(is): // the difference is secret or was truncated
+	case !show(path), was != nil && is != nil && before == after: // the difference is secret
 		c.lines = append(c.lines, of+path+" has changed")
+	case len(before)+len(after) > longestPair, strings.Contains(before+after, "\n"):
+		c.lines = append(c.lines, of+path+" has changed")
+		c.lineDiff(displayed(was, "  "), displayed(is, "  "))
 	case was == nil:
 		c.lines = append(c.lines, of+path+" is "+brief(is)+", was not set")
 	case is == nil:
@@ -226,25 +251,32 @@ func (c *comparison) compare(of, path string, was, is any, show func(path string
 	}
 }
 
-// brief formats a value for a diff, truncating long ones.
-func brief(v any) string {
+func (c *comparison) lineDiff(before, after string) {
+	c.lines = append(c.lines, linediff.Of(mask.Text(before), mask.Text(after))...)
+}
+
+// displayed formats a value without its secrets. With an indent, lists and mappings take several lines.
+func displayed(v any, indent string) string {
 	if c, ok := v.(concealed); ok {
 		v = c.shown
 	}
 	text, ok := v.(string)
-	if !ok {
+	if !ok && v != nil {
 		var b strings.Builder
 		e := json.NewEncoder(&b)
 		e.SetEscapeHTML(false) // conditions have && and >
+		e.SetIndent("", indent)
 		if e.Encode(v) != nil {
 			return "another value"
 		}
 		text = strings.TrimSuffix(b.String(), "\n")
 	}
-	if text == "" {
-		return "empty"
-	}
-	text = credential.HideURLs(text)
+	return credential.HideURLs(text)
+}
+
+// brief formats a value for a sentence, truncating long ones.
+func brief(v any) string {
+	text := cmp.Or(displayed(v, ""), "empty")
 	if runes := []rune(text); len(runes) > longestValue {
 		return string(runes[:longestValue-1]) + "…"
 	}

@@ -63,3 +63,38 @@ routes:
 		t.Errorf("the first deployment: %v, %v", first, err)
 	}
 }
+
+func TestLineDiffs(t *testing.T) {
+	adapters := map[string]AdapterFacts{"steps": {Steps: []StepFacts{{
+		Name:   "map",
+		Schema: []byte(`{"type": "object", "properties": {"program": {"type": "string"}, "key": {"type": "string", "writeOnly": true}}}`),
+	}}}}
+	deployment := func(rate string) *Deployment {
+		secret := "CANARY\n" + rate
+		with := map[string]any{"program": "a\nb\nc\ntax: " + rate + "\nhttps://u:CANARY@h/\n", "key": secret}
+		return &Deployment{
+			SendPorts: map[string]SendPort{"erp": {Steps: []Step{{Step: "map", With: with}}}},
+			Files:     map[string][]byte{"key.pem": []byte(secret), "tax.jq": []byte(rate)},
+		}
+	}
+	want := []string{
+		"send port erp: step 1 (map): with.key has changed",
+		"send port erp: step 1 (map): with.program has changed",
+		"  @ line 2", "    b", "    c", "  - tax: 19", "  + tax: 21", "    https://u:***@h/",
+		"file key.pem: content has changed (9 bytes, was 9)",
+		"file tax.jq: content has changed (2 bytes, was 2)",
+	}
+	if got, err := Difference(deployment("19"), deployment("21"), adapters); err != nil || !slices.Equal(got, want) {
+		t.Errorf("for a viewer: got %q, %v", got, err)
+	}
+	want = append(want, "  - 19", "  + 21")
+	if got, err := DifferenceWithFiles(deployment("19"), deployment("21"), adapters); err != nil || !slices.Equal(got, want) {
+		t.Errorf("for a deployer: got %q, %v", got, err)
+	}
+	for count, note := range map[int]string{100_000: "more lines", 600_000: "larger than 1 MiB"} {
+		got, err := Difference(deployment(strings.Repeat("x\n", count)), deployment(strings.Repeat("y\n", count)), adapters)
+		if err != nil || len(got) > 210 || !strings.Contains(strings.Join(got, "\n"), note) {
+			t.Errorf("%d changed lines: got %d lines, %v", count, len(got), err)
+		}
+	}
+}

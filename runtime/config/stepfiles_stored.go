@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
+	"unicode/utf8"
 )
 
 // storedDeployment is a deployment as the ledger keeps it. Each file is compressed, because the
@@ -67,9 +69,16 @@ func (c *comparison) files(before, after *Deployment) {
 			c.lines = append(c.lines, "file "+path+": removed")
 		case !bytes.Equal(old, current):
 			c.lines = append(c.lines, fmt.Sprintf("file %s: content has changed (%d bytes, was %d)", path, len(current), len(old)))
+			if c.showsFiles && mappingFile.MatchString(path) && utf8.Valid(old) && utf8.Valid(current) {
+				c.lineDiff(displayed(string(old), ""), displayed(string(current), ""))
+			}
 		}
 	}
 }
+
+// mappingFile matches the files whose lines a diff shows. Scripts, tables and keys may hold secrets
+// that nothing marks as such, and diffs end up in the logs of build servers.
+var mappingFile = regexp.MustCompile(`(?i)\.(jq|xslt?|xsd|tmpl|schema\.json)$`)
 
 func filesOf(d *Deployment) map[string]any {
 	files := map[string]any{}

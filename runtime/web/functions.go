@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
+	"github.com/fairlead-io/fairlead/internal/lib/linediff"
 )
 
 // functions are the template functions.
@@ -19,6 +20,7 @@ var functions = template.FuncMap{
 	"text":     func(data []byte) string { return strings.ToValidUTF8(string(data), "\uFFFD") },
 	"outcomes": health.OfPorts,
 	"step":     stepTitle,
+	"diffKind": linediff.Kind,
 	"bytes":    exactSize,
 	"apiPath":  apiPath,
 	"next":     func(i int) int { return i + 1 },

@@ -91,7 +91,8 @@ type DeployReply struct {
 	Changed bool `json:"changed"`
 	// Effects describe how the change affects tracked items, one sentence each.
 	Effects []string `json:"effects"`
-	// Differences list the changes from the previous deployment, one line each.
+	// Differences list the changes from the previous deployment, one line each. Indented lines are the line
+	// diff of the change above them.
 	Differences []string `json:"differences"`
 	// Pending lists the parts of the deployment that are not applied yet, with the node and the
 	// reason, one sentence each. It is empty once every node has applied the deployment.

@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"net"
+	"net/http"
 	"slices"
 	"time"
 
@@ -123,7 +125,20 @@ func (dp *Deployer) differences(ctx context.Context, before *pb.Deployment, afte
 	// Versions may disagree on what is secret, so values are shown only where the schemas are equal.
 	shown := maps.Clone(facts.Adapters)
 	maps.DeleteFunc(shown, func(name string, is config.AdapterFacts) bool { return !sameSchemas(old.Adapters[name], is) })
-	return config.Difference(was.WithAdapterDefaults(old.Adapters), after.WithAdapterDefaults(facts.Adapters), shown)
+	compare := config.Difference
+	if mayReadFiles(ctx, cmp.Or(before.GetApplication(), appname.Default)) {
+		compare = config.DifferenceWithFiles
+	}
+	return compare(was.WithAdapterDefaults(old.Adapters), after.WithAdapterDefaults(facts.Adapters), shown)
+}
+
+// mayReadFiles applies the rule for downloading a deployment: credentials with the deploy right, or the socket.
+func mayReadFiles(ctx context.Context, application string) bool {
+	if api.PrincipalFrom(ctx) != nil {
+		return api.Require(ctx, appname.Deploy, application) == nil
+	}
+	local, _ := ctx.Value(http.LocalAddrContextKey).(net.Addr)
+	return local != nil && local.Network() == "unix"
 }
 
 func sameSchemas(a, b config.AdapterFacts) bool {

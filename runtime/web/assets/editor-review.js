@@ -9,6 +9,11 @@ const addressOf = (kind, key) => `/edit/${kind}/${encodeURIComponent(key)}${kind
 const actions = (...all) => element("p", { class: "actions" }, ...all);
 const part = (title, list) => (list ? [element("h3", {}, title), list] : []);
 
+// See internal/lib/linediff.
+const lineKinds = { "  - ": "removed", "  + ": "added", "    ": "unchanged", "  @ ": "note" };
+const differences = (lines) =>
+  lines.length > 0 && element("ul", { class: "differences" }, lines.map((line) => element("li", { class: lineKinds[line.slice(0, 4)] }, line)));
+
 async function reload() {
   await load();
   await reviewPage();
@@ -42,7 +47,7 @@ async function conflict() {
   const compared = draft.base > 0 && (await call(`${apiPath("compareDeployments", deployed.version)}?from=${draft.base}`).catch(() => null));
   return card("Changes",
     banner("critical", `Version ${deployed.version} was deployed while you were editing. `, "Your draft is not deployed, because it would undo that change."),
-    ...part(`Changes since version ${draft.base}`, compared && bullets(await compared.json(), "differences")),
+    ...part(`Changes since version ${draft.base}`, compared && differences(await compared.json())),
     actions(draft.steps && button(`Apply my edits to version ${deployed.version}`, task(async () => (await rebase(), await reload())), { class: "primary" }), discardButton()));
 }
 
@@ -91,7 +96,7 @@ async function changes(content) {
   const warnings = reply.warnings.map((text) => parseFinding(text, draft.name).text);
   return card("Changes",
     element("p", { class: "dim", tabindex: -1 }, "The draft is valid. Deploy it now, or add more edits first."),
-    ...part(draft.base > 0 ? `Differences from version ${draft.base}` : "Differences", bullets(reply.differences, "differences")),
+    ...part(draft.base > 0 ? `Differences from version ${draft.base}` : "Differences", differences(reply.differences)),
     ...(await additions(content)),
     reply.effects.length > 0 && banner("warning", "Effects on tracked items", bullets(reply.effects)),
     warnings.length > 0 && banner("warning", "Warnings", bullets(warnings)),
@@ -101,7 +106,7 @@ async function changes(content) {
 // storedFiles lists the files that steps can use. The node keeps them for a draft that still lists them.
 function storedFiles() {
   const about = ["Steps can list these files. To add or change one, or to download them, use ", element("code", {}, "fairlead application show --dir DIR"), " and ", element("code", {}, "fairlead deploy"), "."];
-  return deployed.files ? [card("Files", element("p", { class: "dim" }, about), bullets(Object.keys(deployed.files), "differences"))] : [];
+  return deployed.files ? [card("Files", element("p", { class: "dim" }, about), bullets(Object.keys(deployed.files), "settings"))] : [];
 }
 
 export async function reviewPage() {
