@@ -18,6 +18,8 @@ type editorView struct {
 	Kind, Name string
 	// Application is the application that is edited. Name has no prefix.
 	Application string
+	// Applications are offered if the user has chosen none.
+	Applications []string
 	// Schema is the JSON Schema of deployment files.
 	Schema string
 	// Watched is the file that this node deploys automatically, if any.
@@ -65,6 +67,7 @@ func editorPage(r *request) (string, any, error) {
 	if !r.mayDeploy(v.Application) {
 		return "", nil, forbidden("Editing requires the deploy right for this application. Ask an admin for it.")
 	}
+	v.Applications = r.applicationChoices()
 	if watcher, ok := r.backend.(fileWatcher); ok {
 		v.Watched = watcher.WatchedDeployment()
 	}

@@ -68,3 +68,17 @@ func (r *request) existingPage(kind, name string) string {
 	}
 	return pathOf(kind, name)
 }
+
+// eventTitles has the kinds of events whose names mean little to users.
+var eventTitles = map[string]string{
+	"attention-needed": "Alert raised", "attention-over": "Resolved",
+	"node-registered": "Node started", "node-expired": "Node lost", "node-left": "Node shut down",
+	"node-paused": "Node cordoned", "node-resumed": "Node uncordoned",
+	"group-owned": "New owner", "group-unowned": "No owner", "group-resumed": "Group unpinned",
+	"fates-ended": "Items forgotten", "token-made": "Token created", "backup-made": "Backup created",
+	"cluster-set": "Settings changed", "cluster-founded": "Cluster created", "queue-put": "Added to queue",
+}
+
+func eventTitle(kind string) string {
+	return cmp.Or(eventTitles[kind], capitalize(strings.ReplaceAll(kind, "-", " ")))
+}

@@ -113,7 +113,7 @@ func (r *request) diagram(f flowgraph.Filter) []template.HTML {
 func draw(flows []*flowgraph.Flow) []template.HTML {
 	all := make([]template.HTML, len(flows))
 	for i, f := range flows {
-		all[i] = template.HTML(f.Inline(linkTo)) // flowgraph escapes all text
+		all[i] = template.HTML(f.Inline(linkTo) + f.Outline(linkTo)) // flowgraph escapes all text
 	}
 	return all
 }

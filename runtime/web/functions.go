@@ -21,6 +21,8 @@ var functions = template.FuncMap{
 	"outcomes": health.OfPorts,
 	"step":     stepTitle,
 	"diffKind": linediff.Kind,
+	"prose":    prose,
+	"event":    eventTitle,
 	"bytes":    exactSize,
 	"apiPath":  apiPath,
 	"next":     func(i int) int { return i + 1 },

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -13,6 +14,8 @@ import (
 type nodeView struct {
 	row[api.NodeStatus]
 
+	// State is that of the status, or "drained".
+	State  string
 	Leader bool
 	Hosts  []row[api.HostStatus]
 	// Moves says where the hosts would go. It omits those that have nowhere to go, which are among
@@ -28,6 +31,14 @@ type move struct {
 
 func (r *request) nodeView(n *api.NodeStatus) nodeView {
 	v := nodeView{row: row[api.NodeStatus]{Of: n, Health: r.health.Node(n), Actions: r.nodeActions(n)}, Leader: n.Name == r.status.Cluster.Leader}
+	v.State = n.State
+	seesAllHosts := r.application() == "" && api.RoleOf(r.Request) != api.RoleLimited
+	if seesAllHosts && alerts.IsDrained(r.status, n) {
+		v.State = "drained"
+	}
+	if v.Health.Text == n.State {
+		v.Health.Text = v.State
+	}
 	successors, atRisk, losesQuorum := map[string][]string{}, map[string]bool{}, false
 	for _, risk := range cmp.Or(n.Readiness, &api.Readiness{}).Risks {
 		losesQuorum = losesQuorum || risk.Kind == api.RiskQuorum

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"html/template"
 	"regexp"
 	"strings"
 	"time"
@@ -11,7 +12,9 @@ import (
 var (
 	firstWord = regexp.MustCompile(`^[a-z][a-z-]*[,:;]?( |$)`)
 	// sinceUTC matches the times that nodes write. Other times in an error may be the message's data.
-	sinceUTC = regexp.MustCompile(`since \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
+	sinceUTC = regexp.MustCompile(`(since|by an operator at) (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)`)
+	// quotedCommand leaves other backticks alone, such as those in an SQL error.
+	quotedCommand = regexp.MustCompile("`(fairlead [^`]+)`")
 )
 
 // capitalize starts a sentence. It leaves a URL or a file name unchanged.
@@ -26,10 +29,16 @@ func capitalize(text string) string {
 func readable(text string, zone *time.Location) string {
 	text = errtext.Readable(text)
 	return sinceUTC.ReplaceAllStringFunc(text, func(found string) string {
-		at, err := time.Parse("since "+time.RFC3339, found)
+		parts := sinceUTC.FindStringSubmatch(found)
+		at, err := time.Parse(time.RFC3339, parts[2])
 		if err != nil {
 			return found
 		}
-		return "since " + clock(at, zone)
+		return parts[1] + " " + clock(at, zone)
 	})
+}
+
+// prose escapes a text, and shows the commands in it as code.
+func prose(text string) template.HTML {
+	return template.HTML(quotedCommand.ReplaceAllString(template.HTMLEscapeString(text), "<code>$1</code>"))
 }

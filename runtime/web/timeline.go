@@ -45,7 +45,7 @@ func eventsPage(r *request) (string, any, error) {
 	h.Groups = slices.DeleteFunc(h.Groups, func(t timeline) bool { return !r.shows(t.Group) || !contains(h.Find, t.Group) })
 	var found []api.Event
 	for _, e := range slices.Backward(r.events) {
-		if r.showsEvent(e) && contains(h.Find, e.Kind, e.Node, e.Group, e.Host, e.From, e.To, e.Cause, e.Text, readable(e.Text, r.zone), e.By) {
+		if r.showsEvent(e) && contains(h.Find, e.Kind, eventTitle(e.Kind), e.Subject.Name, e.Node, e.Group, e.Host, e.From, e.To, e.Cause, e.Text, readable(e.Text, r.zone), e.By) {
 			found = append(found, e)
 		}
 	}

@@ -15,13 +15,7 @@ const (
 
 func (l *list) node(n *api.NodeStatus) {
 	of := subject{"node", n.Name}
-	if n.NotifyError != "" {
-		l.addNeedingQuorum(of, alert{
-			typ: typeNotificationsFailed, id: "notify",
-			title: "node " + n.Name + " cannot send notifications", cause: n.NotifyError,
-			action: "check the receiving server, or change notify in the node file or the cluster settings", command: "fairlead cluster settings",
-		}, "check the receiving server, or change notify in the node file")
-	}
+	l.nodeNotifyFailure(n)
 	if n.NotifyWarning != "" {
 		l.add(of, alert{
 			typ: typeCertificateExpiring, id: "notify certificate",
@@ -61,6 +55,9 @@ func (l *list) nodeState(n *api.NodeStatus) {
 		if a.typ = typeNodePaused; n.State == "draining" {
 			a.typ = typeNodeDraining
 		}
+		if IsDrained(l.s, n) {
+			a.title = "node " + n.Name + " is drained"
+		}
 		a.cause, _, _ = strings.Cut(n.Reason, ";") // the rest repeats the action
 		a.action, a.command = "uncordon it when maintenance is done", uncordon
 		l.addNeedingQuorum(of, l.asStop(of, a), "uncordon it after quorum is restored")
@@ -81,6 +78,12 @@ func (l *list) nodeState(n *api.NodeStatus) {
 		a.typ, a.action = typeNodeSuspect, "if this persists, check the node's log and run `fairlead doctor` on it"
 		l.add(of, a)
 	}
+}
+
+// IsDrained reports whether a draining node has handed over all of its clustered hosts.
+func IsDrained(s *api.Status, n *api.NodeStatus) bool {
+	owns := func(h api.HostStatus) bool { return h.Owner == n.Name }
+	return n.State == "draining" && !slices.ContainsFunc(s.Hosts, owns)
 }
 
 func (l *list) absentNodes() {

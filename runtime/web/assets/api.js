@@ -39,12 +39,16 @@ export async function call(path, body) {
   throw Object.assign(new Error([problem.detail ?? problem.title, ...(problem.findings ?? [])].join("\n")), { problem });
 }
 
+// prose returns a text as nodes, with the commands in it as code.
+export const prose = (text) =>
+  text.split(/`(fairlead [^`]+)`/).map((part, i) => (i % 2 ? Object.assign(document.createElement("code"), { textContent: part }) : part)).filter(Boolean);
+
 const notice = document.querySelector("#notice");
 let clearing = null;
 
 // report shows a result for a while. An empty text clears it.
 export function report(text, failed = false) {
-  notice.textContent = text;
+  notice.replaceChildren(...prose(text));
   notice.classList.toggle("failed", failed);
   clearTimeout(clearing);
   clearing = setTimeout(() => (notice.textContent = ""), failed ? 30_000 : 8_000);

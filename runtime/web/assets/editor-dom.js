@@ -1,5 +1,5 @@
 // Building blocks of the editor's pages. Strings always become text, never markup.
-import { report } from "./api.js";
+import { prose, report } from "./api.js";
 
 export const { application } = document.querySelector("#editor").dataset;
 
@@ -10,7 +10,7 @@ export const apiPath = (id, ...values) => apiPaths[id].replace(/\{\w+\}/g, () =>
 
 // inApplication keeps a link to another page of the editor in this application.
 export function inApplication(address) {
-  if (application === "default" || !address.startsWith("/edit")) return address;
+  if (!address.startsWith("/edit")) return address;
   const url = new URL(address, location.origin);
   url.searchParams.set("application", application);
   return url.href;
@@ -28,11 +28,13 @@ export function element(tag, attributes = {}, ...children) {
   return e;
 }
 
+const withCommands = (...parts) => parts.flat().flatMap((part) => (typeof part === "string" ? prose(part) : part));
+
 export const button = (label, onclick, attributes = {}) => element("button", { type: "button", onclick, ...attributes }, label);
 export const link = (label, href, kind = "") => element("a", { href, class: "button " + kind }, label);
 export const card = (title, ...children) => element("section", { class: "card" }, element("h2", {}, title), ...children);
-export const bullets = (items = [], kind) => items.length > 0 && element("ul", { class: kind }, items.map((item) => element("li", {}, item)));
-export const banner = (level, title, ...children) => element("div", { class: "banner " + level, tabindex: -1 }, element("strong", {}, title), ...children);
+export const bullets = (items = [], kind) => items.length > 0 && element("ul", { class: kind }, items.map((item) => element("li", {}, withCommands(item))));
+export const banner = (level, title, ...children) => element("div", { class: "banner " + level, tabindex: -1 }, element("strong", {}, title), withCommands(...children));
 export const plural = (n, noun) => `${n} ${noun}${n === 1 ? "" : "s"}`;
 
 export const workspace = document.querySelector("#workspace");

@@ -6,6 +6,7 @@
 //   fail(message)   shows an error, and returns the control to focus
 //   children()      the fields that it contains
 //   storeSecret(f)  for a secret, replaces a typed value by the reference that f returns
+import { prose } from "./api.js";
 import { button, element } from "./editor-dom.js";
 import { same, valueAt } from "./editor-draft.js";
 import { grouped } from "./editor-groups.js";
@@ -49,7 +50,7 @@ function labeled(control, description, options, ...extras) {
     node: element("div", { class: "field" }, caption("label", options, id), control, ...extras, error, help),
     control,
     fail(message) {
-      error.append(message + "\n");
+      error.append(...prose(message + "\n"));
       frame.control.ariaInvalid = "true";
       return frame.control;
     },
@@ -63,7 +64,7 @@ function fieldset(schema, options, kind, ...content) {
   const help = element("p", { class: "dim" }, schema.description);
   const parts = kind === "group" ? [help, error, ...content] : [...content, error, help];
   const node = element("fieldset", { class: "field " + kind, name: options.name, "aria-describedby": error.id }, caption("legend", options), ...parts);
-  return { node, fail: (message) => (error.append(message + "\n"), node.querySelector("input, select, textarea, button")) };
+  return { node, fail: (message) => (error.append(...prose(message + "\n")), node.querySelector("input, select, textarea, button")) };
 }
 
 export function clearErrors(form) {
@@ -239,7 +240,7 @@ export function properties(schema, value, options) {
 // grid shows the fields that are required or set, and puts the others behind a disclosure.
 export function grid(entries, isMain, summary) {
   const more = entries.filter(([key]) => !isMain(key));
-  return [grouped(entries.filter(([key]) => isMain(key))), more.length > 0 && element("details", {}, element("summary", {}, `${summary} (${more.length})`), grouped(more))];
+  return [grouped(entries.filter(([key]) => isMain(key))), more.length > 0 && element("details", {}, element("summary", {}, summary), grouped(more))];
 }
 
 export const allFields = (f) => [f, ...(f.children?.() ?? []).flatMap(allFields)];

@@ -28,7 +28,7 @@ function endpointField(kind, entry, adapters) {
     current = byAdapter.get(name);
     const about = adapter?.summary ?? (name ? `This node has no ${name} adapter, so its properties are not known.` : "Choose an adapter to see its properties.");
     const isMain = (key) => current.required.includes(key) || valueAt(value, [key]) !== undefined || common.includes(key) || essential.includes(key);
-    node.replaceChildren(node.firstChild, element("p", { class: "dim" }, about), warnings, ...grid([...current.fields], isMain, "More properties").filter(Boolean));
+    node.replaceChildren(node.firstChild, element("p", { class: "dim" }, about), warnings, ...grid([...current.fields], isMain, `Other ${name} settings`).filter(Boolean));
     warn();
   }
   choose(entry.adapter);
@@ -64,7 +64,7 @@ export function entryForm({ kind, schema, entry, content, adapters, steps, first
   const nodes = [
     card("General", element("div", { class: "form" }, first, general.map((key) => form.fields.get(key).node))),
     ...cards.map((key) => of[key].field.node),
-    settings.length > 0 && card("Settings", ...grid(settings, (key) => entry[key] !== undefined, "More settings")),
+    settings.length > 0 && card("Settings", ...grid(settings, (key) => entry[key] !== undefined, `Other ${kind.noun} settings`)),
   ];
   const missing = (group) => (group?.required ?? []).map((key) => group.fields.get(key)).filter((f) => f.read() === undefined);
   return { ...form, nodes: nodes.filter(Boolean), missing: () => [...missing(form), ...missing(endpoint?.current())] };

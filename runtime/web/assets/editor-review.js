@@ -67,16 +67,29 @@ async function deployDraft() {
   show(result, banner(pending ? "warning" : "ok", `Version ${reply.version} is deployed. `, element("a", { href: "/" }, "Show the flow"), pending));
 }
 
+// describeSteps returns a text for each step. Secrets, lists, mappings and URLs can hold a credential.
+function describeSteps(label, steps, adapters) {
+  if (!Array.isArray(steps)) return [];
+  return steps.map((step, i) => {
+    const known = adapters.flatMap((a) => a.steps ?? []).find((s) => s.name === step.step)?.schema?.properties;
+    const isShown = (key, value) => known?.[key] && !known[key].writeOnly && typeof value !== "object" && !String(value).includes("://");
+    const settings = Object.entries(step.with ?? {}).map(([key, value]) => (isShown(key, value) ? `${key}: ${value}` : `${key} is set`));
+    return [`${label} ${i + 1}: ${step.step ?? step}`, step.when && `when: ${step.when}`, ...settings].filter(Boolean).join("\n  ");
+  });
+}
+
 // additions describes the new endpoints. It shows only the properties that cannot hold a credential.
 async function additions(content) {
   const shown = ["directory", "share", "mailbox", "queue", "topic", "stream", "pattern", "name", "host_keys", "after_delivery", "move_to", "if_exists"];
   const [before, adapters] = await Promise.all([edit(deployed), call(apiPath("listAdapters")).then((r) => r.json())]);
   const described = withDefaults(adapters, content);
   return [kinds.locations, kinds.ports].flatMap(({ section, side, noun }) =>
-    Object.entries(content[section] ?? {}).filter(([name]) => !valueAt(before.content, [section, name])).flatMap(([name, { adapter, endpoint }]) => {
+    Object.entries(content[section] ?? {}).filter(([name]) => !valueAt(before.content, [section, name])).flatMap(([name, { adapter, endpoint, steps, response_steps, batch }]) => {
       const schema = described.find((a) => a.name === adapter)?.[side]?.schema;
       const isShown = (key) => shown.includes(key) && schema?.properties?.[key] && !schema.properties[key].writeOnly;
       const settings = Object.entries(endpoint ?? {}).map(([key, value]) => (isShown(key) ? `${key}: ${value}` : `${key} is set`));
+      const lists = { step: steps, "response step": response_steps, "batch step": batch?.steps };
+      settings.push(...Object.entries(lists).flatMap(([label, list]) => describeSteps(label, list, adapters)));
       return [...part(`New ${noun} ${name}`, bullets(["adapter: " + adapter, ...settings], "settings")), ...consequences(schema, endpoint).map((text) => banner("warning", text))];
     }));
 }

@@ -3,8 +3,8 @@ import { button, card, element } from "./editor-dom.js";
 import { valueAt } from "./editor-draft.js";
 import { field, grid, properties } from "./editor-fields.js";
 
-// settingsField has the settings of the step that is chosen.
-function settingsField(value, installed) {
+// settingsField has the settings of the step that is chosen. It also shows the fields that every step has.
+function settingsField(value, installed, common) {
   const node = element("div");
   const byStep = new Map(); // keeps the input when the user switches back
   let current;
@@ -15,24 +15,24 @@ function settingsField(value, installed) {
     if (!byStep.has(name)) byStep.set(name, properties(step?.schema ?? { writeOnly: true }, initial, { root: step?.schema }));
     current = byStep.get(name);
     const about = step?.summary ?? (name ? `This node has no ${name} step, so its settings are not known.` : "Choose a step to see its settings.");
-    const isMain = (key) => current.required.includes(key) || valueAt(initial, [key]) !== undefined;
-    node.replaceChildren(element("p", { class: "dim" }, about), ...grid([...current.fields], isMain, "More settings").filter(Boolean));
+    const isMain = (key) => current.required.includes(key) || (valueAt(initial, [key]) ?? valueAt(value, [key])) !== undefined;
+    node.replaceChildren(element("p", { class: "dim" }, about), ...grid([...current.fields, ...common()], isMain, `Other ${name ?? "step"} settings`).filter(Boolean));
   }
-  choose(value.step);
   return { node, choose, read: () => current.read(), child: (text) => current.child(text), children: () => current.children() };
 }
 
 // stepField is one step. controls are the buttons that move and remove it.
 function stepField(schema, value, installed, controls) {
-  const settings = settingsField(value, installed);
+  const settings = settingsField(value, installed, () => others);
   const name = field({ enum: installed.map((s) => s.name) }, value.step, { name: "step", required: true });
   name.control.addEventListener("change", () => settings.choose(name.read()));
   const step = properties(schema, value, { of: { step: { field: name }, with: { field: settings } } });
   const others = [...step.fields].filter(([key]) => key !== "step" && key !== "with");
+  settings.choose(value.step);
   const legend = element("legend");
   const error = element("p", { class: "critical" });
   const node = element("fieldset", { class: "field group step" }, legend, error,
-    element("div", { class: "item" }, name.node, controls), settings.node, grid(others, (key) => value[key] !== undefined, "More options"));
+    element("div", { class: "item" }, name.node, controls), settings.node);
   return { ...step, node, legend, fail: (message) => (error.append(message + "\n"), name.control) };
 }
 

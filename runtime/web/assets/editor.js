@@ -1,6 +1,6 @@
 // The editor's entry point, and the page that edits the whole file.
-import { banner, bullets, button, card, element, leave, link, plural, show, task, tools, workspace, yamlEditor } from "./editor-dom.js";
-import { download, draft, edit, errorsIn, findingsOf, kinds, load, save } from "./editor-draft.js";
+import { application, banner, bullets, button, card, element, leave, link, plural, show, task, tools, workspace, yamlEditor } from "./editor-dom.js";
+import { deployed, download, draft, edit, errorsIn, findingsOf, isEdited, kinds, load, save } from "./editor-draft.js";
 import { entryPage } from "./editor-entry.js";
 import { reviewPage } from "./editor-review.js";
 
@@ -34,7 +34,9 @@ const { kind, name, schema } = document.querySelector("#editor").dataset;
 workspace.ariaBusy = "true";
 try {
   await load();
-  await (kind === "" ? reviewPage() : kind === "file" ? filePage() : entryPage(kinds[kind], name, JSON.parse(schema)));
+  const isChosen = application !== "default" || new URLSearchParams(location.search).has("application");
+  if (!isChosen && deployed.version === 0 && !isEdited()) document.querySelector("#choose-application").hidden = false;
+  else await (kind === "" ? reviewPage() : kind === "file" ? filePage() : entryPage(kinds[kind], name, JSON.parse(schema)));
 } catch (failure) {
   if ([401, 403].includes(failure.problem?.status)) document.querySelector("#sign-in-first").hidden = false;
   else workspace.append(banner("critical", "The editor cannot load the deployment. ", failure.message));

@@ -5,7 +5,8 @@
 //   data-body      JSON that the fields are added to
 //   data-template  JSON with {NAME} in its strings, instead of data-body
 //   data-ask       a question to confirm first; {target} stands for the choice in the form's select that has
-//                  an ID and data-target, or for that attribute's value if the choice is empty
+//                  an ID and data-target, or for that attribute's value if the choice is empty; {messages}
+//                  counts the selected messages
 //   data-result    text to show in the form's output; {NAME} stands for the reply's field NAME
 //   data-download  the name under which to save the reply
 import { call, report } from "./api.js";
@@ -58,7 +59,9 @@ async function send(source, button) {
   const [path, body] = requestOf(source);
   if (body.ids?.length === 0) return report("Select at least one message.", true);
   const target = source.querySelector("select[data-target]");
-  const question = target ? fill(source.dataset.ask, { target: target.value || target.dataset.target }) : source.dataset.ask;
+  const messages = body.ids?.length === 1 ? "1 message" : `${body.ids?.length} messages`;
+  const values = { target: target?.value || target?.dataset.target, messages };
+  const question = source.dataset.ask?.replace(/\{(target|messages)\}/g, (_, name) => values[name]);
   if (question && !confirm(question)) return;
   button.disabled = true;
   try {
