@@ -54,8 +54,9 @@ func (u user) awaitMessages(query string, count int) {
 func TestApplicationsInTheConsole(t *testing.T) {
 	u := user{chromium.Start(t), t}
 	n := startNode(t, "node-a", "cluster", "init", "edi", "--profile", testcluster.LongLeaseProfile)
+	var other *node
 	for _, name := range []string{"node-b", "node-c"} {
-		startNode(t, name, "cluster", "join", n.Address(1), regexp.MustCompile(`fairlead_join_\S+`).FindString(n.Run("cluster", "token")))
+		other = startNode(t, name, "cluster", "join", n.Address(1), regexp.MustCompile(`fairlead_join_\S+`).FindString(n.Run("cluster", "token")))
 	}
 	for i := range 20 {
 		n.drop("orders", fmt.Sprintf("us-%02d.csv", i), "item,count\nbolt,4\nnut,8\nwasher,8\n")
@@ -70,6 +71,7 @@ func TestApplicationsInTheConsole(t *testing.T) {
 	for _, step := range []func(user, *node){filtersByApplication, mutesAnAlert, editsOneApplication, showsDestructiveSettings, explainsMessages, letsATeamEdit, editsImpliedSettings} {
 		step(u, n)
 	}
+	staysSignedInOnAnotherNode(u, n, other)
 }
 
 func filtersByApplication(u user, n *node) {

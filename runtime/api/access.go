@@ -111,6 +111,9 @@ func (s *Server) bearer(r *http.Request, given string, here bool) (*Principal, *
 	if r.TLS == nil && !here {
 		return nil, refused("the token was sent unencrypted and may have been intercepted: revoke it, set listen.http_tls, and use https")
 	}
+	if t, _ := s.sharedSession(secret); t != nil {
+		return principalOf(t, "token "), nil
+	}
 	if token, ok := s.sessions.Lookup(secret, time.Now()); ok {
 		secret = token
 	}

@@ -74,7 +74,7 @@ type Server struct {
 	endStreams  context.CancelFunc
 	streamSlots streamSlots
 
-	// sessions holds the token behind each console session that BeginSession started.
+	// sessions holds the token behind each console session that the backend does not share.
 	sessions sessions.Store[string]
 	// sessionSecret derives the sessions' keys.
 	sessionSecret string

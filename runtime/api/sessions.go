@@ -14,6 +14,23 @@ import (
 
 type serverKey struct{}
 
+// sessionSharer is a backend whose nodes share the sessions of tokens.
+type sessionSharer interface {
+	TokenStore
+	SharedSessions() *sessions.Shared
+	TokenWithHash(sessions.Hash) *Token
+}
+
+// sharedSession returns the token of an open shared session, or nil, and the hash of the session's key.
+func (s *Server) sharedSession(id string) (token *Token, key sessions.Hash) {
+	if sharer, ok := s.backend.(sessionSharer); ok {
+		if record, open := sharer.SharedSessions().Lookup(id, time.Now()); open {
+			return sharer.TokenWithHash(record.Token), record.Key
+		}
+	}
+	return nil, key
+}
+
 // withServer lets the handlers in Options.Pages start and end sessions.
 func (s *Server) withServer(r *http.Request) *http.Request {
 	return r.WithContext(context.WithValue(r.Context(), serverKey{}, s))
@@ -30,6 +47,11 @@ func BeginSession(r *http.Request, token string) (id string, err error) {
 	if _, p := s.bearer(r, "Bearer "+token, fromLoopback(r)); p != nil {
 		return "", p
 	}
+	if sharer, ok := s.backend.(sessionSharer); ok && sharer.TokenOf(token) != nil {
+		id = sessions.NewID()
+		sharer.SharedSessions().Begin(id, token, s.sessionKey(id), time.Now())
+		return id, nil
+	}
 	return s.sessions.Begin(token, time.Now()), nil
 }
 
@@ -37,6 +59,9 @@ func BeginSession(r *http.Request, token string) (id string, err error) {
 func EndSession(r *http.Request, id string) {
 	if s, ok := r.Context().Value(serverKey{}).(*Server); ok {
 		s.sessions.End(id)
+		if sharer, ok := s.backend.(sessionSharer); ok {
+			sharer.SharedSessions().End(id, time.Now())
+		}
 	}
 }
 
@@ -66,7 +91,11 @@ func (s *Server) checkSession(r *http.Request) *Problem {
 	if !sessions.IsID(credential) || !s.router.needsSessionKey(r) {
 		return nil
 	}
-	if hmac.Equal([]byte(r.Header.Get(sessionKeyHeader)), []byte(s.sessionKey(credential))) {
+	token, want := s.sharedSession(credential)
+	if token == nil {
+		want = sessions.HashOf(s.sessionKey(credential))
+	}
+	if given := sessions.HashOf(r.Header.Get(sessionKeyHeader)); hmac.Equal(given[:], want[:]) {
 		return nil
 	}
 	return refused("a web console session cannot use %s without its key; sign in again, or use a token, a certificate or the node's socket", r.URL.Path)

@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/internal/sessions"
 	"github.com/fairlead-io/fairlead/runtime/internal/stored"
 	"github.com/fairlead-io/fairlead/runtime/internal/stored/storedpb"
 	"github.com/fairlead-io/fairlead/runtime/internal/traffic"
@@ -26,6 +27,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/internal/commands"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/distribution"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/grants"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/sessionsync"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/sessionsync/sessionpb"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/queues"
 	"github.com/fairlead-io/fairlead/runtime/node/settings"
@@ -73,6 +76,7 @@ type backend struct {
 	node          *Node
 	configuration configurationCache
 	tokenUse      tokenUse
+	sessions      sessions.Shared
 	stored        *stored.Lister
 }
 
@@ -168,6 +172,7 @@ func (n *Node) openAPI(context.Context) error {
 	storedpb.RegisterStoredMessagesServer(n.transport.Server(), n.backend.stored)
 	peerpb.RegisterTrafficServer(n.transport.Server(), traffic.Server{Store: n.traffic})
 	peerpb.RegisterAdaptersServer(n.transport.Server(), distribution.Server{Distributor: n.distributor})
+	sessionpb.RegisterSessionsServer(n.transport.Server(), sessionsync.Server{Sessions: &n.backend.sessions})
 	n.transport.Serve()
 
 	encrypted, err := n.httpTLS()

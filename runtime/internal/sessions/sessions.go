@@ -1,5 +1,5 @@
-// Package sessions keeps the sessions of the web console in memory. A session is valid only on the
-// node that created it, and ends when that node stops.
+// Package sessions keeps the sessions of the web console in memory. A session in a [Store] is valid only
+// on the node that created it, and ends when that node stops. One in [Shared] survives a failover.
 package sessions
 
 import (
@@ -21,6 +21,9 @@ const (
 
 // ErrEnded is the error for a session that has expired, was signed out, or never existed.
 var ErrEnded = errors.New("your session has ended: sign in again")
+
+// NewID returns a random session ID.
+func NewID() string { return prefix + rand.Text() }
 
 // IsID reports whether a credential has the form of a session ID.
 func IsID(credential string) bool { return strings.HasPrefix(credential, prefix) }
@@ -54,7 +57,7 @@ func (s *Store[T]) Begin(value T, now time.Time) string {
 	if s.open == nil {
 		s.open = map[string]session[T]{}
 	}
-	id := prefix + rand.Text()
+	id := NewID()
 	s.open[id] = session[T]{value, now.Add(Lifetime)}
 	return id
 }

@@ -174,17 +174,22 @@ func (a *Admission) checkScope(r api.TokenRequest) error {
 }
 
 // TokenOf implements api.TokenStore.
-func (a *Admission) TokenOf(secret string) *api.Token { return a.tokenWith([]byte(secret), false) }
+func (a *Admission) TokenOf(secret string) *api.Token {
+	return a.TokenWithHash(sha256.Sum256([]byte(secret)))
+}
+
+// TokenWithHash is like TokenOf for the SHA-256 of a secret. The hash must not come from a client.
+func (a *Admission) TokenWithHash(hash [sha256.Size]byte) *api.Token { return a.tokenWith(hash, false) }
 
 // CertificateOf implements api.TokenStore.
 func (a *Admission) CertificateOf(cert *x509.Certificate) *api.Token {
-	return a.tokenWith(cert.Raw, true)
+	return a.tokenWith(sha256.Sum256(cert.Raw), true)
 }
 
 // tokenWith finds the token for a secret or a certificate. A certificate is public, so it must
 // never be accepted as a secret.
-func (a *Admission) tokenWith(shown []byte, certificate bool) (found *api.Token) {
-	hash, now := sha256.Sum256(shown), time.Now().UnixMilli()
+func (a *Admission) tokenWith(hash [sha256.Size]byte, certificate bool) (found *api.Token) {
+	now := time.Now().UnixMilli()
 	a.cfg.Ledger.View(func(s *pb.State) {
 		for name, t := range s.GetTokens() {
 			expired := t.GetExpiresAtMs() != 0 && now >= t.GetExpiresAtMs()
