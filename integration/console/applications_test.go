@@ -68,7 +68,14 @@ func TestApplicationsInTheConsole(t *testing.T) {
 	u.signIn(n, "admin")
 	u.awaitMessages("state=settled", 39)
 	u.awaitMessages("state=suspended", 1)
-	for _, step := range []func(user, *node){filtersByApplication, mutesAnAlert, editsOneApplication, showsDestructiveSettings, explainsMessages, letsATeamEdit, editsImpliedSettings} {
+	for _, step := range []func(user, *node){
+		filtersByApplication, worksOnAPhone, mutesAnAlert, editsOneApplication, showsDestructiveSettings, explainsMessages,
+		letsATeamEdit, editsImpliedSettings,
+	} {
+		step(u, n)
+	}
+	u.signInWith(n, "developer", "--role", "admin")
+	for _, step := range []func(user, *node){showsLineDiffs, showsOldSwitchesOnlyIfSet, asksForTheApplication, showsAFinishedDrain} {
 		step(u, n)
 	}
 	staysSignedInOnAnotherNode(u, n, other)

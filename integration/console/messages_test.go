@@ -112,6 +112,8 @@ func (n *node) awaitSentTo(port string) *apitypes.Message {
 func showsWhatWasSent(u user, n *node) {
 	id := n.awaitSentTo("shop.erp").ID
 	u.Open(n.url + "/messages/" + id)
+	u.sees("201")
+	u.inspect("proof")
 	u.expandAll()
 	for _, text := range []string{"delivered", "201", `"customer": "Nordwind"`, `"key": "${secret:erp-key}"`, `"caller": "${secret:erp-login}"`, "Credentials are masked"} {
 		u.sees(text)

@@ -80,7 +80,7 @@ func TestLineDiffs(t *testing.T) {
 	want := []string{
 		"send port erp: step 1 (map): with.key has changed",
 		"send port erp: step 1 (map): with.program has changed",
-		"  @ line 2", "    b", "    c", "  - tax: 19", "  + tax: 21", "    https://u:***@h/",
+		"  @ line 2", "    b", "    c", "  - tax: 19", "  + tax: 21", "    https://***@h/",
 		"file key.pem: content has changed (9 bytes, was 9)",
 		"file tax.jq: content has changed (2 bytes, was 2)",
 	}
