@@ -4494,7 +4494,7 @@ components:
         differences:
           items: {type: string}
           type: array
-          description: '`differences` list the changes from the previous deployment, one line each.'
+          description: '`differences` list the changes from the previous deployment, one line each. Indented lines are the line diff of the change above them.'
         pending:
           items: {type: string}
           type: array
@@ -4815,9 +4815,27 @@ components:
         by:
           type: string
           description: '`by` identifies who issued the command and from where, such as "root on node-a" or "token night from 10.0.0.7 on node-a". It is empty for automatic actions and for events recorded by older versions.'
+        subject:
+          $ref: '#/components/schemas/EventSubject'
+          description: '`subject` is set if the event is about an endpoint, a message, a counter, an adapter process or an alert.'
       type: object
       required: [index, at, kind, text]
       description: Event is a cluster event from this node's replica of the ledger. Events from the same ledger entry share an `index`.
+    EventSubject:
+      properties:
+        kind:
+          type: string
+          description: '`kind` is location, port, counter, host, node, application or cluster.'
+        name: {type: string}
+        message:
+          type: string
+          description: '`message` is the ID of a message of that location.'
+        alert:
+          type: string
+          description: '`alert` is the key of the alert that was raised or resolved. Events from release 0.6.0 or earlier lack it.'
+      type: object
+      required: [kind, name]
+      description: EventSubject is the object of an event. Scripts should use it instead of the text, which may be reworded.
     Expected:
       properties:
         rule: {type: string}
@@ -6532,6 +6550,15 @@ components:
         contentEncoding: base64
       type: object
       description: StepFiles maps the paths that steps list to the content of those files, in base64.
+    StepWarning:
+      properties:
+        step:
+          type: string
+          description: '`step` is the step''s number and name, such as "step 2 (pgp)".'
+        text: {type: string}
+      type: object
+      required: [step, text]
+      description: StepWarning is a condition that a step reports.
     StepsStatus:
       properties:
         node:
@@ -6548,6 +6575,10 @@ components:
           items: {type: string}
           type: array
           description: '`warnings` are conditions that the steps report, such as a key that expires soon. Each starts with the step''s number and name.'
+        warning_details:
+          items: {$ref: '#/components/schemas/StepWarning'}
+          type: array
+          description: '`warning_details` has the same warnings as fields. It is absent if the node runs release 0.6.0 or earlier.'
       type: object
       required: [node]
       description: StepsStatus describes the problems with the processing steps of a location or port.
