@@ -41,10 +41,16 @@ func storesTheFilesOfSteps(u user, n *node) {
 	must(u.t, os.WriteFile(stylesheet, []byte("first"), 0o600))
 	n.mustDeploy(withSteps(n))
 	must(u.t, os.WriteFile(stylesheet, []byte("second"), 0o600))
-	if out := n.Run("deployment", "diff", "app.yaml"); out != "file maps/order.xsl: content has changed (6 bytes, was 5)\n" {
+	if out := n.Run("deployment", "diff", "app.yaml"); out != "file maps/order.xsl: content has changed (6 bytes, was 5)\n  - first\n  + second\n" {
 		u.t.Errorf("got the differences %q", out)
 	}
 	n.mustDeploy(withSteps(n))
+	for credentials, want := range map[string]bool{"include": true, "omit": false} {
+		page := u.Run(`fetch("/deployments", {credentials: "` + credentials + `"}).then((r) => r.text())`).(string)
+		if !strings.Contains(page, "maps/order.xsl") || strings.Contains(page, "- first") != want {
+			u.t.Errorf("credentials %s: the page should show the file's lines: %v", credentials, want)
+		}
+	}
 	n.storesFile("second")
 	n.Run("deployment", "rollback")
 	n.storesFile("first")

@@ -72,7 +72,7 @@ func (r *request) existingPage(kind, name string) string {
 // eventTitles has the kinds of events whose names mean little to users.
 var eventTitles = map[string]string{
 	"attention-needed": "Alert raised", "attention-over": "Resolved",
-	"node-registered": "Node started", "node-expired": "Node lost", "node-left": "Node shut down",
+	"node-expired": "Node lost", "node-left": "Node shut down",
 	"node-paused": "Node cordoned", "node-resumed": "Node uncordoned",
 	"group-owned": "New owner", "group-unowned": "No owner", "group-resumed": "Group unpinned",
 	"fates-ended": "Items forgotten", "token-made": "Token created", "backup-made": "Backup created",

@@ -102,6 +102,7 @@ function textField(schema, value, options) {
     placeholder: fallback && "Default: " + fallback, autocomplete: "off", autocapitalize: "off", spellcheck: "false",
   });
   input.value = textOf(value);
+  if (input.localName === "textarea") input.rows = Math.min(input.value.split("\n").length, 20);
   const initial = input.value;
   const suggestions = options.suggestions ?? schema.then?.enum;
   const list = suggestions && element("datalist", { id: newID() }, suggestions.map((text) => element("option", { value: text })));

@@ -15,7 +15,7 @@ function settingsField(value, installed, common) {
     if (!byStep.has(name)) byStep.set(name, properties(step?.schema ?? { writeOnly: true }, initial, { root: step?.schema }));
     current = byStep.get(name);
     const about = step?.summary ?? (name ? `This node has no ${name} step, so its settings are not known.` : "Choose a step to see its settings.");
-    const isMain = (key) => current.required.includes(key) || (valueAt(initial, [key]) ?? valueAt(value, [key])) !== undefined;
+    const isMain = (key) => key === "program" || current.required.includes(key) || (valueAt(initial, [key]) ?? valueAt(value, [key])) !== undefined;
     node.replaceChildren(element("p", { class: "dim" }, about), ...grid([...current.fields, ...common()], isMain, `Other ${name ?? "step"} settings`).filter(Boolean));
   }
   return { node, choose, read: () => current.read(), child: (text) => current.child(text), children: () => current.children() };

@@ -196,7 +196,7 @@ func TestHealthFollowsTheSteps(t *testing.T) {
 		}
 		for _, warning := range []string{"expires in 2 days", "expires in 1 day"} {
 			p.setState(&adapterpb.StepState{Warnings: []string{warning}})
-			if h := after(checkEvery); h.Error != "" || !slices.Equal(h.Warnings, []string{"step 1 (pass): " + warning}) {
+			if h := after(checkEvery); h.Error != "" || !slices.Equal(h.Warnings, []pipeline.Warning{{Step: "step 1 (pass)", Text: warning}}) {
 				t.Errorf("got %+v, want only the warning %q", h, warning)
 			}
 		}
