@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/authoring/flowtest"
 	"github.com/fairlead-io/fairlead/internal/authoring/gendir"
+	"github.com/fairlead-io/fairlead/internal/control/flowtest"
 )
 
 // captureImport holds the flags of `import tests`.

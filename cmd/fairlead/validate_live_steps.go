@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/fairlead-io/fairlead/internal/authoring/steptrial"
+	"github.com/fairlead-io/fairlead/internal/control/steptrial"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 

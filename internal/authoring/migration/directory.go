@@ -8,9 +8,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/fairlead-io/fairlead/internal/authoring/flowtest"
 	"github.com/fairlead-io/fairlead/internal/authoring/gendir"
 	"github.com/fairlead-io/fairlead/internal/authoring/scaffold"
+	"github.com/fairlead-io/fairlead/internal/control/flowtest"
 	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
 	"github.com/fairlead-io/fairlead/runtime/bindings"
 )

@@ -18,7 +18,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead"
-	"github.com/fairlead-io/fairlead/internal/authoring/flowtest"
+	"github.com/fairlead-io/fairlead/internal/control/flowtest"
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
 	"github.com/fairlead-io/fairlead/runtime/config"

@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/fairlead-io/fairlead/internal/authoring/flowtest/internal/canonical"
+	"github.com/fairlead-io/fairlead/internal/control/flowtest/internal/canonical"
 )
 
 // Imported is the tests that were generated from a [Capture].

@@ -15,7 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/fairlead-io/fairlead/internal/authoring/flowtest/internal/canonical"
+	"github.com/fairlead-io/fairlead/internal/control/flowtest/internal/canonical"
 )
 
 // Names in an application's directory, and in that of each test.

@@ -10,7 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/fairlead-io/fairlead/internal/authoring/flowtest/internal/canonical"
+	"github.com/fairlead-io/fairlead/internal/control/flowtest/internal/canonical"
 )
 
 // output is one file in the form in which it is compared.
