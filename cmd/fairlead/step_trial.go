@@ -32,6 +32,7 @@ type stepTrial struct {
 	over                                  overlays
 	location, port, name, out, commandDir string
 	show, preview                         int
+	eachStep                              bool
 }
 
 func newStepTestCommand(c *cli) *cobra.Command {
@@ -40,7 +41,8 @@ func newStepTestCommand(c *cli) *cobra.Command {
 		Use:   "step INPUT",
 		Short: "Run a location's or port's steps on a local file",
 		Long: `Run the steps of a receive location or send port on INPUT ("-" for standard input). Show the outputs,
-their properties and where they would be sent. No node is needed, and nothing is sent.
+their properties and where they would be sent, and the input of a step that fails. No node is needed,
+and nothing is sent.
 
 Plugins come from --adapters, or else from node.adapter_dirs in the node file of -c, or else from
 next to this binary. Programs come from --command-dir, or else from secrets.command_dir in that file.
@@ -67,6 +69,7 @@ would take it. It is 2 if the deployment is invalid or a step cannot start.`,
 	f.StringVar(&t.out, "out-dir", "", "write all outputs to this new or empty `directory`")
 	f.IntVar(&t.show, "show", 5, "maximum number of outputs to show of each kind: ok, dropped and failed")
 	f.IntVar(&t.preview, "preview", 400, "maximum `bytes` to show of each output")
+	f.BoolVar(&t.eachStep, "each-step", false, "also show the outputs of every step")
 	must(cmd.MarkFlagFilename("file", "yaml", "yml", "toml", "json"))
 	return cmd
 }
@@ -98,16 +101,22 @@ func (t *stepTrial) run(c *cli, cmd *cobra.Command, path string) error {
 	if err != nil {
 		return err
 	}
+	r := newTrialReport(t, cfg)
+	if t.eachStep {
+		cfg.Observe = r.addIntermediate
+	}
 	trial, err := steptrial.Open(cmd.Context(), cfg)
 	if err != nil {
 		return &usageError{err}
 	}
 	defer trial.Close()
-	r, err := newTrialReport(t, cfg, trial.Warnings)
-	if err != nil {
-		return err
+	r.Warnings = api.List(trial.Warnings)
+	if t.out != "" {
+		if r.root, err = openEmptyDir(t.out); err != nil {
+			return err
+		}
+		defer r.root.Close()
 	}
-	defer r.close()
 	c.startProgress(cmd.Context(), "Running the steps", nil)
 	if err := trial.Run(cmd.Context(), in, r.add); err != nil {
 		return err

@@ -17,7 +17,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/control/steptrial"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
-	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // trialReport is the output of `test step`.
@@ -32,11 +31,21 @@ type trialReport struct {
 	Ports   map[string]int `json:"ports"`
 	// StepCounts has the records that each step read, wrote and skipped.
 	StepCounts []pipeline.Counts `json:"step_counts,omitempty"`
+	// StepOutputs has the first outputs of each step and state, with --each-step.
+	StepOutputs []shownOutput `json:"step_outputs,omitempty"`
+	// FailedInput is the input of the step that failed the whole message.
+	FailedInput *shownOutput `json:"failed_input,omitempty"`
 	// Dir is the directory with all outputs, if one was requested.
 	Dir string `json:"dir,omitempty"`
 
 	show, preview int
 	root          *os.Root
+	observed      map[stepState]int
+}
+
+type stepState struct {
+	step  int
+	state string
 }
 
 type shownOutput struct {
@@ -49,9 +58,9 @@ type shownOutput struct {
 	File      string `json:"file,omitempty"`
 }
 
-func newTrialReport(t *stepTrial, cfg steptrial.Config, warnings []string) (r *trialReport, err error) {
-	r = &trialReport{
-		Name: t.port, Side: portSide, Steps: []string{}, Warnings: api.List(warnings), Outputs: []shownOutput{}, Ports: map[string]int{},
+func newTrialReport(t *stepTrial, cfg steptrial.Config) *trialReport {
+	r := &trialReport{
+		Name: t.port, Side: portSide, Steps: []string{}, observed: map[stepState]int{}, Outputs: []shownOutput{}, Ports: map[string]int{},
 		Counts: map[string]int{steptrial.OK: 0, steptrial.Dropped: 0, steptrial.Failed: 0}, Dir: t.out, show: t.show, preview: t.preview,
 	}
 	steps := cfg.Deployment.SendPorts[t.port].Steps
@@ -61,16 +70,28 @@ func newTrialReport(t *stepTrial, cfg steptrial.Config, warnings []string) (r *t
 	for _, s := range steps {
 		r.Steps = append(r.Steps, s.Step)
 	}
-	if t.out != "" {
-		r.root, err = openEmptyDir(t.out)
-	}
-	return r, err
+	return r
 }
 
-func (r *trialReport) close() {
-	if r.root != nil {
-		_ = r.root.Close()
+func (r *trialReport) addIntermediate(o *steptrial.Output) error {
+	kind := stepState{o.Step, o.State}
+	r.observed[kind]++
+	if r.observed[kind] > r.show {
+		return nil
 	}
+	shown := shownOutput{Output: o}
+	err := shown.readPreview(r.preview)
+	r.StepOutputs = append(r.StepOutputs, shown)
+	return err
+}
+
+// addFailedInput omits the input of the first step, which the failed output already shows.
+func (r *trialReport) addFailedInput(o *steptrial.Output) error {
+	if o == nil || o.Step == 1 {
+		return nil
+	}
+	r.FailedInput = &shownOutput{Output: o}
+	return r.FailedInput.readPreview(r.preview)
 }
 
 func (r *trialReport) add(o *steptrial.Output) error {
@@ -90,7 +111,7 @@ func (r *trialReport) add(o *steptrial.Output) error {
 	}
 	err := shown.readPreview(r.preview)
 	r.Outputs = append(r.Outputs, shown)
-	return err
+	return errors.Join(err, r.addFailedInput(o.FailedInput))
 }
 
 func (r *trialReport) save(o *steptrial.Output) error {
@@ -137,15 +158,35 @@ func (r *trialReport) render(p *page) {
 	for _, w := range r.Warnings {
 		p.linef(warn, "warning: %s", w)
 	}
+	for _, o := range r.StepOutputs {
+		r.renderAtStep(p, "after", &o)
+		if o.State != steptrial.OK {
+			p.linef(warn, "  %s: %s", o.State, o.Reason)
+		}
+	}
 	for _, o := range r.Outputs {
 		p.linef(plain, "")
 		o.render(p)
+	}
+	if r.FailedInput != nil {
+		r.renderAtStep(p, "input of", r.FailedInput)
 	}
 	p.linef(plain, "")
 	for _, counts := range r.StepCounts {
 		p.linef(plain, "%s", counts)
 	}
 	r.renderSummary(p)
+}
+
+func (r *trialReport) renderAtStep(p *page, relation string, o *shownOutput) {
+	title := fmt.Sprintf("%s step %d (%s)", relation, o.Step, r.Steps[o.Step-1])
+	if o.Parts > 0 {
+		title += fmt.Sprintf(", part %d of %d", o.Part, o.Parts)
+	}
+	p.linef(plain, "")
+	o.renderTitle(p, title)
+	o.renderContext(p)
+	o.renderPreview(p)
 }
 
 func (r *trialReport) renderSummary(p *page) {
@@ -170,7 +211,7 @@ func (o *shownOutput) render(p *page) {
 	if o.Parts > 0 {
 		title = fmt.Sprintf("part %d of %d", o.Part, o.Parts)
 	}
-	p.linef(bold, "%s: %s (%s)", title, o.Name, strings.TrimSuffix(humanize.Bytes(float64(o.Size))+", "+o.ContentType, ", "))
+	o.renderTitle(p, title)
 	to := strings.Join(o.To, ", ")
 	switch {
 	case o.State == steptrial.Dropped:
@@ -188,6 +229,10 @@ func (o *shownOutput) render(p *page) {
 	}
 	o.renderContext(p)
 	o.renderPreview(p)
+}
+
+func (o *shownOutput) renderTitle(p *page, title string) {
+	p.linef(bold, "%s: %s (%s)", title, o.Name, strings.TrimSuffix(humanize.Bytes(float64(o.Size))+", "+o.ContentType, ", "))
 }
 
 // routineProperties differ in every run or repeat the title, so only -o wide shows them.

@@ -42,6 +42,10 @@ type Output struct {
 	To []string `json:"to"`
 	// Routes names the routes that match.
 	Routes []string `json:"routes,omitempty"`
+	// Step is the number of the step, from 1, if this is an intermediate result.
+	Step int `json:"step,omitempty"`
+	// FailedInput is the input of the step that failed a whole message.
+	FailedInput *Output `json:"-"`
 
 	body *adapterpb.Part
 
@@ -104,7 +108,8 @@ func newRouter(cfg Config) (*router, error) {
 	return &router{location: cfg.Location, adapter: l.Adapter, to: l.To, table: table, failedTo: l.FailedTo}, err
 }
 
-func (r *router) output(from pipeline.Outcome, parts int) *Output {
+// newOutput returns an output without a destination.
+func newOutput(from pipeline.Outcome, parts int) *Output {
 	m := from.Message
 	body := m.GetParts()[0]
 	o := &Output{
@@ -114,11 +119,20 @@ func (r *router) output(from pipeline.Outcome, parts int) *Output {
 	if parts > 0 {
 		o.Part = from.Index + 1
 	}
-	switch f := from.Failure; {
-	case f != nil:
-		r.fail(o, f.Error(), f)
-	case from.Dropped != "":
+	if from.Failure != nil {
+		o.State, o.Reason = Failed, from.Failure.Error()
+	} else if from.Dropped != "" {
 		o.State, o.Reason = Dropped, from.Dropped
+	}
+	return o
+}
+
+func (r *router) output(from pipeline.Outcome, parts int) *Output {
+	o := newOutput(from, parts)
+	switch {
+	case o.State == Failed:
+		r.fail(o, o.Reason, from.Failure)
+	case o.State == Dropped:
 	case len(r.to) > 0:
 		o.To = r.to
 	default:

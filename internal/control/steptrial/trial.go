@@ -3,6 +3,7 @@
 package steptrial
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -46,6 +47,15 @@ type Config struct {
 	Log      *slog.Logger
 	// Sequences, if not nil, lets several runs or trials continue the same counters.
 	Sequences Sequences
+	// Observe, if not nil, gets the outputs of each step, with Step set. Their content is valid only
+	// during the call.
+	Observe func(*Output) error
+
+	// Runner, if not nil, provides the plugins' processes, and outlives the trial.
+	Runner *pipeline.Runner
+	// TempDir and MaxBytes, if set, replace the system's temporary directory and the limit for output.
+	TempDir  string
+	MaxBytes int64
 }
 
 // Trial is the open steps of an endpoint.
@@ -62,6 +72,8 @@ type Trial struct {
 	chain  *pipeline.Chain
 	// request is the request of the response that is being processed.
 	request *adapterpb.Part
+	// finished counts the steps that the current run has passed.
+	finished int
 }
 
 // Open starts the plugins and opens every step. Call Close when done.
@@ -83,11 +95,11 @@ func Open(ctx context.Context, cfg Config) (*Trial, error) {
 	if t.router, err = newRouter(cfg); err != nil {
 		return nil, err
 	}
-	if t.dir, err = os.MkdirTemp("", "fairlead-step-"); err != nil {
+	if t.dir, err = os.MkdirTemp(cfg.TempDir, "fairlead-step-"); err != nil {
 		return nil, err
 	}
 	t.runner = t.newRunner()
-	t.chain = t.runner.Chain(name, built)
+	t.chain = cmp.Or(cfg.Runner, t.runner).Chain(name, built)
 	if t.Warnings, err = t.chain.Warnings(ctx); err != nil {
 		t.Close()
 		return nil, err
@@ -144,10 +156,11 @@ func (t *Trial) binary(name string) handler.Binary {
 // Input is the content to test with.
 type Input struct {
 	// ID is the message ID, a UUIDv7. By default it is new.
-	ID       uuid.UUID
-	Name     string
-	Modified time.Time
-	Content  io.Reader
+	ID          uuid.UUID
+	Name        string
+	Modified    time.Time
+	Content     io.Reader
+	ContentType string
 	// Context adds properties, or overrides those that the trial sets.
 	Context map[string]string
 }
@@ -160,6 +173,15 @@ func (t *Trial) Run(ctx context.Context, in Input, each func(*Output) error) err
 		return err
 	}
 	return t.run(ctx, m, Numbers{}, each)
+}
+
+// Address returns an input as a message for the trial's port, without running the steps.
+func (t *Trial) Address(in Input) (*Output, error) {
+	m, err := t.message(in)
+	if err != nil {
+		return nil, err
+	}
+	return t.router.output(pipeline.Outcome{Message: m}, 0), nil
 }
 
 // Forward is like Run for an output of another trial.
@@ -185,30 +207,63 @@ func (t *Trial) run(ctx context.Context, m *adapterpb.Message, drawn Numbers, ea
 	if failure != nil {
 		return each(t.router.output(pipeline.Outcome{Message: m, Failure: failure}, 0))
 	}
+	t.finished = 0
 	result, err := t.chain.Run(ctx, numbered, pipeline.Options{
-		Dir: filepath.Join(t.dir, "spool"), MaxBytes: maxOutputBytes,
+		Dir: filepath.Join(t.dir, "spool"), MaxBytes: cmp.Or(t.cfg.MaxBytes, maxOutputBytes),
 		SkipBadParts: t.cfg.Deployment.ReceiveLocations[t.cfg.Location].OnBadPart == "fail_part",
 		Request:      t.request,
+		AfterStep:    t.observe,
 	})
 	beforeSend := t.cfg.Port != "" && !t.cfg.Responses
 	if err == nil && result.Split && beforeSend {
 		err = &pipeline.Failure{Step: "steps", Reason: "the message was split, which only a receive location's steps may do"}
 	}
 	if failure, ok := errors.AsType[*pipeline.Failure](err); ok {
-		return each(t.router.output(pipeline.Outcome{Message: m, Failure: failure}, 0))
+		o := t.router.output(pipeline.Outcome{Message: m, Failure: failure}, 0)
+		if failure.Input != nil {
+			o.FailedInput = newOutput(pipeline.Outcome{Message: failure.Input, Failure: failure}, 0)
+			o.FailedInput.Step = t.finished + 1
+		}
+		return each(o)
 	} else if err != nil {
 		return fmt.Errorf("%w; a node would try this message again later", err)
 	}
 	t.Counts = result.Steps
-	parts := 0
-	if result.Split {
-		parts = result.Count
-	}
 	for o, err := range result.Outcomes() {
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
-		if err := each(t.router.output(o, parts)); err != nil {
+		if err := each(t.router.output(o, partsOf(result))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func partsOf(r *pipeline.Result) int {
+	if r.Split {
+		return r.Count
+	}
+	return 0
+}
+
+// observe reports a step's outputs, without the parts that an earlier step has dropped or failed.
+func (t *Trial) observe(soFar *pipeline.Result) error {
+	t.finished = len(soFar.Steps)
+	if t.cfg.Observe == nil {
+		return nil
+	}
+	label := soFar.Steps[t.finished-1].Step
+	for outcome, err := range soFar.Outcomes() {
+		if err != nil {
+			return err
+		}
+		if outcome.EndedBy != "" && outcome.EndedBy != label {
+			continue
+		}
+		o := newOutput(outcome, partsOf(soFar))
+		o.Step = t.finished
+		if err := t.cfg.Observe(o); err != nil {
 			return err
 		}
 	}
@@ -228,6 +283,7 @@ func (t *Trial) message(in Input) (*adapterpb.Message, error) {
 		}
 	}
 	body.Name = in.Name
+	body.ContentType = in.ContentType
 	properties := map[string]string{
 		"fairlead.id":          id.String(),
 		"fairlead.received_at": time.Unix(id.Time().UnixTime()).UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano),

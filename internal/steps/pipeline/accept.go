@@ -44,6 +44,9 @@ func (s *stage) accept(r *adapterpb.StepResult) error {
 	case adapterpb.StepResult_PASSED:
 		if r.GetContent() != nil {
 			s.removeContent(q.entry)
+			if s.digest == nil {
+				s.rewrittenBy = s.number
+			}
 		}
 		return s.add(derive(q.entry, r))
 	case adapterpb.StepResult_SPLIT:
@@ -59,6 +62,7 @@ func (s *stage) accept(r *adapterpb.StepResult) error {
 			return err
 		}
 	} else if q.parts > 0 { // the parts so far cannot be trusted, so the whole message fails
+		s.culprit = q.entry
 		return s.step.failure(failurePosition(q.entry, r.GetPosition()), r.GetReason())
 	}
 	failed, err := s.failed(q.entry, r.GetPosition(), r.GetReason())
@@ -163,6 +167,7 @@ func (s *stage) add(e *entry) error {
 func (s *stage) failed(e *entry, position, reason string) (*entry, error) {
 	position = failurePosition(e, position)
 	if s.digest == nil || !s.SkipBadParts {
+		s.culprit = e
 		return nil, s.step.failure(position, reason)
 	}
 	s.counts.FailedParts++

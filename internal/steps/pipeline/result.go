@@ -26,6 +26,8 @@ type Options struct {
 	SkipBadParts bool
 	// Request is set for response steps. It is the body of the message that was answered.
 	Request *adapterpb.Part
+	// AfterStep, if not nil, gets the result so far after each step. It is valid only during the call.
+	AfterStep func(*Result) error
 }
 
 // Failure describes why a message, or one part of it, has failed.
@@ -35,6 +37,10 @@ type Failure struct {
 	// Position is where in the message the problem is. It may be empty.
 	Position string
 	Reason   string
+	// Input is the message or part that the step failed on. It is set only with Options.AfterStep.
+	Input *adapterpb.Message
+
+	rewrittenBy int // as in run
 }
 
 // Error returns the reason for a suspension. The ledger recognizes a failed step by this format.
@@ -42,7 +48,11 @@ func (f *Failure) Error() string {
 	if f.Position == "" {
 		return f.Step + ": " + f.Reason
 	}
-	return f.Step + ": " + f.Position + ": " + f.Reason
+	position := f.Position
+	if f.rewrittenBy > 0 {
+		position += " in the output of step " + strconv.Itoa(f.rewrittenBy)
+	}
+	return f.Step + ": " + position + ": " + f.Reason
 }
 
 func (s *openStep) failure(position, reason string) *Failure {
@@ -63,8 +73,9 @@ type Result struct {
 	// Steps has the counts of each step, in order.
 	Steps []Counts
 
-	root    *adapterpb.Message
-	entries *entryList
+	root        *adapterpb.Message
+	entries     *entryList
+	rewrittenBy int // as in run
 }
 
 // Outcome is the result for a message, or for one part of it.
@@ -78,6 +89,8 @@ type Outcome struct {
 	Dropped string
 	// Failure is set only for a part, with Options.SkipBadParts.
 	Failure *Failure
+	// EndedBy is the step that dropped or failed the message, as in Failure.Step.
+	EndedBy string
 }
 
 // Outcomes returns the outcomes in order. It may be called repeatedly.
@@ -114,12 +127,12 @@ func (r *Result) outcome(index int, e *entry) Outcome {
 	} else {
 		m.Parts = slices.Concat(m.GetParts(), r.root.GetParts()[1:])
 	}
-	o := Outcome{Index: index, Message: m}
+	o := Outcome{Index: index, Message: m, EndedBy: e.GetName()}
 	switch e.GetKind() {
 	case adapterpb.StepResult_DROPPED:
 		o.Dropped = e.GetName() + ": " + e.GetReason()
 	case adapterpb.StepResult_FAILED:
-		o.Failure = &Failure{Step: e.GetName(), Position: e.GetPosition(), Reason: e.GetReason()}
+		o.Failure = &Failure{Step: e.GetName(), Position: e.GetPosition(), Reason: e.GetReason(), rewrittenBy: r.rewrittenBy}
 	}
 	return o
 }

@@ -40,6 +40,9 @@ type run struct {
 	digest hash.Hash
 	// spooled is the size of the content files that the steps have written and that are still needed.
 	spooled int64
+	// rewrittenBy is the number of the last step that replaced the whole message's content, or 0.
+	// Positions then refer to that step's output, and not to what was received.
+	rewrittenBy int
 }
 
 func (c *Chain) run(ctx context.Context, m *adapterpb.Message, o Options) (*Result, error) {
@@ -49,34 +52,46 @@ func (c *Chain) run(ctx context.Context, m *adapterpb.Message, o Options) (*Resu
 	r := &run{Options: o, chain: c, root: m}
 	list := &entryList{listSize: listSize{count: 1}, memory: []*entry{{Kind: adapterpb.StepResult_PASSED, Content: m.GetParts()[0]}}}
 	counts := make([]Counts, 0, len(c.steps))
-	for _, step := range c.steps {
-		s := &stage{run: r, step: step, out: &entryList{dir: o.Dir}, counts: Counts{Step: step.label(), Unit: Messages}}
+	for i, step := range c.steps {
+		s := &stage{run: r, number: i + 1, step: step, out: &entryList{dir: o.Dir}, counts: Counts{Step: step.label(), Unit: Messages}}
 		err := s.processAll(ctx, list)
 		err = cmp.Or(err, s.out.finish())
 		// Even without an error, a closed step may have failed parts.
 		if ctx.Err() != nil || c.isClosed() {
 			return nil, cmp.Or(ctx.Err(), errClosed)
 		} else if err != nil {
-			return nil, err
+			return nil, s.describe(err)
 		}
 		list.remove()
 		list, counts = s.out, append(counts, s.counts)
+		if o.AfterStep != nil {
+			if err := o.AfterStep(r.result(list, counts)); err != nil {
+				return nil, err
+			}
+		}
 	}
-	result := &Result{Count: list.count, Bytes: r.spooled, Steps: counts, root: m, entries: list}
+	return r.result(list, counts), nil
+}
+
+func (r *run) result(list *entryList, counts []Counts) *Result {
+	result := &Result{Count: list.count, Bytes: r.spooled, Steps: counts, root: r.root, entries: list, rewrittenBy: r.rewrittenBy}
 	if list.path != "" {
 		result.Bytes += list.bytes
 	}
 	if r.digest != nil {
 		result.Split, result.Digest = true, r.digest.Sum(nil)[:16]
 	}
-	return result, nil
+	return result
 }
 
 // stage applies one step to every entry, and keeps their order.
 type stage struct {
 	*run
-	step *openStep
-	out  *entryList
+	step   *openStep
+	number int // of the step, from 1
+	out    *entryList
+	// culprit is the input that has failed the whole message, if the step has named one.
+	culprit *entry
 	// written is the size of the step's output so far.
 	written int64
 	// split is set once the step has returned a part.
@@ -98,6 +113,17 @@ type queued struct {
 	parts int                // parts that the step has returned for it so far
 	bad   int                // the bad ones among them
 	saved *savepoint
+}
+
+// describe adds to a Failure what content it refers to.
+func (s *stage) describe(err error) error {
+	if f, ok := errors.AsType[*Failure](err); ok {
+		f.rewrittenBy = s.rewrittenBy
+		if s.AfterStep != nil && s.culprit != nil {
+			f.Input = messageOf(s.root, s.culprit)
+		}
+	}
+	return err
 }
 
 func (s *stage) processAll(ctx context.Context, in *entryList) error {

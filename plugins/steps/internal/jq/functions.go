@@ -30,6 +30,10 @@ func (p *Program) functions() []gojq.CompilerOption {
 		gojq.WithFunction("_draft_share", 1, 1, shareDraft),
 		gojq.WithFunction("_draft_set", 2, 2, p.setDraft),
 		gojq.WithFunction("_delete", 1, 1, p.deletePaths),
+
+		// For locate.go.
+		gojq.WithFunction("_enter", 0, 0, p.tracer.enter),
+		gojq.WithFunction("_unwind", 2, 2, p.tracer.unwind),
 	)
 }
 

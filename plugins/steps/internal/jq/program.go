@@ -14,7 +14,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"strings"
+	"sync"
 	"time"
 
 	"github.com/itchyny/gojq"
@@ -52,6 +52,10 @@ type Program struct {
 	// MayMisalign means that the program lists names unsorted, but gets values sorted by key.
 	MayMisalign bool
 
+	// traced compiles the copy of the program that reports to tracer.
+	traced func() (*gojq.Code, error)
+	tracer tracer
+
 	code       *gojq.Code
 	order      *keyOrder
 	literals   [][]string // the keys of the object literals
@@ -71,26 +75,53 @@ type Program struct {
 func Compile(source string, order Order) (*Program, error) {
 	query, err := gojq.Parse(source)
 	if syntax, ok := errors.AsType[*gojq.ParseError](err); ok {
-		return nil, fmt.Errorf("line %d: %w", 1+strings.Count(source[:min(syntax.Offset, len(source))], "\n"), err)
+		return nil, fmt.Errorf("line %d: %w", lineAt(source, syntax.Offset), err)
 	} else if err != nil {
 		return nil, err
 	}
 	p := &Program{tables: map[string]any{}, order: newKeyOrder(), RepeatedKeys: repeatedKeys(query)}
-	keepDecimalsExact(query)
 	if order == Inferred {
 		p.MayMisalign = valueOrderOf(query) != sortedByKey
 		p.order.inference = &inference{}
-		p.order.inference.prepare(query)
-		prepend(query, inferredSource, preludeSource)
 	} else {
 		p.valueOrder = valueOrderOf(query)
+	}
+	p.rewrite(query, p.order.inference, func() {})
+	p.request = p.requestUsedBy(source, query)
+	p.traced = sync.OnceValues(func() (*gojq.Code, error) {
+		query, _ := gojq.Parse(source) // it was valid above
+		p.rewrite(query, &inference{}, func() { instrument(query, source) })
+		return p.compile(query, "$request", "$request_text")
+	})
+	p.code, err = p.compile(query, "$request", "$request_text")
+	return p, err
+}
+
+// rewrite adds exact numbers, key order and the embedded definitions to a query. An inferred order
+// records the query's keys in keys. beforeDefinitions is called while the query has only the user's code.
+func (p *Program) rewrite(query *gojq.Query, keys *inference, beforeDefinitions func()) {
+	keepDecimalsExact(query)
+	if p.order.inference != nil {
+		keys.prepare(query)
+		beforeDefinitions()
+		prepend(query, inferredSource, preludeSource)
+	} else {
 		keepOrderInRoundTrips(query)
+		beforeDefinitions()
 		prepend(query, writtenSource, preludeSource)
 		p.prepare(query)
 		prepend(query, coreSource)
 	}
-	p.code, err = p.compileWithRequest(source, query, "$context", "$filename", "$record", "$tables")
-	return p, err
+}
+
+func (p *Program) compile(query *gojq.Query, requestVariables ...string) (*gojq.Code, error) {
+	names := append([]string{"$context", "$filename", "$record", "$tables"}, requestVariables...)
+	return gojq.Compile(query, append(p.functions(), gojq.WithVariables(names))...)
+}
+
+// variables returns the values for the names in compile.
+func (p *Program) variables(record int) []any {
+	return []any{p.context, p.filename, record, p.tables, p.request.value, p.request.text}
 }
 
 // prepend puts the definitions of embedded files before those of a query.
@@ -146,10 +177,10 @@ func (p *Program) Run(record any, number int) iter.Seq2[any, error] {
 	return func(yield func(any, error) bool) {
 		p.refusal = nil
 		p.decimalComma = hasDecimalComma(record)
-		results := p.code.Run(record, p.context, p.filename, number, p.tables, p.request.value, p.request.text)
+		results := p.code.Run(record, p.variables(number)...)
 		for v, ok := results.Next(); ok && p.refusal == nil; v, ok = results.Next() {
 			if err, failed := v.(error); failed {
-				yield(nil, fmt.Errorf("the program failed: %.500s", strings.TrimPrefix(err.Error(), "error: ")))
+				yield(nil, &Failure{Reason: reasonOf(err)})
 				return
 			} else if !yield(v, nil) {
 				return

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -19,17 +18,14 @@ type request struct {
 	value, text         any
 }
 
-// compileWithRequest compiles a query with the variables, followed by $request and $request_text.
-func (p *Program) compileWithRequest(source string, query *gojq.Query, variables ...string) (*gojq.Code, error) {
-	compile := func(more ...string) (*gojq.Code, error) {
-		return gojq.Compile(query, append(p.functions(), gojq.WithVariables(slices.Concat(variables, more)))...)
+// requestUsedBy finds out which of the variables a query uses. It may also have its own of the same name.
+func (p *Program) requestUsedBy(source string, query *gojq.Query) request {
+	if !strings.Contains(source, "$request") {
+		return request{}
 	}
-	if strings.Contains(source, "$request") { // it may also be the program's own variable
-		_, withoutValue := compile("$request_text")
-		_, withoutText := compile("$request")
-		p.request = request{usesValue: withoutValue != nil, usesText: withoutText != nil}
-	}
-	return compile("$request", "$request_text")
+	_, withoutValue := p.compile(query, "$request_text")
+	_, withoutText := p.compile(query, "$request")
+	return request{usesValue: withoutValue != nil, usesText: withoutText != nil}
 }
 
 // UsesRequest reports whether the program needs SetRequest.

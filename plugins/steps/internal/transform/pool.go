@@ -37,7 +37,7 @@ func (p *pool) run(ctx context.Context, j job, content io.ReaderAt, output io.Wr
 	}
 	switch {
 	case err == nil:
-		return r.Counts, positioned(r.Error)
+		return r.Counts, r.Error.restore()
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
 	case errors.Is(err, errCrashed):

@@ -18,8 +18,7 @@ import (
 var (
 	errCrashed = errors.New("the worker process crashed")
 	// outOfMemory matches the Go runtime's fatal errors.
-	outOfMemory     = regexp.MustCompile(`out of memory|cannot allocate memory|stack overflow`)
-	leadingPosition = regexp.MustCompile(`^(line \d+, column \d+): `)
+	outOfMemory = regexp.MustCompile(`out of memory|cannot allocate memory|stack overflow`)
 )
 
 // process is the plugin's end of a worker.
@@ -74,7 +73,11 @@ func (p *process) run(j job, content *io.SectionReader, output io.Writer) (r rep
 		err = p.send(j)
 	}
 	for err == nil && !r.Done {
+		announced := r.Error
 		if r = (reply{Output: p.output[:0]}); p.decoder.Decode(&r) != nil {
+			if announced != nil {
+				return reply{Error: announced, Retire: true}, nil
+			}
 			return r, errCrashed
 		}
 		if p.output = r.Output; len(r.Output) > 0 {
@@ -113,23 +116,13 @@ func (p *process) explainExit() error {
 	case !p.ready:
 		return sdk.Busy(fmt.Errorf("the worker process did not start (%v): %s", p.cmd.ProcessState, line))
 	case code == exitTimeout:
-		return sdk.At(line, fmt.Errorf("the program ran for more than %v on one record; check it for an endless loop, or raise record_timeout", p.setup.RecordTimeout))
+		return at(line, fmt.Errorf("the program ran for more than %v on one record; check it for an endless loop, or raise record_timeout", p.setup.RecordTimeout))
 	case code == exitMemory:
-		return sdk.At(line, memory)
+		return at(line, memory)
 	case outOfMemory.Match(p.stderr):
 		return memory
 	}
 	return fmt.Errorf("%w (%s); check the node's free memory", errCrashed, strings.TrimSpace(p.cmd.ProcessState.String()+" "+line))
-}
-
-// positioned restores an error from its text, or returns nil for "".
-func positioned(text string) error {
-	if m := leadingPosition.FindStringSubmatch(text); m != nil {
-		return sdk.At(m[1], errors.New(text[len(m[0]):]))
-	} else if text != "" {
-		return errors.New(text)
-	}
-	return nil
 }
 
 // head keeps the first KiB that is written to it.

@@ -41,8 +41,9 @@ type reply struct {
 	// More asks for the next chunk of the content.
 	More bool
 
-	Done   bool
-	Error  string
+	Done bool
+	// Error can also come before Done. It then stands if the worker exits.
+	Error  *recordError
 	Counts sdk.RecordCounts
 	// Retire means that the worker has grown, which would leave less memory for the next message.
 	Retire bool

@@ -35,6 +35,8 @@ type records struct {
 	skip     bool
 	watchdog *watchdog
 	output   io.Writer
+	// announce reports an error before the job ends.
+	announce func(*recordError) error
 
 	pending []byte // output that has not been written yet
 	counts  sdk.RecordCounts
@@ -57,14 +59,15 @@ func (r *records) transformAll(content io.Reader) error {
 			return err
 		}
 		r.counts.In++
-		r.watchdog.startRecord(r.counts.In)
-		position := s.Position()
+		if r.Input != "document" {
+			r.watchdog.startRecord(r.counts.In)
+		}
 		record, err := r.program.Read(s, t)
 		if err != nil {
 			return err
 		}
 		if err := r.transform(record); err != nil {
-			return sdk.At(position, err)
+			return r.locate(err, record)
 		}
 	}
 	if r.counts.Out > 0 {

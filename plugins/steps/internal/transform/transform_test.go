@@ -78,7 +78,7 @@ func TestResults(t *testing.T) {
 
 func TestFailures(t *testing.T) {
 	for _, c := range []struct{ program, settings, input, want string }{
-		{"{x: .a[]}", "input: lines", `{"a":[1,2]}` + "\n" + `{"a":[]}`, "line 2, column 1: the program produced no output"},
+		{"{x: .a[]}", "input: lines", `{"a":[1,2]}` + "\n" + `{"a":[]}`, "record 2: the program produced no output"},
 		{".ordr", "on_no_output: skip", `{"order":1}`, "is null"},
 		{"{a: required(.b[].c)}", "", `{"b":[{"c":1},{}]}`, "missing: b.1.c"},
 		{"., halt", "input: lines", "1 2", "halt"},

@@ -40,10 +40,11 @@ func startWatchdog(c setup, parent int) (*watchdog, error) {
 func (d *watchdog) pause() { d.ticker.Stop() }
 
 func (d *watchdog) resume() {
-	d.startRecord(1)
+	d.startRecord(0)
 	d.ticker.Reset(checkInterval)
 }
 
+// startRecord restarts the clock. The number is 0 for a whole document.
 func (d *watchdog) startRecord(number int64) {
 	d.record.Store(number)
 	d.ticks.Store(0)
@@ -68,7 +69,9 @@ func (d *watchdog) watch() {
 }
 
 func (d *watchdog) exit(code int) {
-	fmt.Fprintln(os.Stderr, "record", d.record.Load())
+	if number := d.record.Load(); number > 0 {
+		fmt.Fprintln(os.Stderr, "record", number)
+	}
 	os.Exit(code)
 }
 

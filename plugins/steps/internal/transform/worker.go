@@ -62,7 +62,7 @@ func serve(parentPID string) error {
 	for err = w.encoder.Encode(true); err == nil; {
 		var j job
 		if err = w.decoder.Decode(&j); err == nil {
-			err = w.run(&records{job: j, layout: layouts[j.Output], program: program, skip: c.Skip, watchdog: dog, output: w})
+			err = w.run(&records{job: j, layout: layouts[j.Output], program: program, skip: c.Skip, watchdog: dog, output: w, announce: w.announce})
 		}
 	}
 	return err
@@ -75,10 +75,13 @@ func (w *worker) run(r *records) error {
 	r.watchdog.pause()
 	last := reply{Done: true, Output: r.pending, Counts: r.counts, Retire: r.watchdog.hasGrown()}
 	if err != nil {
-		last.Output, last.Error = nil, err.Error()
+		last.Output = nil
+		last.Error = asRecordError(err)
 	}
 	return w.encoder.Encode(last)
 }
+
+func (w *worker) announce(e *recordError) error { return w.encoder.Encode(reply{Error: e}) }
 
 func (w *worker) Read(b []byte) (int, error) {
 	if w.remaining == 0 {
