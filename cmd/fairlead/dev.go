@@ -87,7 +87,7 @@ func (c *cli) runDev(ctx context.Context, app *localApp, console, debugged strin
 	}
 	defer session.Client.Close()
 	// The previous run's deployment may have another environment's values, so it must not start.
-	n, err := newNode(w.Node, log, attachments{Lock: w.Lock, AwaitDeploy: true, Debug: debug, Dev: true})
+	n, err := newNode(w.Node, log, attachments{Lock: w.Lock, AwaitDeploy: true, Debug: debug, DevDir: app.absDir})
 	if err != nil {
 		return fmt.Errorf("set up the node: %w", err)
 	}

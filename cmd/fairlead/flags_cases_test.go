@@ -117,7 +117,7 @@ var flagCases = []flagCase{
 	{command: "step test", args: "${DIR}/good.csv --file=${DIR}/app.yaml --location=orders --adapters=${DIR}", setup: withTrialSteps, effects: map[string]string{
 		"--values=${DIR}/values.yaml": "from-values", "--set=receive_locations.orders.to=[errors]": "2 to errors",
 		"--name=other.csv": "file.name = other.csv", "--property=a.b=c": "a.b = c", "--out-dir=out": "file out/2-second.xml", "--show=1": "1 not shown",
-		"--command-dir=other-programs": "other-programs", "--preview=3": "| pay…", "--secret=a=missing": "--secret a: ",
+		"--command-dir=other-programs": "other-programs", "--preview=3": "| pay…", "--each-step": "after step 1 (lines), part 2 of 2", "--secret=a=missing": "--secret a: ",
 	}},
 	{command: "deployment graph", effects: map[string]string{
 		"--format=mermaid": "flowchart LR", "--by-host": "1 location", "--focus=port/none": "no flow matches", "--host=none": "no flow matches", "--find=no-such": "no flow matches",

@@ -32,6 +32,7 @@ func newMessageCommand(c *cli) *cobra.Command {
 		newMessageListCommand(c),
 		newMessageFindCommand(c),
 		newMessageContentCommand(c),
+		newMessageSaveTestCommand(c),
 		newMessageExportCommand(c),
 		&cobra.Command{
 			Use:   "show ID",

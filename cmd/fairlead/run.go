@@ -48,8 +48,8 @@ type attachments struct {
 	// AwaitDeploy and Debug are as in node.Config.
 	AwaitDeploy bool
 	Debug       processes.Debug
-	// Dev is true for fairlead dev, which must not page anyone.
-	Dev bool
+	// DevDir is the application's directory under fairlead dev, which must not page anyone.
+	DevDir string
 }
 
 // nodeFactory creates a node from its configuration. Tests supply a fake.

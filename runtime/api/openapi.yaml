@@ -14,6 +14,7 @@ tags:
   - {name: Traffic}
   - {name: Messages}
   - {name: Deployments}
+  - {name: Workbench}
   - {name: Embedded queues}
   - {name: Cluster administration}
 paths:
@@ -2782,6 +2783,105 @@ paths:
         "422": {$ref: '#/components/responses/Invalid'}
         "503": {$ref: '#/components/responses/Unavailable'}
         "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/workbench/open:
+    post:
+      operationId: openWorkbench
+      tags: [Workbench]
+      summary: Get the endpoints, steps and tests of an application or draft.
+      description: Needs the socket or credentials, even on loopback.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/WorkbenchOpenRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Workbench'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/workbench/run:
+    post:
+      operationId: runWorkbench
+      tags: [Workbench]
+      summary: Run the steps and routes of an application or draft on a test case.
+      description: Nothing is sent. Needs the socket or credentials, even on loopback.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/WorkbenchRunRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/WorkbenchRun'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/messages/{id}/test-case:
+    get:
+      operationId: getMessageTestCase
+      tags: [Workbench]
+      summary: Get a message as a test case, with its properties and stored responses.
+      description: A part or a response stands for the message that it came from.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: id
+          in: path
+          required: true
+          description: The message's ID, or a unique prefix of at least eight characters.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TestCase'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Problem'}
   /v1/queues:
     get:
@@ -6603,6 +6703,51 @@ components:
       type: object
       required: [host, adapter, pid, state, may_change]
       description: StuckProcess is an adapter process that was killed but has not exited. It is blocked in the kernel, usually on an unresponsive network share. Its host resumes once it exits.
+    TestCase:
+      properties:
+        location:
+          type: string
+          description: Exactly one of `location` and `port` is where the inputs enter. Names have no application prefix.
+        port:
+          type: string
+          description: Exactly one of `location` and `port` is where the inputs enter. Names have no application prefix.
+        id:
+          type: string
+          description: '`id` is the first input''s message `id`, which also sets the time at which it is received.'
+        content_type: {type: string}
+        properties:
+          additionalProperties: {type: string}
+          type: object
+        inputs:
+          items: {$ref: '#/components/schemas/TestFile'}
+          type: array
+        responses:
+          items: {$ref: '#/components/schemas/TestFile'}
+          type: array
+          description: '`responses` are used in order. The extension of a name sets the content type, and .error fails the call.'
+        response_properties:
+          additionalProperties:
+            additionalProperties: {type: string}
+            type: object
+          type: object
+          description: '`response_properties` are by port.'
+        warnings:
+          items: {type: string}
+          type: array
+          description: '`warnings` say how the case differs from the message that it was made from.'
+      type: object
+      required: [inputs]
+      description: TestCase is a test of `fairlead test` without its expected files. It holds at most 100 files and 4 MiB.
+    TestFile:
+      properties:
+        port: {type: string}
+        name: {type: string}
+        content:
+          type: string
+          contentEncoding: base64
+      type: object
+      required: [name]
+      description: TestFile is an input, or a response of `port`.
     Token:
       properties:
         name: {type: string}
@@ -6782,3 +6927,155 @@ components:
       type: object
       required: [port, cause]
       description: Wait says why a message is in the queue of a send port.
+    Workbench:
+      properties:
+        version:
+          type: integer
+          format: int64
+          description: '`version` is the deployed one.'
+        locations:
+          items: {type: string}
+          type: array
+        ports:
+          items: {type: string}
+          type: array
+        tests:
+          items: {type: string}
+          type: array
+          description: '`tests` are known only to `fairlead dev`.'
+        test: {$ref: '#/components/schemas/TestCase'}
+        steps:
+          items: {type: string}
+          type: array
+          description: '`steps` has the YAML of each selected step, and `files` the files that they list.'
+        files:
+          $ref: '#/components/schemas/StepFiles'
+          description: '`steps` has the YAML of each selected step, and `files` the files that they list.'
+      type: object
+      required: [version]
+      description: Workbench has what a user can choose and edit in the workbench.
+    WorkbenchDraft:
+      properties:
+        application: {type: string}
+        name:
+          type: string
+          description: '`name` and `source` replace the deployed file, if `source` is set.'
+        source:
+          type: string
+          description: '`name` and `source` replace the deployed file, if `source` is set.'
+        base:
+          type: integer
+          format: int64
+          description: '`base`, if set, makes the request fail if the application has changed since that version.'
+        changes:
+          items: {$ref: '#/components/schemas/DraftChange'}
+          type: array
+        files:
+          $ref: '#/components/schemas/StepFiles'
+          description: '`files` replace the deployed files with the same paths.'
+      additionalProperties: false
+      type: object
+      description: WorkbenchDraft is an application with edits that are not deployed.
+    WorkbenchMessage:
+      properties:
+        state:
+          type: string
+          description: '`state` is ok, dropped or failed. A step that drops or fails a message shows its input.'
+        reason: {type: string}
+        name: {type: string}
+        properties:
+          additionalProperties: {type: string}
+          type: object
+        content:
+          type: string
+          contentEncoding: base64
+          description: '`content` is at most the first MiB of `size` bytes.'
+        size:
+          type: integer
+          format: int64
+          description: '`content` is at most the first MiB of `size` bytes.'
+        routes:
+          items: {type: string}
+          type: array
+        to:
+          items: {type: string}
+          type: array
+      type: object
+      required: [state, name, size]
+      description: WorkbenchMessage is a message at one point of a run.
+    WorkbenchOpenRequest:
+      properties:
+        draft: {$ref: '#/components/schemas/WorkbenchDraft'}
+        path:
+          items: {type: string}
+          type: array
+          description: '`path` selects steps to return, such as ["send_ports", "erp", "steps"].'
+        test:
+          type: string
+          description: '`test` selects one of the tests to return.'
+      additionalProperties: false
+      type: object
+      description: WorkbenchOpenRequest is the body of POST /v1/workbench/open.
+    WorkbenchOutputs:
+      properties:
+        counts:
+          additionalProperties: {type: integer}
+          type: object
+        messages:
+          items: {$ref: '#/components/schemas/WorkbenchMessage'}
+          type: array
+      type: object
+      description: WorkbenchOutputs has the first 20 messages in each state, and counts all.
+    WorkbenchRun:
+      properties:
+        stages:
+          items: {$ref: '#/components/schemas/WorkbenchStage'}
+          type: array
+          description: '`stages` are in the order in which the first message reached them.'
+        problem:
+          type: string
+          description: '`problem` says why the run ended early. `needs_response` is the port that lacked a response, if any.'
+        needs_response:
+          type: string
+          description: '`problem` says why the run ended early. `needs_response` is the port that lacked a response, if any.'
+        warnings:
+          items: {type: string}
+          type: array
+        saved_to:
+          type: string
+          description: '`saved_to` is the directory of a test that `fairlead dev` has saved. Other nodes return it in `archive`, a ZIP file.'
+        archive:
+          type: string
+          contentEncoding: base64
+          description: '`saved_to` is the directory of a test that `fairlead dev` has saved. Other nodes return it in `archive`, a ZIP file.'
+      type: object
+      description: WorkbenchRun is the way of a TestCase through an application.
+    WorkbenchRunRequest:
+      properties:
+        draft: {$ref: '#/components/schemas/WorkbenchDraft'}
+        case: {$ref: '#/components/schemas/TestCase'}
+        save_as:
+          type: string
+          description: '`save_as` names a new test that expects the results of this run.'
+      additionalProperties: false
+      type: object
+      description: WorkbenchRunRequest is the body of POST /v1/workbench/run.
+    WorkbenchStage:
+      properties:
+        path:
+          items: {type: string}
+          type: array
+          description: '`path` is that of the steps in the deployment file.'
+        called:
+          type: boolean
+          description: '`called` is set for a port whose responses are used.'
+        steps:
+          items: {$ref: '#/components/schemas/WorkbenchOutputs'}
+          type: array
+          description: '`steps` has the outputs of each step. `results` has what is then routed or sent.'
+        results:
+          $ref: '#/components/schemas/WorkbenchOutputs'
+          description: '`steps` has the outputs of each step. `results` has what is then routed or sent.'
+      type: object
+      required: [path, results]
+      description: WorkbenchStage is the work of a location, of a port, or of a port's response steps.

@@ -36,6 +36,7 @@ var sections = []struct {
 	{"Traffic", trafficRoutes},
 	{"Messages", messageRoutes},
 	{"Deployments", slices.Concat(deploymentRoutes, applicationRoutes, draftRoutes)},
+	{"Workbench", workbenchRoutes},
 	{"Embedded queues", queueRoutes},
 	{"Cluster administration", slices.Concat(settingsRoutes, adapterRoutes, notifyRoutes, secretRoutes, backupRoutes, tokenRoutes, grantRoutes, joinRoutes)},
 }

@@ -202,8 +202,10 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 		"/v1/ports/{name}/batches/close":            {nil, "batch-closed"},     // see integration/batches
 		"/v1/messages/{id}/replace":                 {nil, "message-replaced"}, // see replaceLetter
 		"/v1/messages/{id}/resend":                  {nil, "message-resent"},   // see TestResendAndHistoryAfterLosingANode
-		"/v1/drafts/edit":                           {nil, ""},                 // returns the edited text
-		"/v1/routes/test":                           {nil, ""},                 // changes nothing
+		"/v1/workbench/run":                         {nil, "content-read"},     // see integration/console
+		"/v1/workbench/open":                        {nil, ""},
+		"/v1/drafts/edit":                           {nil, ""}, // returns the edited text
+		"/v1/routes/test":                           {nil, ""}, // changes nothing
 		"/v1/messages/resend-preview":               {nil, ""},
 		"/v1/applications/{name}/notify/test":       {nil, ""},
 		"/v1/notify/test":                           {nil, ""},

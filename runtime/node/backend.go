@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"path/filepath"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/keptdump"
@@ -29,6 +30,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/internal/grants"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/sessionsync"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/sessionsync/sessionpb"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/workbench"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/queues"
 	"github.com/fairlead-io/fairlead/runtime/node/settings"
@@ -72,6 +74,7 @@ type backend struct {
 	*cluster.Cluster
 	*settings.Settings
 	*grants.Store
+	*workbench.Bench
 	api.TrafficReader
 	node          *Node
 	configuration configurationCache
@@ -101,6 +104,10 @@ func (n *Node) openBackend(context.Context) error {
 		AwaitApplied: n.awaitApplied, Hold: n.hold, Placement: n.succession.Cluster, Authorize: b.Store.Authorize, Log: n.log,
 		PrepareAdapters: n.distributor.Prepare, AdapterPush: n.cfg.File.Node.AdapterPush, Batches: n.queues,
 		NoNotifications: n.cfg.NoApplicationNotifications,
+	})
+	b.Bench = workbench.New(workbench.Config{
+		Deployer: b.Deployer, Deployed: n.deployed, Grants: b.Store, Adapters: n.adapters, Launcher: n.launcher, Resolver: n.resolver(),
+		ScratchDir: filepath.Join(n.cfg.File.Node.DataDir, "spool-workbench"), ApplicationDir: n.cfg.ApplicationDir, Log: n.log,
 	})
 	b.stored = &stored.Lister{Node: n.name, Locations: n.groups.Stored, HideCredentials: n.settings.HideCredentials}
 	b.View = view.New(view.Config{
@@ -193,6 +200,7 @@ func (n *Node) openAPI(context.Context) error {
 	}
 	server := api.NewServer(served, options)
 	n.onStop(server.Stop)
+	n.onStop(n.backend.StopWorkbench) // runs first, so that the server need not wait for a run
 	return server.Start(n.cfg.File.Listen.Socket, n.cfg.File.Listen.HTTP)
 }
 

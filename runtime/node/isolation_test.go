@@ -163,6 +163,8 @@ func (c *teams) request(pattern string, a *team) (request, body string, aimed bo
 	body, aimed = map[string]string{
 		"POST /v1/deployments":      fmt.Sprintf(`{"source": %q}`, a.source("3s")),
 		"POST /v1/drafts/test":      fmt.Sprintf(`{"source": %q, "port": "%s-out"}`, a.source("3s"), a.mark),
+		"POST /v1/workbench/open":   fmt.Sprintf(`{"draft": {"application": %q}}`, a.application),
+		"POST /v1/workbench/run":    fmt.Sprintf(`{"draft": {"application": %q}, "case": {"port": "%s-out", "inputs": [{"name": "a"}]}}`, a.application, a.mark),
 		"POST /v1/alerts/mute":      fmt.Sprintf(`{"kind": "port", "name": %q}`, a.name("out")),
 		"POST /v1/alerts/unmute":    fmt.Sprintf(`{"kind": "port", "name": %q}`, a.name("out")),
 		"POST /v1/secrets/{name}":   `{"value": "canary"}`,
@@ -304,7 +306,7 @@ func (c *teams) checkOwnReads(token string) {
 func (c *teams) checkOwnCommands(token string) {
 	c.expect(token, "POST /v1/messages/resume", `{"filter": {}}`, http.StatusOK, `"done":2,"skipped":[]`)
 	c.expect(token, "GET /v1/messages/"+c.own.message, "", http.StatusOK, "by token deployer")
-	for _, pattern := range []string{"/ports/{name}/start", "/hosts/{name}/drill", "/routes/test", "/drafts/test", "/deployments", "/deployments/{version}/restore"} {
+	for _, pattern := range []string{"/ports/{name}/start", "/hosts/{name}/drill", "/routes/test", "/drafts/test", "/workbench/open", "/workbench/run", "/deployments", "/deployments/{version}/restore"} {
 		request, body, _ := c.request("POST /v1"+pattern, c.own)
 		if status, reply := c.probe(token, request, body); status != http.StatusOK {
 			c.t.Errorf("%s: got %d %s", request, status, reply)

@@ -79,6 +79,9 @@ type Config struct {
 	AwaitDeploy bool
 	// NoApplicationNotifications ignores the notify sections of deployments. It is for development.
 	NoApplicationNotifications bool
+	// ApplicationDir is for development. The workbench then needs no sign-in, and reads and saves the
+	// tests in that directory.
+	ApplicationDir string
 	// Debug lets a debugger stop an adapter's processes. They no longer enforce the lease themselves,
 	// so New refuses it unless the node is standalone.
 	Debug processes.Debug

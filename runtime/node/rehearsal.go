@@ -6,6 +6,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/rehearsal"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/idlestores"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -75,4 +76,12 @@ func (b *backend) RotateCredentials(ctx context.Context) error {
 		return rehearsalRefusal("does not use the cluster's keys")
 	}
 	return b.Credentials.RotateCredentials(ctx)
+}
+
+// RunWorkbench implements api.Workbench.
+func (b *backend) RunWorkbench(ctx context.Context, r apitypes.WorkbenchRunRequest) (*apitypes.WorkbenchRun, error) {
+	if b.node.rehearsal {
+		return nil, rehearsalRefusal("runs no steps")
+	}
+	return b.Bench.RunWorkbench(ctx, r)
 }

@@ -233,6 +233,7 @@ func (x *items) enrich(m *api.Message, r *tracking.Record) {
 	m.Name, m.Size = cmp.Or(r.Name, m.Name, m.Key), cmp.Or(r.Size, m.Size)
 	if properties := r.Properties(); len(properties) > 0 {
 		m.Context = x.v.hideCredentials(properties)
+		m.ReceivedContext = x.v.hideCredentials(r.Context)
 	}
 	noted := len(m.Attempts) == 0
 	for _, st := range r.Steps {

@@ -17,6 +17,8 @@ type permissions struct {
 	Operate, OperateAll, Admin bool
 	// Edit covers deploying and rolling back. ReadOnly is true if a setting forbids that.
 	Edit, ReadOnly bool
+	// Workbench is like Edit, but also true in a read-only console.
+	Workbench bool
 	// ReadQueues and Diagnose are the parts of OperateAll and Admin that work without a quorum.
 	ReadQueues, Diagnose bool
 }
@@ -31,6 +33,7 @@ func permissionsOf(r *http.Request) permissions {
 	}
 	may.ReadQueues = may.OperateAll
 	may.Diagnose = may.Admin
+	may.Workbench = may.Edit
 	return may
 }
 

@@ -36,12 +36,16 @@ func navigation(r *request, section string) []navigationGroup {
 	if api.RoleOf(r.Request) != api.RoleLimited {
 		cluster = append(cluster, entry("Tokens", "/tokens"), entry("Settings", "/settings"))
 	}
+	application := []navigationEntry{
+		entry("Locations", "/locations"), entry("Routes", "/routes"), entry("Ports", "/ports"), entry("Queues", "/queues"),
+		entry("Hosts", "/hosts"), entry("Deployments", "/deployments"),
+	}
+	if r.may.Workbench {
+		application = append(application, entry("Workbench", "/workbench"))
+	}
 	return []navigationGroup{
 		{"Monitor", []navigationEntry{entry("Flow", "/"), alerts, entry("Messages", "/messages"), entry("Events", "/events")}},
-		{"Application", []navigationEntry{
-			entry("Locations", "/locations"), entry("Routes", "/routes"), entry("Ports", "/ports"), entry("Queues", "/queues"),
-			entry("Hosts", "/hosts"), entry("Deployments", "/deployments"),
-		}},
+		{"Application", application},
 		{"Cluster", cluster},
 	}
 }

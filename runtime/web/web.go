@@ -78,6 +78,7 @@ var allPages = []page{
 	{"GET /edit", "editor", "/deployments", editorPage},
 	{"GET /edit/{kind}", "editor", "/deployments", editorPage},
 	{"GET /edit/{kind}/{name}", "editor", "/deployments", editorPage},
+	{"GET /workbench", "workbench", "/workbench", workbenchPage},
 	{"GET /secrets", "secrets", "/secrets", secretsPage},
 	{"GET /tokens", "tokens", "/tokens", tokensPage},
 	{"GET /settings", "settings", "/settings", settingsPage},

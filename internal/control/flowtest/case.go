@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/google/uuid"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/fairlead-io/fairlead/internal/control/flowtest/internal/canonical"
@@ -39,8 +40,13 @@ const (
 // Settings is a test's optional test.yaml.
 type Settings struct {
 	// Location may be empty if the application has only one.
-	Location   string            `yaml:"location,omitempty"`
-	Properties map[string]string `yaml:"properties,omitempty"`
+	Location string `yaml:"location,omitempty"`
+	// Port, instead of Location, passes the inputs straight to a send port.
+	Port string `yaml:"port,omitempty"`
+	// ID replaces the fixed ID of the first input, and with it the time at which that is received.
+	ID          string            `yaml:"id,omitempty"`
+	ContentType string            `yaml:"content_type,omitempty"`
+	Properties  map[string]string `yaml:"properties,omitempty"`
 	// ResponseProperties has the properties of the canned responses, by port.
 	ResponseProperties map[string]map[string]string `yaml:"response_properties,omitempty"`
 	// Content and Names say how outputs are compared. The default is Exact.
@@ -109,11 +115,15 @@ func (c *testCase) loadSettings(path string) error {
 	if err := d.Decode(&c.Settings); err != nil && !errors.Is(err, io.EOF) {
 		if wrong, ok := errors.AsType[*yaml.TypeError](err); ok {
 			problem, _, _ := strings.Cut(wrong.Errors[0], " in type ")
-			return fmt.Errorf("%s; the keys are location, properties, response_properties, content, names, ignore, ignore_ports and captured", problem)
+			return fmt.Errorf("%s; the keys are location, port, id, content_type, properties, response_properties, content, names, ignore, ignore_ports and captured", problem)
 		}
 		return err
 	}
 	switch {
+	case c.Location != "" && c.Port != "":
+		return errors.New("set either location or port, not both")
+	case c.ID != "" && uuid.Validate(c.ID) != nil:
+		return fmt.Errorf("invalid id %.60q: must be a message ID", c.ID)
 	case !slices.Contains([]string{"", Exact, Canonical, Any}, c.Content):
 		return fmt.Errorf("invalid content %q: must be exact, canonical or any", c.Content)
 	case !slices.Contains([]string{"", Exact, Any}, c.Names):

@@ -15,8 +15,6 @@ const (
 	maxOutputs = 100_000
 )
 
-var errTooLarge = errors.New("the test exceeds the limit of 256 MiB or 100,000 outputs; use a smaller sample")
-
 // Directories for messages that reach no port. Their files contain the reason. Port names cannot start
 // with an underscore.
 const (
@@ -26,18 +24,20 @@ const (
 
 // outputs is the content of an expected directory, by paths such as PORT/NAME.
 type outputs struct {
-	files   map[string][]byte
-	repeats map[string]int
-	size    int
+	files       map[string][]byte
+	repeats     map[string]int
+	size, limit int
 }
 
-func newOutputs() *outputs { return &outputs{files: map[string][]byte{}, repeats: map[string]int{}} }
+func newOutputs() *outputs {
+	return &outputs{files: map[string][]byte{}, repeats: map[string]int{}, limit: maxBytes}
+}
 
 // add numbers the outputs that repeat a name, so that none hides another.
 func (o *outputs) add(path string, content io.Reader) error {
-	data, err := io.ReadAll(io.LimitReader(content, int64(maxBytes-o.size)+1))
-	if o.size += len(data); o.size > maxBytes || len(o.files) == maxOutputs {
-		return errTooLarge
+	data, err := io.ReadAll(io.LimitReader(content, int64(o.limit-o.size)+1))
+	if o.size += len(data); o.size > o.limit || len(o.files) == maxOutputs {
+		return fmt.Errorf("the test exceeds the limit of %d MiB or 100,000 outputs; use a smaller sample", o.limit>>20)
 	}
 	unique := path
 	for o.files[unique] != nil {
@@ -77,13 +77,20 @@ func (o *outputs) replace(test string) error {
 	if err := errors.Join(root.RemoveAll(temp), root.Mkdir(temp, 0o777)); err != nil {
 		return err
 	}
-	for path, data := range o.files {
-		path = filepath.Join(temp, path)
-		if err := errors.Join(root.MkdirAll(filepath.Dir(path), 0o777), root.WriteFile(path, data, 0o666)); err != nil {
-			return errors.Join(err, root.RemoveAll(temp))
-		}
+	if err := writeFiles(root, temp, o.files); err != nil {
+		return errors.Join(err, root.RemoveAll(temp))
 	}
 	return errors.Join(root.RemoveAll(ExpectedDir), root.Rename(temp, ExpectedDir))
+}
+
+func writeFiles(root *os.Root, dir string, files map[string][]byte) error {
+	for path, data := range files {
+		path = filepath.Join(dir, path)
+		if err := errors.Join(root.MkdirAll(filepath.Dir(path), 0o777), root.WriteFile(path, data, 0o666)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // openRegular does not block on a named pipe.

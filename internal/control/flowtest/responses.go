@@ -46,11 +46,21 @@ func loadResponses(test string, s Settings) (*cannedResponses, error) {
 	return c, err
 }
 
+type missingResponseError struct{ port, request, dir string }
+
+func (e *missingResponseError) summary() string {
+	return fmt.Sprintf("send port %s has no response for %s", e.port, e.request)
+}
+
+func (e *missingResponseError) Error() string {
+	return e.summary() + "; add a file for each request to " + e.dir
+}
+
 // next returns the path of a port's next response.
 func (c *cannedResponses) next(port, request string) (string, error) {
 	paths := c.unused[port]
 	if len(paths) == 0 {
-		return "", fmt.Errorf("send port %s has no response for %s; add a file for each request to %s", port, request, filepath.Join(c.dir, port))
+		return "", &missingResponseError{port, request, filepath.Join(c.dir, port)}
 	}
 	c.unused[port] = paths[1:]
 	return paths[0], nil
@@ -74,10 +84,13 @@ func (r *Runner) respond(ctx context.Context, port string, request, sent *steptr
 	d := r.cfg.Deployment
 	p := d.SendPorts[port]
 	isReply := d.ReceiveLocations[r.canned.settings.Location].ReplyFrom == port
-	wanted := isReply || len(p.ResponsePorts()) > 0
+	if wanted := isReply || len(p.ResponsePorts()) > 0; !wanted {
+		return nil
+	}
+	r.trace.markCalled(port)
 	_, provided := r.canned.unused[port]
 	required := len(p.ResponseSteps)+len(p.ResponseRoutes) > 0 // older tests have no responses
-	if tested := provided || required; !wanted || !tested {
+	if !provided && !required {
 		return nil
 	}
 	if err := recordPlaceholders(port, p.Endpoint, sent, got); err != nil {
@@ -92,9 +105,10 @@ func (r *Runner) respond(ctx context.Context, port string, request, sent *steptr
 		return err
 	}
 	if filepath.Ext(path) == errorExtension {
-		return r.dispatch(ctx, r.refused(port, *request, fmt.Errorf("%s", bytes.TrimSpace(content))), got)
+		return r.leave(ctx, stepList{port: port}, r.refused(port, *request, fmt.Errorf("%s", bytes.TrimSpace(content))), got)
 	}
-	t, err := r.open(ctx, stepList{port: port, responses: true})
+	steps := stepList{port: port, responses: true}
+	t, err := r.open(ctx, steps)
 	if err != nil {
 		return err
 	}
@@ -103,6 +117,9 @@ func (r *Runner) respond(ctx context.Context, port string, request, sent *steptr
 		ContentType: contentTypes[filepath.Ext(path)], Context: r.canned.settings.ResponseProperties[port],
 	}
 	return t.Respond(ctx, response, func(o *steptrial.Output) error {
+		if err := r.trace.addResult(steps, o); err != nil {
+			return err
+		}
 		if isReply && o.State == steptrial.OK {
 			if err := recordReply(o, got); err != nil || len(o.To) == 0 {
 				return err

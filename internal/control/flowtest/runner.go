@@ -54,6 +54,7 @@ type Runner struct {
 	trials map[stepList]*steptrial.Trial
 	// canned belongs to the test that is running.
 	canned *cannedResponses
+	trace  *trace
 }
 
 // stepList names the steps of a location or port.
@@ -86,26 +87,53 @@ func (r *Runner) Run(ctx context.Context, dir string, update bool) Result {
 	return result
 }
 
-func (r *Runner) run(ctx context.Context, dir string, update bool, result *Result) error {
-	c, err := loadCase(dir)
-	if err != nil {
-		return err
+// play passes a test's inputs through the application.
+func (r *Runner) play(ctx context.Context, dir string) (c testCase, got *outputs, err error) {
+	if c, err = loadCase(dir); err != nil {
+		return c, nil, err
+	}
+	if err := r.chooseEntry(&c, filepath.Join(dir, SettingsFile)); err != nil {
+		return c, nil, err
+	}
+	if r.canned, err = loadResponses(dir, c.Settings); err != nil {
+		return c, nil, err
+	}
+	got = newOutputs()
+	got.limit = cmp.Or(int(r.cfg.MaxBytes), got.limit)
+	for i, input := range c.inputs {
+		id := messageID(i + 1)
+		if i == 0 && c.ID != "" {
+			id = uuid.MustParse(c.ID) // loadCase has checked it
+		}
+		if err := r.receive(ctx, c, input, id, got); err != nil {
+			return c, nil, err
+		}
+	}
+	return c, got, nil
+}
+
+// chooseEntry checks a test's location or port. It defaults to the only location.
+func (r *Runner) chooseEntry(c *testCase, settingsFile string) error {
+	if c.Port != "" {
+		if _, ok := r.cfg.Deployment.SendPorts[c.Port]; !ok {
+			return fmt.Errorf("%s: there is no send port %q", settingsFile, c.Port)
+		}
+		return nil
 	}
 	locations := r.locations()
 	if c.Location == "" && len(locations) == 1 {
 		c.Location = locations[0]
 	}
 	if !slices.Contains(locations, c.Location) {
-		return fmt.Errorf("set location in %s to a receive location: %s", filepath.Join(dir, SettingsFile), cmp.Or(strings.Join(locations, ", "), "there is none"))
+		return fmt.Errorf("set location in %s to a receive location: %s", settingsFile, cmp.Or(strings.Join(locations, ", "), "there is none"))
 	}
-	if r.canned, err = loadResponses(dir, c.Settings); err != nil {
+	return nil
+}
+
+func (r *Runner) run(ctx context.Context, dir string, update bool, result *Result) error {
+	c, got, err := r.play(ctx, dir)
+	if err != nil {
 		return err
-	}
-	got := newOutputs()
-	for i, input := range c.inputs {
-		if err := r.receive(ctx, c, input, messageID(i+1), got); err != nil {
-			return err
-		}
 	}
 	if err := r.canned.checkUsed(); err != nil {
 		return err
@@ -143,6 +171,7 @@ func (r *Runner) open(ctx context.Context, key stepList) (*steptrial.Trial, erro
 		cfg := r.cfg
 		cfg.Location, cfg.Port = key.location, key.port
 		cfg.Responses = key.responses
+		cfg.Observe = r.trace.addStage(key)
 		t, err := steptrial.Open(ctx, cfg)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", key.location+key.port, err)
@@ -153,7 +182,7 @@ func (r *Runner) open(ctx context.Context, key stepList) (*steptrial.Trial, erro
 }
 
 func (r *Runner) receive(ctx context.Context, c testCase, input string, id uuid.UUID, got *outputs) error {
-	t, err := r.trial(ctx, c.Location, "")
+	t, err := r.trial(ctx, c.Location, c.Port)
 	if err != nil {
 		return err
 	}
@@ -162,8 +191,23 @@ func (r *Runner) receive(ctx context.Context, c testCase, input string, id uuid.
 		return err
 	}
 	defer f.Close()
-	in := steptrial.Input{ID: id, Name: filepath.Base(input), Modified: receivedAt, Content: f, Context: c.Properties}
-	return t.Run(ctx, in, func(o *steptrial.Output) error { return r.dispatch(ctx, o, got) })
+	in := steptrial.Input{ID: id, Name: filepath.Base(input), Modified: receivedAt, Content: f, ContentType: c.ContentType, Context: c.Properties}
+	if c.Port == "" {
+		return t.Run(ctx, in, func(o *steptrial.Output) error { return r.leave(ctx, stepList{location: c.Location}, o, got) })
+	}
+	o, err := t.Address(in)
+	if err != nil {
+		return err
+	}
+	return r.dispatch(ctx, o, got)
+}
+
+// leave traces a result of a list of steps, and dispatches it.
+func (r *Runner) leave(ctx context.Context, from stepList, o *steptrial.Output, got *outputs) error {
+	if err := r.trace.addResult(from, o); err != nil {
+		return err
+	}
+	return r.dispatch(ctx, o, got)
 }
 
 // dispatch sends an output to its ports, or records why it has none.
@@ -190,13 +234,18 @@ func (r *Runner) dispatch(ctx context.Context, o *steptrial.Output, got *outputs
 // send records the result of a port's steps for the message original.
 func (r *Runner) send(ctx context.Context, port string, original, o *steptrial.Output, got *outputs) error {
 	if o.State != steptrial.OK {
-		return r.dispatch(ctx, o, got)
+		return r.leave(ctx, stepList{port: port}, o, got)
 	}
 	request := *original // other ports share the original
 	request.Numbers = o.Numbers
 	name, err := r.nameAt(port, o)
 	if err != nil {
-		return r.dispatch(ctx, r.refused(port, request, err), got)
+		return r.leave(ctx, stepList{port: port}, r.refused(port, request, err), got)
+	}
+	named := *o
+	named.Name = name
+	if err := r.trace.addResult(stepList{port: port}, &named); err != nil {
+		return err
 	}
 	content, err := o.Open()
 	if err != nil {
@@ -212,6 +261,7 @@ func (r *Runner) send(ctx context.Context, port string, original, o *steptrial.O
 // refused addresses a message that a port cannot send to that port's fallback, if it has one.
 func (r *Runner) refused(port string, o steptrial.Output, why error) *steptrial.Output {
 	o.State, o.Reason, o.To = steptrial.Failed, "send port "+port+": "+why.Error(), nil
+	o.FailedInput, o.Routes = nil, nil
 	if p := r.cfg.Deployment.SendPorts[port]; p.Backup != "" {
 		o.To = []string{p.Backup}
 	} else if p.FailedTo != "" {

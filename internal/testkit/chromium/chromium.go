@@ -42,7 +42,7 @@ globalThis.confirm = (text) => asked.push(text) > 0;
 
 // Browser is a headless Chromium, controlled through the DevTools protocol over two pipes.
 type Browser struct {
-	t       *testing.T
+	t       testing.TB
 	to      io.Writer
 	pipe    *os.File // read through from
 	from    *bufio.Reader
@@ -51,7 +51,7 @@ type Browser struct {
 }
 
 // Start starts Chromium with one empty page, or skips the test if it is not installed.
-func Start(t *testing.T) *Browser {
+func Start(t testing.TB) *Browser {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("slow: starts a browser")

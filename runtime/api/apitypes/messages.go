@@ -88,6 +88,8 @@ type Message struct {
 	// setting records them.
 	Context map[string]string `json:"context,omitempty"`
 	History []Step            `json:"history,omitempty"`
+	// ReceivedContext is Context without what steps have set. It is internal to the node.
+	ReceivedContext map[string]string `json:"-"`
 	// Journey has the steps of all messages in this one's chain of calls, each message after the one
 	// that it answers. It covers up to 50 messages, and the first 10 parts of a split response. It is set
 	// only for a single message that has or is a response.
@@ -107,7 +109,7 @@ func SizeIn(context map[string]string) (size int64, known bool) {
 // Summarize removes the context and history, which lists omit, and keeps the sender and subject.
 func (m *Message) Summarize() {
 	m.Identify()
-	m.Context, m.History = nil, nil
+	m.Context, m.ReceivedContext, m.History = nil, nil, nil
 }
 
 // Identify sets From and Subject from the context, if the message has a sender.

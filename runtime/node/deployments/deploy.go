@@ -103,6 +103,8 @@ type origin struct {
 	rollbackTo uint64
 	removes    bool
 	files      config.FileSource // default: the request's
+	// schemasOnly skips the checks for which a plugin must be started.
+	schemasOnly bool
 }
 
 func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin) (*api.DeployReply, error) {
@@ -162,7 +164,7 @@ func (dp *Deployer) admit(ctx context.Context, r api.DeployRequest, from origin)
 		from.files = dp.filesOf(application, r)
 	}
 	dp.prepareAdapters(ctx, config.PinsIn(r.Name, []byte(r.Source)))
-	d, err := dp.parse(ctx, r, from.files, dp.inheritedDefaults(application, from.rollbackTo))
+	d, err := dp.parse(ctx, r, from, dp.inheritedDefaults(application, from.rollbackTo))
 	if err != nil {
 		return nil, err
 	}
@@ -192,7 +194,7 @@ func (dp *Deployer) warnings(d *config.Deployment) (all []string) {
 
 // parse parses a deployment and validates it against this node's adapters and the cluster's
 // nodes and secrets.
-func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, files config.FileSource, inheritedDefaults string) (*config.Deployment, error) {
+func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, from origin, inheritedDefaults string) (*config.Deployment, error) {
 	f, end := dp.facts(ctx, dp.cfg.Adapters.With, config.PinsIn(r.Name, []byte(r.Source)))
 	defer end()
 	f.MemberOS, f.NodeAddresses = map[string]string{}, map[netip.Addr]string{}
@@ -208,7 +210,10 @@ func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, files config
 	f.InheritedDefaults = inheritedDefaults
 	f.NoNotifications = dp.cfg.NoNotifications
 	f.AddressRefusals = dp.addressRefusals()
-	f.Secrets, f.Files = dp.cfg.Secrets.Names(), files
+	f.Secrets, f.Files = dp.cfg.Secrets.Names(), from.files
+	if from.schemasOnly {
+		removePluginChecks(&f)
+	}
 	d, err := config.ParseDeployment(r.Name, []byte(r.Source), f)
 	return d, invalid(err)
 }

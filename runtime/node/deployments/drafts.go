@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/internal/yamledit"
@@ -128,4 +129,22 @@ func (dp *Deployer) DraftEndpoint(ctx context.Context, r api.DraftTestRequest) (
 	}
 	_, err = dp.checkCommands(alone)
 	return e, err
+}
+
+// AdmitDraft parses a file whose steps are to be tried, if the caller may deploy it. It starts no
+// plugins for their own checks, which a step repeats when it is opened.
+func (dp *Deployer) AdmitDraft(ctx context.Context, r api.DeployRequest) (*config.Deployment, error) {
+	return dp.admit(ctx, r, origin{schemasOnly: true})
+}
+
+func removePluginChecks(f *config.Facts) {
+	load := f.Load
+	f.Load = func(wanted adapterinfo.Selector) (map[string]config.AdapterFacts, error) {
+		all, err := load(wanted)
+		for name, a := range all {
+			a.Check, a.CheckStep, a.UnnamedRecords = nil, nil, nil
+			all[name] = a
+		}
+		return all, err
+	}
 }

@@ -21,15 +21,15 @@ document.querySelector("form.who")?.addEventListener("submit", () => {
 const timeout = 200_000;
 
 // call sends a request, a POST if it has a body. It returns the response, or throws an Error whose
-// problem property has the node's problem details.
-export async function call(path, body) {
+// problem property has the node's problem details. signal, if given, cancels the request.
+export async function call(path, body, signal) {
   let response;
   try {
     response = await fetch(path, {
       method: body === undefined ? "GET" : "POST",
       headers: { "Content-Type": "application/json", "Fairlead-Session-Key": localStorage.getItem(keyName) ?? "" },
       body: JSON.stringify(body),
-      signal: AbortSignal.timeout(timeout),
+      signal: signal ? AbortSignal.any([signal, AbortSignal.timeout(timeout)]) : AbortSignal.timeout(timeout),
     });
   } catch (failure) {
     throw new Error("The node did not respond: " + failure.message);

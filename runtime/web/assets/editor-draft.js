@@ -26,6 +26,7 @@ export let deployed;
 //   base          the version that it was edited from
 //   name, source  the file
 //   steps         the edits, for repeating them on a newer version; null after an edit of the whole file
+//   files         the steps' files that the workbench has changed, if any
 //   secrets       the names of the secrets that were stored for it
 export let draft;
 
@@ -61,7 +62,8 @@ export const edit = (file, changes = [], show = []) => json(apiPath("editDraft")
 
 export const test = (file, noun, name) => json(apiPath("testDraft"), { name: file.name, source: file.source, [noun]: name });
 
-const submit = (file, dryRun) => json(apiPath("deploy"), { name: file.name, source: file.source, application, base: draft.base, dry_run: dryRun });
+const stepFiles = () => draft.files && { ...deployed.files, ...draft.files };
+const submit = (file, dryRun) => json(apiPath("deploy"), { name: file.name, source: file.source, files: stepFiles(), application, base: draft.base, dry_run: dryRun });
 export const preview = (file) => submit(file, true);
 
 // findingsOf returns a failure's validation errors as {line, text}, and throws any other failure.
@@ -86,6 +88,13 @@ export function save(file, changes, before) {
   const entries = changes?.map(({ path }) => [path.slice(0, 2), valueAt(before, path.slice(0, 2)) ?? null]);
   if (file.source === draft.source) return;
   draft = { ...draft, name: file.name, source: file.source, steps: changes && draft.steps ? [...draft.steps, { changes, entries }] : null };
+  store();
+}
+
+// saveFiles replaces files of steps. Such an edit cannot be repeated on a newer version.
+export function saveFiles(files) {
+  if (Object.keys(files).length === 0) return;
+  draft = { ...draft, files: { ...draft.files, ...files }, steps: null };
   store();
 }
 

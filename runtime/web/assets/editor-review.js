@@ -51,6 +51,12 @@ async function conflict() {
     actions(draft.steps && button(`Apply my edits to version ${deployed.version}`, task(async () => (await rebase(), await reload())), { class: "primary" }), discardButton()));
 }
 
+// nextLink leads back to the message that the user has opened in the workbench, if any.
+function nextLink() {
+  const message = new URLSearchParams(location.search).get("message");
+  return message ? element("a", { href: "/messages/" + encodeURIComponent(message) }, "Back to the message") : element("a", { href: "/" }, "Show the flow");
+}
+
 async function deployDraft() {
   let reply;
   try {
@@ -64,7 +70,7 @@ async function deployDraft() {
   const pending = bullets(reply.pending);
   const result = element("div");
   workspace.prepend(result);
-  show(result, banner(pending ? "warning" : "ok", `Version ${reply.version} is deployed. `, element("a", { href: "/" }, "Show the flow"), pending));
+  show(result, banner(pending ? "warning" : "ok", `Version ${reply.version} is deployed. `, nextLink(), pending));
 }
 
 // describeSteps returns a text for each step. Secrets, lists, mappings and URLs can hold a credential.

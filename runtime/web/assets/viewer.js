@@ -72,7 +72,7 @@ export async function showViewer(container, read, tools = []) {
   const status = element("span", { role: "status" });
   const start = element("button", { hidden: true, onclick: () => load(0, firstBytes) }, "Start");
   const more = element("button", { hidden: true, onclick: showMore }, "Show more");
-  const end = element("button", { hidden: true, onclick: () => load(Math.floor((excerpt.size - firstBytes) / 16 + 1) * 16, firstBytes) }, "End");
+  const end = element("button", { hidden: true, onclick: () => load(Math.max(0, Math.floor((excerpt.size - firstBytes) / 16 + 1) * 16), firstBytes) }, "End");
   const toolbar = element("div", { className: "toolbar", hidden: true }, tabs, ...tools);
   container.replaceChildren(toolbar, note, body, element("p", { className: "pager" }, status, start, more, end));
   let excerpt;

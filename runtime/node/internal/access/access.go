@@ -37,6 +37,7 @@ type Source interface {
 	api.ResendPreviewer
 	secretSource
 	api.TrafficReader
+	api.Workbench
 	BatchesIn(ctx context.Context, applications api.ApplicationSet, port string) (*apitypes.BatchList, error)
 	GrantedTo(applications ...string) grants.Set
 }

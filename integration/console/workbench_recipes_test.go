@@ -1,0 +1,161 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/fairlead-io/fairlead/internal/authoring/scaffold"
+	"github.com/fairlead-io/fairlead/internal/control/flowtest"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+)
+
+// A node delivers each recipe's samples. The stored message then goes through the workbench, and through
+// fairlead test. All three must give the same names and bytes.
+func TestWorkbenchEqualsTheNodeForEveryRecipe(t *testing.T) {
+	m := testcluster.NewMachine(t)
+	m.Init("edi")
+	writeFile(t, "", m.Dir, "commands", "xslt-scripts")
+	m.Start("FAIRLEAD_SECRETS__COMMAND_DIR=" + filepath.Join(m.Dir, "commands"))
+	client := (&node{Machine: m, t: t}).client()
+	await.Success(t, testcluster.Timeout, func() error { return client.Ready(t.Context()) })
+	for _, r := range scaffold.Recipes() {
+		t.Run(r.Name, func(t *testing.T) {
+			if program, ok := map[string]string{"xslt": "xsltproc", "xsd": "xmllint", "biztalk-map": "mcs"}[r.Name]; ok {
+				if _, err := exec.LookPath(program); err != nil {
+					t.Skip("needs " + program)
+				}
+			}
+			cli := testcluster.NewCLI(t, t.TempDir())
+			cli.Env = m.Env
+			cli.Run("init", "--recipe", r.Name)
+			tests, err := flowtest.Find(cli.Dir)
+			must(t, err)
+			for i, dir := range tests {
+				if !strings.HasPrefix(filepath.Base(dir), "unknown") { // these deliver nothing
+					compareWithNode(t, cli, client, fmt.Sprint(r.Name, i), dir)
+				}
+			}
+		})
+	}
+}
+
+func compareWithNode(t *testing.T, cli testcluster.CLI, client *api.Client, application, test string) {
+	sample, err := flowtest.Read(test)
+	must(t, err)
+	data := t.TempDir()
+	useFolders(t, filepath.Join(cli.Dir, "app.yaml"), application, data, sample)
+	writeFile(t, string(sample.Inputs[0].Content), data, "in", sample.Location, sample.Inputs[0].Name)
+	cli.Run("deploy", "app.yaml")
+	defer cli.Run("application", "remove", application, "--yes")
+	var id string
+	await.Success(t, testcluster.Timeout, func() error {
+		list, err := client.Messages(t.Context(), api.MessageFilter{Application: application, History: true})
+		if err != nil || len(list.Messages) == 0 || slices.ContainsFunc(list.Messages, func(m api.Message) bool { return m.Outcome == "" }) {
+			return fmt.Errorf("not delivered: %+v, %v", list, err)
+		}
+		id = list.Messages[len(list.Messages)-1].ID // it may be a part or a response
+		return nil
+	})
+	sent := filesBelow(t, filepath.Join(data, "out"))
+
+	stored, err := client.MessageTestCase(t.Context(), id)
+	must(t, err)
+	run, err := client.RunWorkbench(t.Context(), apitypes.WorkbenchRunRequest{Draft: apitypes.WorkbenchDraft{Application: application}, Case: *stored})
+	must(t, err)
+	shown := map[string]string{}
+	for _, stage := range run.Stages {
+		for _, m := range stage.Results.Messages {
+			if stage.Path[0] == "send_ports" && stage.Path[2] == "steps" {
+				shown[stage.Path[1]+"/"+m.Name] = string(m.Content)
+			}
+		}
+	}
+	cli.Run("message", "save-test", id, application)
+	cli.Run("test", "--run", application, "--update")
+	for name, got := range map[string]map[string]string{"the workbench": shown, "the saved test": filesBelow(t, filepath.Join(cli.Dir, "tests", application, "expected"))} {
+		if len(sent) == 0 || !maps.Equal(got, sent) {
+			t.Errorf("%s has\n%q\nbut the node sent\n%q\n%s", name, got, sent, run.Problem)
+		}
+	}
+}
+
+func filesBelow(t *testing.T, dir string) map[string]string {
+	files := map[string]string{}
+	must(t, fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() || strings.Contains(path, "/.") {
+			return err
+		}
+		content, err := os.ReadFile(filepath.Join(dir, path))
+		files[path] = string(content)
+		return err
+	}))
+	return files
+}
+
+// foreignPlaceholder matches the properties that a folder does not set.
+var foreignPlaceholder = regexp.MustCompile(`\{\{(http|sql|mail|batch)\.[^}]*\}\}`)
+
+// useFolders keeps a recipe's steps, routes, counters and names. It replaces the endpoints with folders
+// below data, or with a local service if they are called.
+func useFolders(t *testing.T, file, application, data string, sample *apitypes.TestCase) {
+	type object = map[string]any
+	source, err := os.ReadFile(file)
+	must(t, err)
+	var d object
+	must(t, yaml.Unmarshal(source, &d))
+	d["application"] = application
+	delete(d, "hosts")
+	replace := func(entry any, path ...string) object {
+		e := entry.(object)
+		maps.DeleteFunc(e, func(key string, _ any) bool {
+			return !slices.Contains([]string{"steps", "to", "failed_to", "on_bad_part", "counters"}, key) && !strings.HasPrefix(key, "response_")
+		})
+		dir := filepath.Join(data, filepath.Join(path...))
+		must(t, os.MkdirAll(dir, 0o755))
+		e["adapter"], e["endpoint"] = "file", object{"directory": dir}
+		return e
+	}
+	for name, entry := range d["receive_locations"].(object) {
+		l := replace(entry, "in", name)
+		l["track"], l["schedule"] = "content", object{"every": "1s"}
+		l["endpoint"].(object)["stable_for"] = "0s"
+		sample.Location = cmp.Or(sample.Location, name)
+	}
+	for name, entry := range d["send_ports"].(object) {
+		template, _ := entry.(object)["endpoint"].(object)["name"].(string)
+		p := replace(entry, "out", name)
+		p["endpoint"].(object)["name"] = foreignPlaceholder.ReplaceAllString(cmp.Or(template, "{{filename}}"), "{{file.size}}")
+		p["endpoint"].(object)["if_exists"] = "fail"
+		if p["response_to"] == nil {
+			continue
+		}
+		service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			request, _ := io.ReadAll(r.Body)
+			os.WriteFile(filepath.Join(data, "out", name, sample.Inputs[0].Name), request, 0o600)
+			w.Header().Set("Content-Type", "application/json")
+			w.Write(sample.Responses[0].Content)
+		}))
+		t.Cleanup(service.Close)
+		p["adapter"], p["endpoint"] = "http", object{"url": service.URL}
+	}
+	source, err = yaml.Marshal(d)
+	must(t, err)
+	writeFile(t, string(source), file)
+}

@@ -1,0 +1,122 @@
+package workbench
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/fairlead-io/fairlead/internal/control/flowtest"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// draft is an application's file with the user's edits. It has not been validated.
+type draft struct {
+	*api.Draft
+
+	files   apitypes.StepFiles
+	version uint64 // the deployed one, or 0
+}
+
+// edit applies a request's edits to the deployed application.
+func (b *Bench) edit(ctx context.Context, r apitypes.WorkbenchDraft) (d draft, err error) {
+	var current *pb.Deployment
+	b.cfg.Deployed.View(func(s *pb.State) { current = ledger.Current(s, r.Application) })
+	d = draft{files: apitypes.StepFiles{}, version: current.GetVersion()}
+	if r.Base != nil && *r.Base != d.version { // changes address steps by their numbers
+		return d, api.Conflict("application %s has changed since you started editing; copy your edits, and reload the page", r.Application)
+	}
+	if r.Source == "" {
+		r.Name, r.Source = current.GetName(), string(current.GetSource())
+	}
+	for name, content := range b.running(r.Application).Files {
+		d.files[config.StepFilePath(name)] = content
+	}
+	maps.Copy(d.files, r.Files)
+	d.Draft, err = b.cfg.Deployer.EditDraft(ctx, api.DraftRequest{Name: r.Name, Source: r.Source, Changes: r.Changes})
+	return d, err
+}
+
+// running returns the deployed application, which is empty if there is none.
+func (b *Bench) running(application string) (d *config.Deployment) {
+	b.cfg.Deployed.View(func(s *pb.State) { d = b.cfg.Deployed.OfApplication(s, application) })
+	if d == nil {
+		return &config.Deployment{}
+	}
+	return d
+}
+
+// admit returns the edited application, if the caller could deploy it.
+func (b *Bench) admit(ctx context.Context, r apitypes.WorkbenchDraft) (*config.Deployment, error) {
+	d, err := b.edit(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if d.Source == "" {
+		return nil, api.NotFound("application %s is not deployed", r.Application)
+	}
+	return b.cfg.Deployer.AdmitDraft(ctx, api.DeployRequest{Application: r.Application, Name: d.Name, Source: d.Source, Files: &d.files})
+}
+
+// OpenWorkbench implements api.Workbench.
+func (b *Bench) OpenWorkbench(ctx context.Context, r apitypes.WorkbenchOpenRequest) (*apitypes.Workbench, error) {
+	d, err := b.edit(ctx, r.Draft)
+	if err != nil {
+		return nil, err
+	}
+	// Values of other shapes are skipped. They are other settings, or mistakes that a run reports.
+	var sections map[string]map[string]map[string][]struct{ Files []string }
+	_ = json.Unmarshal(d.Content, &sections)
+	w := &apitypes.Workbench{
+		Version: d.version, Files: apitypes.StepFiles{},
+		Locations: slices.Sorted(maps.Keys(sections["receive_locations"])), Ports: slices.Sorted(maps.Keys(sections["send_ports"])),
+	}
+	if len(r.Path) == 0 {
+		return w, b.addTests(w, r.Test)
+	}
+	if len(r.Path) != 3 || !slices.Contains([]string{"steps", "response_steps"}, r.Path[2]) {
+		return nil, api.BadRequest(`invalid path: must lead to steps, like ["send_ports", "erp", "steps"]`)
+	}
+	steps := sections[r.Path[0]][r.Path[1]][r.Path[2]]
+	for i, step := range steps[:min(len(steps), config.MaxSteps)] {
+		shown, err := b.cfg.Deployer.EditDraft(ctx, api.DraftRequest{Name: d.Name, Source: d.Source, Show: append(r.Path, strconv.Itoa(i))})
+		if err != nil {
+			return nil, err
+		}
+		w.Steps = append(w.Steps, shown.Entry)
+		for _, name := range step.Files {
+			if content, ok := d.files[name]; ok {
+				w.Files[name] = content
+			}
+		}
+	}
+	return w, nil
+}
+
+// addTests lists the application's tests, and reads the selected one, if any.
+func (b *Bench) addTests(w *apitypes.Workbench, selected string) (err error) {
+	var dirs []string
+	if b.IsDevelopment() {
+		dirs, _ = flowtest.Find(b.cfg.ApplicationDir) // here, having no tests is not an error
+	}
+	for _, dir := range dirs {
+		w.Tests = append(w.Tests, filepath.Base(dir))
+	}
+	if selected == "" {
+		return nil
+	}
+	i := slices.Index(w.Tests, selected)
+	if i < 0 {
+		return api.NotFound("there is no test %q", selected)
+	}
+	if w.Test, err = flowtest.Read(dirs[i]); err != nil {
+		return api.Invalid(err.Error())
+	}
+	return nil
+}

@@ -1,0 +1,124 @@
+// One list of steps in the workbench: each step's editor beside its output, and then the result.
+import { button, element } from "./editor-dom.js";
+import { outputView } from "./workbench-output.js";
+import { codeArea, contentEditor, edited } from "./workbench-sample.js";
+
+const readOnly = document.querySelector("#editor").dataset.mode === "nowhere";
+const newStep = "step: transform\nwith:\n  program: |\n    .\n";
+
+export const isSend = ([section, , key]) => section === "send_ports" && key === "steps";
+
+function titleOf(path) {
+  if (path[0] === "receive_locations") return "Receive location " + path[1];
+  return (isSend(path) ? "Send port " : "Response from ") + path[1];
+}
+
+function destinationOf({ state, name, to, routes }, path) {
+  if (state === "ok" && isSend(path)) return "Would be sent as " + name;
+  if (to) return `Goes to ${to.join(", ")}${routes ? ` (matches ${routes.join(", ")})` : ""}`;
+  return { ok: "Goes back to the caller", dropped: "Would be dropped", failed: "Would be suspended" }[state];
+}
+
+function selectLine(area, number) {
+  const lines = area.value.split("\n");
+  const start = lines.slice(0, number - 1).reduce((sum, line) => sum + line.length + 1, 0);
+  area.focus();
+  area.setSelectionRange(start, start + (lines[number - 1] ?? "").length);
+  area.scrollTop = (area.scrollHeight * number) / lines.length - area.clientHeight / 2;
+}
+
+// fileEditor keeps all editors of one file equal, because several steps can list it.
+function fileEditor(name, content) {
+  const editor = contentEditor("File " + name, content);
+  const twins = () => [...document.querySelectorAll("textarea[data-file]")].filter((area) => area.dataset.file === name && area !== editor.node);
+  editor.node.dataset.file = name;
+  editor.node.readOnly = readOnly;
+  editor.node.value = twins()[0]?.value ?? editor.node.value;
+  editor.node.addEventListener("input", () => twins().forEach((area) => (area.value = editor.node.value)));
+  return { ...editor, name, isEdited: () => editor.read() !== content };
+}
+
+function stepRow(yaml, files, controls) {
+  const area = Object.assign(codeArea("Step", yaml), { readOnly });
+  const own = Object.entries(files).filter(([name]) => yaml.includes(name)).map(([name, content]) => fileEditor(name, content));
+  function goToLine(number) {
+    const programFile = area.value.match(/program_file: *["']?([^\s"',}]+)/)?.[1];
+    const file = own.find(({ name }) => name === programFile);
+    if (file) return selectLine(file.node, number);
+    const lines = area.value.split("\n");
+    const key = lines.findIndex((line) => line.includes("program:"));
+    selectLine(area, key + 1 + (/program: *\|/.test(lines[key]) ? number : 0));
+  }
+  const output = outputView({ caption: (m) => `${m.state === "ok" ? "Output" : "Input"}: ${m.name}`, goToLine });
+  const title = element("h3");
+  const editors = element("div", {},
+    element("div", { class: "heading row" }, title, !readOnly && controls), area, own.map((file) => element("label", { class: "step-file" }, file.name, file.node)));
+  return { node: element("div", { class: "pair" }, editors, output.node), title, area, output, files: own };
+}
+
+// changesOf returns the changes that turn the steps before into the steps after.
+function changesOf(path, before, after) {
+  const at = (i) => [...path, String(i)];
+  const changes = [];
+  after.forEach((yaml, i) => {
+    const empty = { step: "" };
+    if (i >= before.length) changes.push(i === 0 ? { path, value: [empty] } : { path: at(i), value: empty });
+    if (yaml !== before[i]) changes.push({ path: at(i), yaml });
+  });
+  for (let i = before.length - 1; i >= after.length; i--) changes.push({ path: i === 0 ? path : at(i) });
+  return changes;
+}
+
+// stageView shows the steps at a path of the deployment file. Its extras element is for responses.
+export function stageView(path, { steps = [], files = {} }) {
+  const rows = [];
+  const list = element("div");
+  const extras = element("div");
+  const result = outputView({ caption: (m) => destinationOf(m, path), withContent: (m) => m.state === "ok" && (isSend(path) || rows.length === 0) });
+  const addButton = button("Add step", () => changed(add(newStep).area), { hidden: readOnly });
+
+  function draw() {
+    rows.forEach((row, i) => {
+      row.title.textContent = `Step ${i + 1}`;
+      row.area.ariaLabel = `${titleOf(path)}, step ${i + 1}`;
+    });
+    list.replaceChildren(...rows.map((row) => row.node));
+  }
+
+  function changed(focus) {
+    draw();
+    focus.focus();
+    edited(list);
+  }
+
+  function add(yaml) {
+    const quiet = (label, action) => button(label, action, { class: "quiet" });
+    const row = stepRow(yaml, files, [quiet("Move up", moveUp), quiet("Remove", remove)]);
+    function moveUp({ target }) {
+      const i = rows.indexOf(row);
+      if (i > 0) rows.splice(i - 1, 2, row, rows[i - 1]);
+      changed(target);
+    }
+    function remove() {
+      rows.splice(rows.indexOf(row), 1);
+      changed(addButton);
+    }
+    rows.push(row);
+    return row;
+  }
+
+  const before = steps.map((yaml) => add(yaml).area.value);
+  draw();
+  const last = element("div", { class: "heading row" }, element("h3", {}, isSend(path) ? "Result" : "Routing"), addButton);
+  return {
+    node: element("section", { class: "card" }, element("h2", {}, titleOf(path)), list, element("div", { class: "pair" }, element("div", {}, last, extras), result.node)),
+    path,
+    extras,
+    changes: () => changesOf(path, before, rows.map((row) => row.area.value)),
+    editedFiles: () => rows.flatMap((row) => row.files).filter((file) => file.isEdited()).map((file) => [file.name, file.read()]),
+    show(stage) {
+      rows.forEach((row, i) => row.output.show(stage?.steps?.[i]));
+      result.show(stage?.results);
+    },
+  };
+}

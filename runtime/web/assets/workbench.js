@@ -1,0 +1,243 @@
+// The workbench's entry point. After every edit, it sends the edits and the sample to the node, which
+// keeps neither.
+import { call, prose, report } from "./api.js";
+import { apiPath, application, banner, element, leave, plural, task, workspace } from "./editor-dom.js";
+import { deployed, draft, edit, isEdited, load, save, saveFiles } from "./editor-draft.js";
+import { responsesView } from "./workbench-responses.js";
+import { fromBase64, propertiesEditor, sampleEditor } from "./workbench-sample.js";
+import { isSend, stageView } from "./workbench-stage.js";
+
+const typingPause = 40;
+// A run that takes longer than this is canceled by the next edit. Waiting for a shorter one keeps its processes.
+const slowRun = 1500;
+
+const find = (selector) => document.querySelector(selector);
+const json = async (...request) => (await call(...request)).json();
+const sentence = (text) => text[0].toUpperCase() + text.slice(1);
+const page = find("#editor").dataset;
+const entry = find("#entry");
+
+let base; // the application without this page's edits
+let sample; // the test case that was loaded, and its editors
+const stages = new Map(); // by path
+const responses = new Map(); // by port
+
+const open = (selection) => json(apiPath("openWorkbench"), { draft: base, ...selection });
+const changes = () => [...stages.values()].flatMap((stage) => stage.changes());
+const editedFiles = () => Object.fromEntries([...stages.values()].flatMap((stage) => stage.editedFiles()));
+const hasEdits = (stage) => stage.changes().length + stage.editedFiles().length > 0;
+
+function setSample(test) {
+  const start = test.port ? "port " + test.port : "location " + test.location;
+  if ([...entry.options].some((option) => option.value === start)) entry.value = start;
+  else if (test.port || test.location) report(`Application ${application} has no ${start}. Choose where the input starts.`, true);
+  sample = { test, inputs: test.inputs.map((file) => sampleEditor("Input", file)), properties: propertiesEditor(find("#properties"), test.properties) };
+  find("#inputs").replaceChildren(...sample.inputs.map((input) => input.node));
+  responses.forEach((view) => view.node.remove());
+  responses.clear();
+  for (const port of new Set(test.responses?.map((file) => file.port))) {
+    responses.set(port, responsesView(port, test.responses.filter((file) => file.port === port), test.response_properties?.[port]));
+  }
+}
+
+async function loadMessage(id) {
+  setSample(await json(apiPath("getMessageTestCase", id)));
+  sample.message = id;
+}
+
+function request() {
+  const [kind, name] = entry.value.split(" ");
+  const inputs = sample.inputs.map((input) => input.read());
+  const properties = sample.properties();
+  for (const key of Object.keys(properties)) {
+    // A stored message also has its name in properties such as file.name, which take precedence.
+    if (/^\w+\.(name|path|attachment)$/.test(key) && properties[key] === sample.test.inputs[0].name) properties[key] = inputs[0].name;
+  }
+  return {
+    draft: { ...base, changes: changes(), files: { ...base.files, ...editedFiles() } },
+    case: {
+      [kind]: name,
+      id: sample.test.id,
+      content_type: sample.test.content_type,
+      properties,
+      inputs,
+      responses: [...responses.values()].flatMap((view) => view.files()),
+      response_properties: Object.fromEntries([...responses].map(([port, view]) => [port, view.properties()])),
+    },
+  };
+}
+
+function setSummary(level, text) {
+  find("#summary").className = level;
+  find("#summary").replaceChildren(...prose(text));
+}
+
+function summarize(run) {
+  if (run.problem) return setSummary("critical", sentence(run.problem) + (run.needs_response ? ". Add one under that port." : ""));
+  const count = (state, among) => among.reduce((sum, stage) => sum + (stage.results.counts?.[state] ?? 0), 0);
+  const failed = count("failed", run.stages);
+  const dropped = count("dropped", run.stages);
+  const sent = count("ok", run.stages.filter((stage) => isSend(stage.path)));
+  const parts = [`${plural(sent, "message")} would be sent`, failed && `${failed} failed`, dropped && `${dropped} dropped`];
+  setSummary(failed ? "critical" : "ok", parts.filter(Boolean).join(", "));
+}
+
+async function addStages(paths) {
+  for (const path of paths.filter((p) => !stages.has(String(p)))) {
+    const stage = stageView(path, await open({ path }));
+    stages.set(String(path), stage);
+    find("#stages").insertBefore(stage.node, path[0] === "receive_locations" ? find("#stages").firstChild : null);
+  }
+}
+
+async function showRun(run) {
+  const reached = new Map(run.stages?.map((stage) => [String(stage.path), stage]));
+  await addStages([...reached.values()].map((stage) => stage.path));
+  for (const { path, called } of reached.values()) {
+    if (called && !responses.has(path[1])) responses.set(path[1], responsesView(path[1]));
+  }
+  // While the user is in the middle of an expression, the last results are more useful than none.
+  const broken = Boolean(run.problem && !run.needs_response);
+  workspace.classList.toggle("outdated", broken);
+  for (const [key, stage] of stages) {
+    const canned = isSend(stage.path) && responses.get(stage.path[1]);
+    if (canned && !canned.node.isConnected) stage.extras.append(canned.node);
+    if (reached.has(key)) stage.node.hidden = false;
+    if (broken) continue;
+    stage.node.hidden = !reached.has(key) && !hasEdits(stage);
+    stage.show(reached.get(key));
+  }
+  const warnings = [...(sample.test.warnings ?? []), ...(run.warnings ?? [])];
+  find("#warnings").replaceChildren(...warnings.map((text) => element("p", { class: "banner warning" }, sentence(text) + ".")));
+}
+
+// showSteps shows the first steps while there is nothing to run them on.
+async function showSteps({ location, port }) {
+  await showRun({ stages: [{ path: [port ? "send_ports" : "receive_locations", port ?? location, "steps"] }] });
+  setSummary("dim", "Paste an input, choose a file, or load a message.");
+}
+
+async function runOnce(signal) {
+  try {
+    const body = request();
+    if (sample.test.blank && !body.case.inputs[0].content) return await showSteps(body.case);
+    const run = await json(apiPath("runWorkbench"), body, signal);
+    await showRun(run);
+    summarize(run);
+  } catch (failure) {
+    if (signal.aborted) return;
+    if (failure.problem?.status === 409 && (await followDeployment())) return runOnce(signal);
+    // Positions are those in the whole file, which this page does not show.
+    const findings = failure.problem?.findings?.map((text) => text.replace(/^.*?:\d+:\d+: /, "")).filter((text) => !text.startsWith("warning: "));
+    workspace.classList.add("outdated");
+    setSummary("critical", findings?.join("\n") ?? sentence(failure.message));
+  }
+}
+
+// followDeployment starts over with a newer version, unless that would lose edits.
+async function followDeployment() {
+  if (base.source || [...stages.values()].some(hasEdits)) return false;
+  const before = base.base;
+  await loadApplication();
+  return base.base !== before;
+}
+
+let running = null; // the AbortController of the current run
+let pending = false;
+
+// refresh runs until the results match the latest edit.
+async function refresh() {
+  pending = true;
+  if (running) return;
+  while (pending) {
+    pending = false;
+    running = new AbortController();
+    const watch = setInterval(() => (pending ? running.abort() : setSummary("dim", "Running…")), slowRun);
+    await runOnce(running.signal).catch((failure) => setSummary("critical", failure.message));
+    clearInterval(watch);
+  }
+  running = null;
+}
+
+async function saveTest() {
+  const name = find("#save").elements.test.value.trim();
+  const run = await json(apiPath("runWorkbench"), { ...request(), save_as: name });
+  if (run.saved_to) {
+    listTests((await open()).tests);
+    return report(`Saved the test in ${run.saved_to}.`);
+  }
+  const href = URL.createObjectURL(new Blob([fromBase64(run.archive)], { type: "application/zip" }));
+  Object.assign(document.createElement("a"), { href, download: name + ".zip" }).click();
+  URL.revokeObjectURL(href);
+  report(`Downloaded ${name}.zip. Unpack it in the application's directory.`);
+}
+
+async function saveToDraft() {
+  const all = changes();
+  const [before, after] = await Promise.all([edit(draft), edit(draft, all)]);
+  save(after, all, before.content);
+  saveFiles(editedFiles());
+  leave("/edit" + (sample.message ? "?message=" + encodeURIComponent(sample.message) : ""));
+}
+
+function listTests(names = []) {
+  const select = find("#tests");
+  select.replaceChildren(select.options[0], ...names.map((name) => element("option", {}, name)));
+  select.parentElement.hidden = names.length === 0;
+}
+
+async function loadApplication() {
+  base = { application };
+  if (page.mode === "draft") {
+    await load();
+    if (draft.base !== deployed.version) throw new Error("Your draft is older than the deployment. Update or discard it under Deployments.");
+    if (isEdited()) base = { application, name: draft.name, source: draft.source, files: draft.files };
+  }
+  const { version, locations = [], ports = [], tests } = await open();
+  base.base = version;
+  const selected = entry.value;
+  const option = (value, label) => element("option", { value, selected: value === selected }, label);
+  entry.replaceChildren(...locations.map((name) => option("location " + name, "Receive location " + name)), ...ports.map((name) => option("port " + name, "Send port " + name)));
+  if (entry.length === 0) throw new Error("This application has no receive location or send port yet.");
+  listTests(tests);
+  stages.clear();
+  find("#stages").replaceChildren();
+}
+
+function listen() {
+  let typing;
+  workspace.addEventListener("input", ({ target }) => {
+    if (target.form || target.id === "tests") return;
+    clearTimeout(typing);
+    typing = setTimeout(refresh, typingPause);
+  });
+  find("#load").addEventListener("submit", task(async () => {
+    await loadMessage(find("#load").elements.message.value.trim());
+    refresh();
+  }));
+  find("#tests").addEventListener("change", task(async () => {
+    const { test } = await open({ test: find("#tests").value });
+    if (test) setSample(test);
+    refresh();
+  }));
+  find("#save").addEventListener("submit", task(saveTest));
+  find("#keep")?.addEventListener("click", task(saveToDraft));
+  if (page.mode === "files") addEventListener("focus", refresh); // the user may have saved a file
+  // A page from the back-forward cache would overwrite later edits with its own copy of the draft.
+  addEventListener("pageshow", (event) => event.persisted && location.reload());
+}
+
+workspace.ariaBusy = "true";
+try {
+  await loadApplication();
+  setSample({ blank: true, location: page.location, port: page.port, inputs: [{ name: "sample" }] });
+  find("#load").elements.message.value = page.message;
+  if (page.message) await loadMessage(page.message).catch((failure) => report(sentence(failure.message), true));
+  workspace.hidden = false;
+  listen();
+  await refresh();
+} catch (failure) {
+  if ([401, 403].includes(failure.problem?.status)) find("#sign-in-first").hidden = false;
+  else workspace.before(banner("critical", "The workbench cannot start. ", failure.message));
+}
+workspace.ariaBusy = "false";
