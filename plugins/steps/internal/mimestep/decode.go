@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/cms"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
@@ -108,21 +109,28 @@ func (u *unwrapper) openLayer(m *parts.Mail, entity *io.SectionReader) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
-	if detached {
-		if p.Content, err = signedEntity(entity, parameters["boundary"]); err != nil {
-			return nil, err
-		}
-	} else if len(p.Signers) == 0 {
+	var content []byte
+	switch {
+	case detached:
+		content, err = signedEntity(entity, parameters["boundary"])
+	case p.Kind == cms.Signed:
+		content, err = io.ReadAll(p.Content())
+	case p.Kind == cms.Encrypted:
 		u.encrypted = u.own.Leaf != nil
 		return u.decrypt(p)
+	default:
+		err = errors.New("compressed S/MIME is not supported")
 	}
-	u.signer, err = u.verify(p)
-	if err != nil && detached && !bytes.Contains(p.Content, []byte("\r\n")) { // Unix stores mail with LF, but it is signed with CRLF
-		p.Content = bytes.ReplaceAll(p.Content, []byte("\n"), []byte("\r\n"))
-		u.signer, err = u.verify(p)
+	if err != nil {
+		return nil, err
+	}
+	u.signer, err = u.verify(p, content)
+	if err != nil && detached && !bytes.Contains(content, []byte("\r\n")) { // Unix stores mail with LF, but it is signed with CRLF
+		content = bytes.ReplaceAll(content, []byte("\n"), []byte("\r\n"))
+		u.signer, err = u.verify(p, content)
 	}
 	u.signed = err == nil
-	return p.Content, err
+	return content, err
 }
 
 // signedEntity returns the exact bytes of the first part of a multipart/signed.
