@@ -7,10 +7,11 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/httpserver"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// bytesPerTimeout is how much of a reply the caller must read within each writeTimeout.
+// bytesPerTimeout is how much of a reply the caller must read within each httpserver.WriteTimeout.
 const bytesPerTimeout = 1 << 20
 
 // replyStatus returns the status with which the reply port's response is passed on, or 0 if it is not.
@@ -69,7 +70,7 @@ func problemFor(a sdk.Answer) *problem {
 func writeBody(w http.ResponseWriter, body *io.SectionReader) {
 	buf := make([]byte, min(body.Size(), 64<<10))
 	for left := body.Size(); left > 0; left -= bytesPerTimeout {
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(httpserver.WriteTimeout))
 		// The wrapper hides ReadFrom, which would allocate a buffer for every call.
 		if _, err := io.CopyBuffer(struct{ io.Writer }{w}, io.LimitReader(body, bytesPerTimeout), buf); err != nil {
 			return

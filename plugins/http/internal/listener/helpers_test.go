@@ -26,7 +26,7 @@ var accepted = sdk.Answer{Outcome: sdk.Accepted, MessageID: "m1"}
 
 // testAdapter waits longer for a location to start, because tests run on loaded machines.
 func testAdapter() sdk.Adapter {
-	return sdk.Adapter{Name: "http", Version: "0.0.0", Summary: "Test.", Receive: sdk.Pushed((&ports{startPatience: time.Minute}).open, sdk.Listens()), Context: Context}
+	return sdk.Adapter{Name: "http", Version: "0.0.0", Summary: "Test.", Receive: newReceiver(time.Minute), Context: Context}
 }
 
 // rig is a handler whose locations share one address.

@@ -3,15 +3,14 @@ package listener
 import (
 	"errors"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
 
 	sensitive "github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/plugins/http/internal/webhook"
+	"github.com/fairlead-io/fairlead/plugins/internal/httpserver"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
@@ -104,13 +103,7 @@ func (f *findings) addIf(wrong bool, property, format string, args ...any) {
 
 // Validate implements [sdk.Properties].
 func (p Properties) Validate() error {
-	var f findings
-	_, port, err := net.SplitHostPort(p.Listen)
-	number, _ := strconv.Atoi(port)
-	f.addIf(err != nil || number < 1 || number > 65535, "listen", "%q is not HOST:PORT; use a value such as 192.0.2.10:8443, [2001:db8::10]:8443 or :8443", p.Listen)
-	route := strings.TrimSuffix(p.Path, "/*") + "/"
-	f.addIf(p.Path == "" || !isPlainPath(strings.TrimSuffix(p.Path, "/")+"/") || strings.ContainsAny(route, "*?#{}%"), "path",
-		"%q is not a path; use a value such as /orders or /orders/*, without a query, placeholders or percent-encoding", p.Path)
+	f := findings(httpserver.Problems(p.Listen, p.Path))
 	f.addIf(p.MaxBodySize > max(p.MaxBuffered, maxInMemory), "max_buffered", "is less than max_body_size, so the largest bodies would never be accepted; raise it")
 	f.addIf(p.Timeout <= 0, "timeout", "must be greater than 0")
 	f.addIf(p.ReadTimeout <= 0, "read_timeout", "must be greater than 0")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/plugins/http/internal/webhook"
+	"github.com/fairlead-io/fairlead/plugins/internal/httpserver"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -31,7 +32,6 @@ type incoming struct {
 
 // serve handles a request for the location's path.
 func (l *location) serve(w http.ResponseWriter, r *http.Request) {
-	l.awaitStart()
 	l.p.CORS.addHeaders(w.Header(), r, l.p.ReplyHeaders)
 	end, begun := l.Begin()
 	defer end()
@@ -57,7 +57,7 @@ func (l *location) serve(w http.ResponseWriter, r *http.Request) {
 // write sends a response. It frees the request's body first, because the caller may read slowly.
 func (l *location) write(w http.ResponseWriter, in *incoming, respond func(http.ResponseWriter)) {
 	in.body.discard()
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(httpserver.WriteTimeout))
 	if l.p.CompressReplies {
 		compressReply(w, in.Request, respond)
 	} else {
@@ -92,7 +92,7 @@ func (l *location) prepare(w http.ResponseWriter, in *incoming) (*Reply, *proble
 		return l.optionsReply(r), nil
 	case fixed == nil && !slices.Contains(l.p.Methods, r.Method):
 		return nil, problemMethod
-	case l.p.VerifiesClients() && !l.hasTrustedCertificate(r):
+	case l.p.VerifiesClients() && !l.HasTrustedCertificate(r):
 		return nil, problemCertificate
 	case fixed != nil && fixed.Public:
 		return fixed, l.admit(in)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/spooldir"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/plugins/internal/httpserver"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -195,7 +196,7 @@ func TestBadRequestsNeverBecomeMessages(t *testing.T) {
 		{chunked + "6\nabcdef\n6\nabcdef\n0\n\n", 413, "too_large"},
 		{head + "Expect: 100-continue\nContent-Length: 11\n\n", 413, "too_large"},
 		{head + "Content-Length: 1\nContent-Length: 2\n\nab", 400, ""},
-		{head + "X-Long: " + strings.Repeat("x", 2*maxHeaderBytes) + "\n\n", 431, ""},
+		{head + "X-Long: " + strings.Repeat("x", 2*httpserver.MaxHeaderBytes) + "\n\n", 431, ""},
 		{"GET /in HTTP/1.1\nHost: x\n\n", 405, "method_not_allowed"},
 		{"POST /other HTTP/1.1\nHost: x\n\n", 404, "not_found"},
 		{"POST /in/%2e%2e/x HTTP/1.1\nHost: x\n\n", 400, "invalid_path"},

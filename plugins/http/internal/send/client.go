@@ -58,7 +58,7 @@ func (c ClientConfig) Problems() []error {
 	return errs
 }
 
-// Client downloads from one origin, with a send port's connections, authentication and redaction.
+// Client sends requests to one origin, with a send port's connections, authentication and redaction.
 type Client struct {
 	sink   *sink
 	config ClientConfig

@@ -1,4 +1,4 @@
-package listener
+package httpserver
 
 import (
 	"cmp"
@@ -21,12 +21,14 @@ import (
 )
 
 const (
-	maxHeaderBytes = 32 << 10
+	// MaxHeaderBytes limits a request's headers.
+	MaxHeaderBytes = 32 << 10
 	// headerTimeout limits the TLS handshake, and separately the request's headers.
 	headerTimeout = 10 * time.Second
 	// idleTimeout is above the usual 60 seconds of load balancers, so that they close first.
-	idleTimeout  = 2 * time.Minute
-	writeTimeout = time.Minute
+	idleTimeout = 2 * time.Minute
+	// WriteTimeout limits a response. A handler that takes long must renew the deadline.
+	WriteTimeout = time.Minute
 	// closeTimeout is how long the last responses may take when a port closes.
 	closeTimeout = time.Second
 	// reopenWindow is how long the path of a closed location gets 503 instead of 404. Callers do not
@@ -34,10 +36,14 @@ const (
 	reopenWindow = time.Minute
 )
 
-// ports holds the open ports of a process.
-type ports struct {
-	// startPatience is how long after opening a request waits for the location to start.
-	startPatience time.Duration
+// Ports holds the open ports of a process.
+type Ports struct {
+	// StartPatience is how long after opening a request waits for the location to start.
+	StartPatience time.Duration
+	// DefaultPath is the default of the adapter's path property.
+	DefaultPath string
+	// Refuse answers a request that no location takes, with status 400, 404 or 503.
+	Refuse func(w http.ResponseWriter, r *http.Request, status int)
 
 	mu      sync.Mutex
 	servers map[string]*server // by normalized address
@@ -47,15 +53,16 @@ type ports struct {
 type server struct {
 	http        *http.Server
 	listener    net.Listener
+	refuse      func(http.ResponseWriter, *http.Request, int)
 	doneCh      chan struct{} // closed when Serve has returned
 	connections connectionLimit
-	// routes is replaced under ports.mu.
+	// routes is replaced under Ports.mu.
 	routes atomic.Pointer[routes]
 }
 
 // routes is an immutable view of a server's locations.
 type routes struct {
-	locations      []*location // oldest first
+	locations      []*Location // oldest first
 	closed         []closedPath
 	maxConnections int
 }
@@ -77,28 +84,28 @@ func normalize(address string) string {
 }
 
 // attach adds a location to the server for its address, and starts that server if necessary.
-func (p *ports) attach(ctx context.Context, l *location) error {
+func (p *Ports) attach(ctx context.Context, l *Location) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s := p.servers[normalize(l.p.Listen)]
+	s := p.servers[normalize(l.Listen)]
 	if s == nil {
-		s, err := startServer(ctx, l)
+		s, err := p.startServer(ctx, l)
 		if err != nil {
 			return fmt.Errorf("%w; check that no other program or host uses the port, and that the node may bind it", err)
 		}
 		if p.servers == nil {
 			p.servers = map[string]*server{}
 		}
-		p.servers[normalize(l.p.Listen)] = s
+		p.servers[normalize(l.Listen)] = s
 		return nil
 	}
 	now := s.routes.Load()
 	for _, other := range now.locations {
-		if other.p.Path == l.p.Path {
-			return fmt.Errorf("receive location %s already serves %s on %s; use another path or port", other.env.Endpoint, l.p.Path, l.p.Listen)
+		if other.Path == l.Path {
+			return fmt.Errorf("receive location %s already serves %s on %s; use another path or port", other.Env.Endpoint, l.Path, l.Listen)
 		}
-		if (other.tls == nil) != (l.tls == nil) {
-			return fmt.Errorf("receive location %s also listens on %s, and only one of the two uses TLS; set tls on both or use another port", other.env.Endpoint, l.p.Listen)
+		if (other.TLS == nil) != (l.TLS == nil) {
+			return fmt.Errorf("receive location %s also listens on %s, and only one of the two uses TLS; set tls on both or use another port", other.Env.Endpoint, l.Listen)
 		}
 	}
 	s.setRoutes(append(slices.Clone(now.locations), l), now.closed)
@@ -106,45 +113,45 @@ func (p *ports) attach(ctx context.Context, l *location) error {
 }
 
 // detach removes a location, and stops the server after its last one.
-func (p *ports) detach(l *location) {
+func (p *Ports) detach(l *Location) {
 	if s := p.remove(l); s != nil {
 		s.stop()
 	}
 }
 
 // remove returns the location's server if that has no locations left. Its port is free by then.
-func (p *ports) remove(l *location) *server {
+func (p *Ports) remove(l *Location) *server {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s := p.servers[normalize(l.p.Listen)]
+	s := p.servers[normalize(l.Listen)]
 	if s == nil || !slices.Contains(s.routes.Load().locations, l) {
 		return nil
 	}
 	now := s.routes.Load()
-	rest := slices.DeleteFunc(slices.Clone(now.locations), func(other *location) bool { return other == l })
+	rest := slices.DeleteFunc(slices.Clone(now.locations), func(other *Location) bool { return other == l })
 	if len(rest) == 0 {
-		delete(p.servers, normalize(l.p.Listen))
+		delete(p.servers, normalize(l.Listen))
 		_ = s.listener.Close()
 		return s
 	}
 	closed := slices.DeleteFunc(slices.Clone(now.closed), func(c closedPath) bool { return time.Now().After(c.until) })
-	s.setRoutes(rest, append(closed, closedPath{l.p.Path, time.Now().Add(reopenWindow)}))
+	s.setRoutes(rest, append(closed, closedPath{l.Path, time.Now().Add(reopenWindow)}))
 	return nil
 }
 
-func startServer(ctx context.Context, first *location) (*server, error) {
-	listener, err := sdk.Listen(ctx, first.p.Listen)
+func (p *Ports) startServer(ctx context.Context, first *Location) (*server, error) {
+	listener, err := sdk.Listen(ctx, first.Listen)
 	if err != nil {
 		return nil, err
 	}
-	s := &server{listener: listener, doneCh: make(chan struct{}), connections: connectionLimit{open: map[net.Conn]*list.Element{}}}
-	s.setRoutes([]*location{first}, nil)
-	if first.tls != nil {
+	s := &server{listener: listener, refuse: p.Refuse, doneCh: make(chan struct{}), connections: connectionLimit{open: map[net.Conn]*list.Element{}}}
+	s.setRoutes([]*Location{first}, nil)
+	if first.TLS != nil {
 		listener = tls.NewListener(listener, &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return tlsConfig(s.routes.Load().locations), nil }})
 	}
 	s.http = &http.Server{
-		Handler: s, ConnContext: withConnection, ConnState: s.trackConnection, ErrorLog: log.New(serverLog{first.env.Log}, "", 0),
-		MaxHeaderBytes: maxHeaderBytes, ReadTimeout: headerTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout,
+		Handler: s, ConnContext: withConnection, ConnState: s.trackConnection, ErrorLog: log.New(serverLog{first.Env.Log}, "", 0),
+		MaxHeaderBytes: MaxHeaderBytes, ReadTimeout: headerTimeout, WriteTimeout: WriteTimeout, IdleTimeout: idleTimeout,
 		Protocols: new(http.Protocols), DisableGeneralOptionsHandler: true,
 	}
 	s.http.Protocols.SetHTTP1(true) // with one request per connection, the connection limit also limits memory
@@ -156,7 +163,7 @@ func (s *server) serve(listener net.Listener) {
 	defer close(s.doneCh)
 	if err := s.http.Serve(listener); !errors.Is(err, net.ErrClosed) && !errors.Is(err, http.ErrServerClosed) {
 		for _, l := range s.routes.Load().locations {
-			l.env.ReportError(fmt.Errorf("stopped accepting connections: %w; restart the host", err))
+			l.Env.ReportError(fmt.Errorf("stopped accepting connections: %w; restart the host", err))
 		}
 	}
 }
@@ -170,10 +177,10 @@ func (s *server) stop() {
 	<-s.doneCh
 }
 
-func (s *server) setRoutes(locations []*location, closed []closedPath) {
+func (s *server) setRoutes(locations []*Location, closed []closedPath) {
 	r := &routes{locations: locations, closed: closed}
 	for _, l := range locations {
-		r.maxConnections = max(r.maxConnections, l.p.MaxConnections)
+		r.maxConnections = max(r.maxConnections, l.MaxConnections)
 	}
 	s.routes.Store(r)
 }
@@ -187,33 +194,34 @@ func (s *server) trackConnection(c net.Conn, state http.ConnState) {
 // ServeHTTP implements http.Handler.
 func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !isPlainPath(r.URL.Path) {
-		problemPath.write(w, r, "")
+		s.refuse(w, r, http.StatusBadRequest)
 		return
 	}
 	// Locations start after all of them have opened, so the routes are complete once one has started.
 	s.routes.Load().locations[0].awaitStart()
 	switch l, closed := s.routes.Load().find(r.URL.Path); {
 	case closed:
-		problemNotAccepting.write(w, r, "")
+		s.refuse(w, r, http.StatusServiceUnavailable)
 	case l == nil:
-		problemNotFound.write(w, r, "")
+		s.refuse(w, r, http.StatusNotFound)
 	default:
-		l.serve(w, r)
+		l.awaitStart()
+		l.Serve(w, r)
 	}
 }
 
 // find returns the location with the best match for a path. closed means that a location with a
 // better match is deployed but not open, or has just closed.
-func (r *routes) find(path string) (found *location, closed bool) {
+func (r *routes) find(path string) (found *Location, closed bool) {
 	best := 0
 	for _, l := range r.locations {
-		if rank := matchRank(l.p.Path, path); rank > best {
+		if rank := matchRank(l.Path, path); rank > best {
 			found, best = l, rank
 		}
 	}
 	first := r.locations[0]
-	for _, d := range first.env.DeployedListeners() {
-		if matchRank(cmp.Or(d.Path, "/"), path) > best && normalize(d.Listen) == normalize(first.p.Listen) {
+	for _, d := range first.Env.DeployedListeners() {
+		if matchRank(cmp.Or(d.Path, first.ports.DefaultPath), path) > best && normalize(d.Listen) == normalize(first.Listen) {
 			return nil, true
 		}
 	}

@@ -1,4 +1,4 @@
-package listener
+package httpserver
 
 import (
 	"container/list"
@@ -12,7 +12,7 @@ import (
 // connection is the state that the requests of one connection share. They run one at a time.
 type connection struct {
 	// trustedBy is the location that last verified the client certificate.
-	trustedBy *location
+	trustedBy *Location
 }
 
 type connectionKey struct{}
