@@ -151,6 +151,7 @@ var flagCases = []flagCase{
 	{command: "route test", args: "--location=orders --file=hosts.yaml", effects: effects(overrideEffects, map[string]string{"--application=hr": "application: hr", "--file=values.yaml": "hosts.yaml + values.yaml"})},
 	{command: "step test", args: "passphrase --file=hosts.yaml --port=port1", effects: map[string]string{"--application=": "not a valid name"}},
 	{command: "deploy", args: "hosts.yaml --application=hr", effects: map[string]string{"--set=routes=[]": `application: hr\nroutes`}},
+	{command: "certificate create", args: "OURS", effects: map[string]string{"--days=3650": time.Now().UTC().AddDate(0, 0, 3650).Format("until 2006-")}},
 	{command: "init", args: "new", effects: map[string]string{"--list": "RECIPE", "--recipe=route-by-name": "INVOIC"}},
 	{command: "route test", effects: map[string]string{"--message=" + suspendedID: suspendedID}},
 	{command: "message list", effects: effects(filterEffects, map[string]string{"--find=order": "text=order", "--search=order": "search=order", "--csv": "/v1/messages/export", "--outcome=filtered-out": "outcome=filtered", "--state=settled": "state=settled", "--history": "history=", "--notice=file-replaced": "notice=file-replaced", "--limit=17": "limit=17"})},

@@ -166,7 +166,7 @@ func addCommands(root *cobra.Command, c *cli) {
 	group("deploy", "Deploy:", newValidateCommand(c), newDeployCommand(c), newApplicationCommand(c), newStepCommand(c), newImportCommand(c))
 	group("monitor", "Monitor:", newStatusCommand(c), newAlertCommand(c), newEventsCommand(c), newDoctorCommand(c), newNotifyCommand(c))
 	group("operate", "Operate:", newNodeCommand(c), newHostCommand(c), newLocationCommand(c), newPortCommand(c), newMessageCommand(c), newCounterCommand(c), newQueueCommand(c))
-	group("administer", "Administer:", newSecretCommand(c), newTokenCommand(c), newGrantCommand(c), newBackupCommand(c), newRestoreCommand(c), newUpgradeCommand(c))
+	group("administer", "Administer:", newSecretCommand(c), newCertificateCommand(c), newTokenCommand(c), newGrantCommand(c), newBackupCommand(c), newRestoreCommand(c), newUpgradeCommand(c))
 	group(otherGroup, "Other:", newContextCommand(c), newVersionCommand(c), newManCommand())
 	root.SetHelpCommandGroupID(otherGroup)
 }

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
@@ -36,7 +37,8 @@ func secretSet(c *cli) *cobra.Command {
 		Use:   "set NAME [FILE]",
 		Short: "Create or update a secret",
 		Long: `Set a secret from FILE or from standard input. On a terminal, the value is not echoed. One trailing
-newline is removed. Endpoints that use the secret are reopened with the new value.
+newline is removed. Endpoints that use the secret are reopened with the new value. A binary
+certificate file, such as a .pfx, is stored in Base64.
 
 You must be an admin, or have the right to deploy an application with the grant set-secret:NAME.`,
 		Example: "  fairlead secret set bank-sftp\n  fairlead secret set bank-key /root/id_ed25519\n  pass show bank | fairlead secret set bank-sftp",
@@ -76,7 +78,7 @@ func (c *cli) readSecret(args []string) (string, error) {
 		in = strings.NewReader(string(typed))
 	}
 	data, err := io.ReadAll(io.LimitReader(in, secrets.MaxValue+2))
-	value := credential.TrimNewline(string(data)) // nodes before 0.7.0 reject trim_newline
+	value := credential.TrimNewline(certificates.AsText(data)) // nodes before 0.7.0 reject trim_newline
 	switch {
 	case err != nil:
 		return "", fmt.Errorf("read the value: %w", err)

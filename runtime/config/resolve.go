@@ -16,6 +16,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
@@ -208,7 +209,7 @@ func (o Resolver) read(ctx context.Context, r reference) (string, error) {
 	}
 }
 
-// ReadReferenced returns the content of a file that ${file:} names.
+// ReadReferenced returns the content of a file that ${file:} names, in Base64 if it is a binary certificate.
 func ReadReferenced(path string) (string, error) {
 	// A pipe could block, and a device might never reach EOF.
 	info, err := os.Stat(path)
@@ -226,7 +227,7 @@ func ReadReferenced(path string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("file %s cannot be read: %s", path, plainError(err))
 	}
-	return string(data), nil
+	return certificates.AsText(data), nil
 }
 
 // SecretsIn returns the names of the secrets that an endpoint's properties refer to.
