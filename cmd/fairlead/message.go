@@ -325,6 +325,9 @@ func renderMessage(p *page, m *api.Message) {
 	if m.From != "" {
 		facts = append(facts, fact{"from", m.From}, fact{"subject", m.Subject})
 	}
+	if m.SenderReceipt != "" {
+		facts = append(facts, fact{"sender's receipt", m.SenderReceipt})
+	}
 	if m.Replaces != "" {
 		facts = append(facts, fact{"replaces", m.Replaces})
 	}

@@ -64,7 +64,7 @@ func deliveryFilterOf(q url.Values) (apitypes.DeliveryFilter, error) {
 var deliveryColumns = []string{
 	"time", "outcome", "port", "location", "name", "message", "received", "received_sha256",
 	"address", "written", "size", "sha256", "attachments", "answer", "evidence", "repeat", "node", "deployment",
-	"batch", "batch_message", "detail",
+	"batch", "batch_message", "detail", "sender_receipt",
 }
 
 func deliveryRow(d *apitypes.Delivery) []string {
@@ -90,7 +90,7 @@ func deliveryRow(d *apitypes.Delivery) []string {
 	return []string{
 		csvTime(&d.At), d.Port.Status(), d.Port.Port, m.Location, m.Name, m.ID, csvTime(m.Received), received,
 		r.Address, r.Name, size, r.Body().SHA256, strings.Join(attachments, " "), r.Answer, r.Evidence, repeat, r.Node, deployment,
-		d.Port.Batch, d.Port.BatchMessage, deliveryDetail(d),
+		d.Port.Batch, d.Port.BatchMessage, deliveryDetail(d), m.SenderReceipt,
 	}
 }
 

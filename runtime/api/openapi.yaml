@@ -5312,6 +5312,9 @@ components:
         subject:
           type: string
           description: '`from` and `subject` are the properties ADAPTER.from and ADAPTER.subject of a message that has a sender, such as an email.'
+        sender_receipt:
+          type: string
+          description: '`sender_receipt` is the property ADAPTER.sender_receipt. It describes the receipt that the sender gets for the message, such as an AS2 MDN.'
         state:
           type: string
           description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`.'

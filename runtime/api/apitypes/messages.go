@@ -25,6 +25,9 @@ type Message struct {
 	// sender, such as an email.
 	From    string `json:"from,omitempty"`
 	Subject string `json:"subject,omitempty"`
+	// SenderReceipt is the property ADAPTER.sender_receipt. It describes the receipt that the sender
+	// gets for the message, such as an AS2 MDN.
+	SenderReceipt string `json:"sender_receipt,omitempty"`
 	// State is one of MessageStates.
 	State string `json:"state"`
 	// Outcome is one of Outcomes. It is omitted while the message is unfinished, or waits in a batch.
@@ -112,11 +115,12 @@ func (m *Message) Summarize() {
 	m.Context, m.ReceivedContext, m.History = nil, nil, nil
 }
 
-// Identify sets From and Subject from the context, if the message has a sender.
+// Identify sets From, Subject and SenderReceipt from the context, if the message has a sender.
 func (m *Message) Identify() {
 	if from, ok := itemcontext.Find(m.Context, "from"); ok {
 		m.From = from
 		m.Subject, _ = itemcontext.Find(m.Context, "subject")
+		m.SenderReceipt, _ = itemcontext.Find(m.Context, "sender_receipt")
 	}
 }
 
