@@ -302,7 +302,7 @@ linters:
         path: _test\.go$
       # gosec runs only on packages that handle keys or untrusted input. Add new packages here.
       - linters: [gosec]
-        path-except: runtime/(authority|internal/enroll|secrets|signin|transport|doctor|membership)/
+        path-except: runtime/(authority|internal/enroll|secrets|signin|transport|doctor|membership)/|internal/lib/cms/|plugins/as2/
       # The sdk marks these names only so that pkg.go.dev folds them away for adapter authors.
       - linters: [staticcheck]
         text: "SA1019: .* is deprecated: For Fairlead's own use\\."

@@ -21,6 +21,7 @@ import (
 	"github.com/fairlead-io/fairlead/demo/popd"
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -114,6 +115,12 @@ func (p *partners) base(t *testing.T, adapter, name string, receive bool) tree {
 			return tree{"listen": p.listen, "path": "/" + name, "auth": "bearer", "callers": []any{tree{"name": "app", "token": valid}}}
 		}
 		return tree{"url": "http://" + p.closed + "/" + name}
+	case "as2":
+		partner := tree{"id": "ACME", "certificates": valid}
+		if receive {
+			return tree{"listen": adaptertest.FreeAddress(t), "path": "/" + name, "id": "OURS", "identity": valid, "partners": []any{partner}}
+		}
+		return tree{"url": "http://" + p.closed + "/" + name, "id": "OURS", "identity": valid, "partner": partner}
 	case "http-poll":
 		return tree{"url": "http://" + p.closed + "/" + name}
 	case "s3":
@@ -159,7 +166,8 @@ func (p *partners) base(t *testing.T, adapter, name string, receive bool) tree {
 // plant puts a reference into a property, and adds the properties without which it is invalid or
 // unused. A nil value removes one. Properties that name a host get loopback addresses only.
 func (p *partners) plant(e tree, adapter, name, property, reference string, isAddress bool) {
-	if strings.HasPrefix(adapter, "http") && p.plantHTTP(e, name, property, reference) {
+	isAS2Port := adapter == "as2" && e["url"] != nil
+	if (strings.HasPrefix(adapter, "http") || isAS2Port) && p.plantHTTP(e, name, property, reference) {
 		return
 	}
 	if (adapter == "s3" || adapter == "azureblob") && p.plantObjects(e, property, reference) {
@@ -292,6 +300,9 @@ func sqlMode(property string) tree {
 }
 
 func companions(p *partners, adapter, property string) tree {
+	if adapter == "as2" && strings.HasPrefix(property, "client_") {
+		return tree{"tls": tree{"certificate": valid, "key": valid}, "client_certificate": valid, "client_key": valid}
+	}
 	switch property {
 	case "proxy_user", "proxy_password":
 		return tree{"proxy": "socks5://" + p.closed, "proxy_user": "app", "proxy_password": valid}
@@ -379,6 +390,8 @@ func requiredFields(path []string, receive bool) tree {
 	switch key := path[0]; {
 	case key == "tls":
 		return tree{"certificate": valid, "key": valid}
+	case key == "partner":
+		return tree{"id": "ACME", "certificates": valid}
 	case key == "form" && !receive:
 		return tree{"file": "upload"}
 	case key == "signature" && !receive:

@@ -17,6 +17,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -52,6 +53,7 @@ var protocols = []struct {
 	{"http-poll", true, implicit, "url: 'https://HOST:PORT/'"},
 	{"s3", false, implicit, "url: 'https://HOST:PORT', bucket: edi, access_key_id: app, secret_access_key: dummy-password"},
 	{"azureblob", true, implicit, "url: 'https://HOST:PORT', container: edi, sas_token: sig=dummy-password"},
+	{"as2", false, implicit, "url: 'https://HOST:PORT/', id: A, identity: IDENTITY, partner: {id: B}, encrypt: none, mdn: none"},
 	{"mllp", false, implicit, "address: 'HOST:PORT', tls: required"},
 	{"sql postgres", false, postgres, database + login + ", driver: postgres"},
 	{"sql mysql", false, mysql, database + login + ", driver: mysql"},
@@ -98,6 +100,8 @@ func TestEveryAdapterHonorsTheConnectionProperties(t *testing.T) {
 	closed, release, err := freeport.Take(1)
 	check(t, err)
 	t.Cleanup(release)
+	signer, _, err := certificates.NewIdentity("A", time.Now().AddDate(1, 0, 0))
+	check(t, err)
 	ca := issue(t, identity{}, "ca", 365)
 	server, client := issue(t, ca, "server", 365), issue(t, ca, "acme", 5)
 	cfg := &tls.Config{Certificates: []tls.Certificate{server.Certificate.Certificate}, ClientAuth: tls.VerifyClientCertIfGiven, ClientCAs: x509.NewCertPool()}
@@ -133,7 +137,7 @@ func TestEveryAdapterHonorsTheConnectionProperties(t *testing.T) {
 				t.Run(c.name, func(t *testing.T) {
 					port, clients := serve(t, cfg, p.start)
 					var properties tree
-					text := strings.NewReplacer("HOST", c.host, "PORT", port, "CLOSED", strconv.Itoa(closed)).Replace(p.properties)
+					text := strings.NewReplacer("HOST", c.host, "PORT", port, "CLOSED", strconv.Itoa(closed), "IDENTITY", strconv.Quote(string(signer))).Replace(p.properties)
 					check(t, yaml.Unmarshal([]byte("{"+text+"}"), &properties))
 					if p.start != nil {
 						maps.Copy(properties, c.tls)

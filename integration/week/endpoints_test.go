@@ -58,6 +58,7 @@ type object = map[string]any
 
 // connectors start the server for an adapter's endpoint, and point the endpoint at it.
 var connectors = map[string]func(*testing.T, *endpoint){
+	"as2":       connectAS2,
 	"azureblob": connectAzureBlob,
 	"file":      connectFile,
 	"ftp":       connectFTP,

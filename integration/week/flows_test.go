@@ -35,6 +35,7 @@ var flows = []flow{
 	{name: "readme-3"},
 	{name: "acknowledge-x12", samples: []sample{{mark: `\*(5)[*~]`}}}, // each sample has a bad part
 	{name: "api-to-folder", api: &shopAPI},
+	{name: "as2-850-997", samples: []sample{{mark: `\*(5)[*~]`}}},
 	{name: "biztalk-map", samples: []sample{{mark: `"(17)"`}}, spoil: truncate},
 	{name: "blob-to-folder"},
 	{name: "broker-bridge", spoil: oversize},

@@ -14,13 +14,13 @@ type sender func(e *entry) (adapter string)
 var (
 	receivers = map[string]receiver{
 		"FILE": receiveFiles, "FTP": receiveFTP, "SFTP": receiveSFTP, "POP3": receivePOP3, "MSMQ": receiveMSMQ,
-		plainHTTP: receiveHTTP, webHTTP: receiveWCF, basicHTTP: receiveWCF, wsHTTP: receiveWCF,
+		plainHTTP: receiveHTTP, webHTTP: receiveWCF, basicHTTP: receiveWCF, wsHTTP: receiveWCF, as2Adapter: receiveAS2,
 		"WCF-SQL": receiveWCFSQL, "SQL": receiveSQL, blobAdapter: receiveBlobs, programAdapter: receiveFromProgram,
 	}
 	senders = map[string]sender{
 		"FILE": sendFiles, "FTP": sendFTP, "SFTP": sendSFTP, "SMTP": sendSMTP, "MSMQ": sendMSMQ,
 		"NULL": sendNowhere, "NULLADAPTER": sendNowhere, "NOPE": sendNowhere,
-		plainHTTP: sendHTTP, webHTTP: sendWCF, basicHTTP: sendWCF, wsHTTP: sendWCF,
+		plainHTTP: sendHTTP, webHTTP: sendWCF, basicHTTP: sendWCF, wsHTTP: sendWCF, as2Adapter: sendAS2,
 		"WCF-SQL": sendWCFSQL, "SQL": sendSQL, blobAdapter: sendBlobs, programAdapter: sendToProgram,
 	}
 )

@@ -13,6 +13,7 @@ type componentKind struct {
 	writesMIME          bool
 	encodes             bool // decides the encoding of the output
 	thirdParty          bool
+	as2                 bool
 }
 
 // componentKinds lists the known components by their lowercase class names. Those for zip files and
@@ -31,6 +32,10 @@ var componentKinds = map[string]*componentKind{
 
 	"mime_smime_decoder": {convert: decodeMIME},
 	"mime_smime_encoder": {convert: encodeMIME, writesMIME: true},
+
+	"as2decoder":      {convert: convertAS2Component, as2: true},
+	"as2disassembler": {convert: convertAS2Component, as2: true},
+	"as2encoder":      {convert: convertAS2Component, as2: true},
 
 	"unzipbatch":         {convert: unzip, thirdParty: true},
 	"zipfile":            {convert: zipFile, thirdParty: true},

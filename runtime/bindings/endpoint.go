@@ -46,6 +46,8 @@ type endpoint struct {
 	// namelessSource means that a port may get messages that have no file name.
 	namelessSource bool
 	section        section
+	// as2 means that its HTTP transport has an AS2 pipeline.
+	as2 bool
 }
 
 type location struct {

@@ -37,6 +37,13 @@ func sendHTTP(e *entry) string {
 	p := e.props
 	server := e.url(e.address)
 	e.headers("Content-Type: " + cmp.Or(p.text("ContentType"), "text/xml"))
+	e.httpConnection(server)
+	return e.finishHTTPPort()
+}
+
+// httpConnection writes the timeout, the login and the proxy of a port of the HTTP adapter.
+func (e *entry) httpConnection(server string) {
+	p := e.props
 	if seconds := p.number("RequestTimeout"); seconds > 0 {
 		e.set("timeout", duration(time.Duration(min(seconds, 3600))*time.Second))
 	}
@@ -51,7 +58,6 @@ func sendHTTP(e *entry) string {
 		e.httpProxy("http://" + net.JoinHostPort(p.text("ProxyName"), cmp.Or(p.text("ProxyPort"), "80")))
 	}
 	p.ignore("EnableChunkedEncoding", "MaxRedirects", "UseProxy", "ProxyName", "ProxyPort")
-	return e.finishHTTPPort()
 }
 
 const handlerProxy = "used the proxy of its send handler, which is not in the export; set proxy if there was one"

@@ -117,7 +117,7 @@ func (e *entry) webOperations() string {
 
 // listen writes the address, the path and the certificate of a location.
 func (e *entry) listen(tls bool, address string) {
-	l, site := &e.c.listeners, fmt.Sprint(e.host, "\x00", tls)
+	l, site := &e.c.listeners, fmt.Sprint(e.host, "\x00", tls, e.as2)
 	if l.ports[site] == 0 {
 		l.ports[site] = firstListenPort + len(l.ports)
 	}

@@ -37,6 +37,8 @@ var standardPipelines = map[string][]string{
 	"": nil, "passthrureceive": nil, "passthrutransmit": nil,
 	"xmlreceive": {"XmlDasmComp"}, "xmltransmit": {"XmlAsmComp"},
 	"edireceive": {"EdiDisassembler"}, "edisend": {"EdiAssembler"},
+	"as2receive": {"AS2Decoder"}, "as2send": {"AS2Encoder"},
+	"as2edireceive": {"AS2Decoder", "EdiDisassembler"}, "as2edisend": {"EdiAssembler", "AS2Encoder"},
 }
 
 // hints infer the components of a custom pipeline from the words in its name. They are in the order
@@ -45,6 +47,7 @@ var hints = []struct {
 	words         *regexp.Regexp
 	receive, send string
 }{
+	{regexp.MustCompile(`\bas2`), "AS2Decoder", "AS2Encoder"},
 	{regexp.MustCompile(`\barchiv`), "LocalFolderArchive", "LocalFolderArchive"},
 	{regexp.MustCompile(`\b(un)?g(un)?zip\b`), "GZip", "GZip"},
 	{regexp.MustCompile(`\b(un)?zip\b`), "UnZipBatch", "ZipFile"},
@@ -84,6 +87,7 @@ func (c *converter) applyDesigns() {
 		e.applyDesign(c.schemas)
 		c.replaceComponents(e) // filters depend on what the components set
 	}
+	c.x.markAS2()
 }
 
 // applyDesign replaces a custom pipeline's components with those of its design, and applies the

@@ -15,6 +15,8 @@ func (e *endpoint) converterName() string {
 	name := strings.ToUpper(e.adapter)
 	scheme, _, _ := strings.Cut(strings.ToLower(e.address), ":")
 	switch {
+	case e.as2:
+		return as2Adapter
 	case name != customWCF:
 	case scheme == "mssql":
 		return "WCF-SQL"

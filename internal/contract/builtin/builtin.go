@@ -15,7 +15,7 @@ const StepsPlugin = "steps"
 
 var (
 	// packaging/preinstall has the same list.
-	addedAdapters = []string{"azureblob", "http-poll", "s3"}
+	addedAdapters = []string{"as2", "azureblob", "http-poll", "s3"}
 	addedSteps    = []string{"assemble", "disassemble", "mime", "soap", "transform", "xlsx", "xsd", "xslt"}
 )
 

@@ -26,6 +26,29 @@ func (h Header) Get(name string) string {
 	return ""
 }
 
+// MediaType returns the lower-case content type without its parameters.
+func (h Header) MediaType() string {
+	mediaType, _ := parseValue(h.Get("Content-Type"))
+	return mediaType
+}
+
+// Boundary returns the boundary of a multipart, or "".
+func (h Header) Boundary() string {
+	_, params := parseValue(h.Get("Content-Type"))
+	return params["boundary"].text()
+}
+
+// FileName returns the decoded file name, or "".
+func (h Header) FileName() string {
+	_, params := parseValue(h.Get("Content-Type"))
+	_, disposition := parseValue(h.Get("Content-Disposition"))
+	name := disposition["filename"]
+	if name.empty() {
+		name = params["name"]
+	}
+	return name.decode(strings.ToLower(params["charset"].text()))
+}
+
 // ParseHeader parses as much of head as is a valid header. It never fails.
 func ParseHeader(head []byte) Header {
 	header, _, _ := cutHeader(head, true)

@@ -158,7 +158,7 @@ func (w walker) object(key string, schema any, values map[string]any) {
 // kindsByName covers the properties that the schemas of released adapters do not mark.
 var kindsByName = map[string]string{
 	"agent": File, "known_hosts": File, "ca_file": File, "token_file": File, "credentials_file": File,
-	"address": Server, "url": Server, "token_url": Server, "sts_url": Server, "kdcs": Server, "proxy": Server,
+	"address": Server, "url": Server, "token_url": Server, "sts_url": Server, "mdn_url": Server, "kdcs": Server, "proxy": Server,
 	"listen": Listen, "token_command": Command,
 }
 

@@ -1,0 +1,1 @@
+properties: {as2.from: ACME}

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/fairlead-io/fairlead/plugins/as2/internal/smime"
+	"github.com/fairlead-io/fairlead/plugins/internal/httpserver"
+)
+
+const tryLater = "The message cannot be confirmed now. Send it again later, with the same Message-ID."
+
+// answer sends an MDN in the way that the request has asked for.
+func answer(w http.ResponseWriter, in *incoming, receipt packedMDN) {
+	switch {
+	case !in.wantsMDN:
+		write(w, http.StatusOK, smime.Text(""))
+	case in.mdnURL == "":
+		maps.Copy(w.Header(), receipt.header)
+		write(w, http.StatusOK, receipt.body)
+	case in.partner.poster.enqueue(in.id, receipt):
+		write(w, http.StatusOK, smime.Text(""))
+	default:
+		askToResend(w, in)
+	}
+}
+
+func askToResend(w http.ResponseWriter, in *incoming) {
+	status := http.StatusServiceUnavailable
+	if in.mayBeDelivered { // senders take 503 to mean that nothing has happened
+		status = http.StatusGatewayTimeout
+	}
+	writeStatus(w, status, tryLater)
+}
+
+// fail reports an error to the operator, and answers the request.
+func (s *source) fail(w http.ResponseWriter, in *incoming, err error) {
+	if !errors.Is(err, errNotNow) {
+		s.reportRefusal(in, err)
+	}
+	refused, final := errors.AsType[*refusal](err)
+	if !final {
+		askToResend(w, in)
+		return
+	}
+	// A stranger must not be able to make us post to a partner.
+	unverifiedAsync := in.mdnURL != "" && in.message == nil
+	if refused.status != 0 || !in.wantsMDN || unverifiedAsync {
+		writeStatus(w, cmp.Or(refused.status, http.StatusBadRequest), refused.forSender)
+		return
+	}
+	negative := mdn{in.id, processed + "/error: " + refused.code, in.mic, refused.forSender}
+	receipt, err := negative.pack(in.envelope, in.signer)
+	if err != nil {
+		writeStatus(w, http.StatusBadRequest, refused.forSender)
+		return
+	}
+	answer(w, in, receipt)
+}
+
+func (s *source) reportRefusal(in *incoming, err error) {
+	key := alertKey{kind: refusedMessage}
+	lifetime := time.Hour
+	if _, known := s.partners[in.from]; known { // strangers share one alert
+		key.partner = in.from
+		lifetime = alertLifetime
+	}
+	host, _, _ := net.SplitHostPort(in.request.RemoteAddr)
+	s.alerts.raise(key, lifetime, fmt.Sprintf("message %.100q from %.128q at %s was refused: %v", in.id, in.from, host, err))
+}
+
+// writeStatus closes the connection, because the body may be unread and a new connection may reach
+// the new owner.
+func writeStatus(w http.ResponseWriter, status int, text string) {
+	w.Header().Set("Connection", "close")
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	write(w, status, smime.Text(text+"\n"))
+}
+
+// write never uses chunks, which some partners cannot read. It ignores errors, because a partner that
+// misses the answer sends its message again.
+func write(w http.ResponseWriter, status int, body *io.SectionReader) {
+	controller := http.NewResponseController(w)
+	_ = controller.SetWriteDeadline(time.Now().Add(httpserver.WriteTimeout))
+	w.Header().Set("Content-Length", strconv.FormatInt(body.Size(), 10))
+	w.WriteHeader(status)
+	text, _ := io.ReadAll(smime.Open(body)) // it is in memory
+	_, _ = w.Write(text)
+	_ = controller.Flush()
+}

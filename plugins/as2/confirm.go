@@ -1,0 +1,123 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/cms"
+	"github.com/fairlead-io/fairlead/plugins/as2/internal/keys"
+	"github.com/fairlead-io/fairlead/plugins/as2/internal/smime"
+	"github.com/fairlead-io/fairlead/plugins/http/client"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// confirmation is a partner's proof of delivery.
+type confirmation struct {
+	summary  string
+	evidence smime.Evidence
+}
+
+// confirm checks that a 2xx response proves the delivery of a message.
+func (s *sink) confirm(out *outgoing, reply *client.Reply, scratch *smime.Scratch) (confirmation, error) {
+	if s.props.MDN == none {
+		return confirmation{summary: fmt.Sprintf("status %d for %s; no MDN was requested", reply.Status, out.id)}, nil
+	}
+	partner := s.props.Partner.ID
+	entity := smime.FromHTTP(reply.Header, smime.Text(reply.Body))
+	opened, signatureErr := scratch.Unpack(entity, smime.Keys{Trusted: s.keys.Trusted}, maxMDNBytes)
+	if signatureErr == nil {
+		entity = opened.Payload
+	}
+	receipt, err := parseMDN(entity, scratch)
+	switch {
+	case err != nil:
+		return confirmation{}, fmt.Errorf("the response of %s is not an MDN (%w), but the message may have arrived; check url, and ask the partner to return synchronous MDNs", partner, err)
+	case receipt.refuses(out.id):
+		return confirmation{}, s.refusal(receipt)
+	case bareID(receipt.originalID) != bareID(out.id):
+		return confirmation{}, fmt.Errorf("%s returned an MDN for %q instead of %s, but the message may have arrived; ask the partner to check its AS2 server", partner, s.client.Excerpt(receipt.originalID), out.id)
+	}
+	disposition := s.client.Excerpt(receipt.disposition)
+	if err := cmp.Or(s.checkSigner(opened, signatureErr), s.checkMIC(out, receipt)); err != nil {
+		// A retry would fail alike, and most partners would process the document each time.
+		return confirmation{}, sdk.Permanent(fmt.Errorf("%s answered %q and probably has message %s, so ask before you resume it; %w", partner, disposition, out.id, err))
+	}
+	summary := describeMDN(opened.Signer, out.id, receipt.mic) + "; " + disposition
+	return confirmation{summary, cmp.Or(opened.Evidence, smime.Evidence{Content: entity.Whole})}, nil
+}
+
+// refuses needs no signature, because a partner cannot sign for a sender that it does not know.
+func (m mdn) refuses(id string) bool {
+	return !m.isPositive() && (m.originalID == "" || bareID(m.originalID) == bareID(id))
+}
+
+func (s *sink) checkSigner(opened *smime.Unpacked, err error) error {
+	unknown, isUnknown := errors.AsType[*cms.UnknownCertificateError](err)
+	switch {
+	case s.props.MDN != mdnSigned:
+		return nil
+	case isUnknown:
+		return fmt.Errorf("its MDN is signed with an %w; get the partner's current certificate, and add it as partner.next_certificates", unknown)
+	case err != nil:
+		return fmt.Errorf("its MDN cannot be verified: %w; check partner.certificates, and that no proxy changes the response", err)
+	case opened.Signer == nil:
+		return errors.New("its MDN is not signed; ask the partner to sign MDNs, or set mdn: unsigned")
+	case !keys.IsValid(opened.Signer, time.Now()):
+		return fmt.Errorf("its MDN is signed with certificate %s, which is not valid now; the partner must use its current one", keys.Describe(opened.Signer))
+	}
+	return nil
+}
+
+func (s *sink) checkMIC(out *outgoing, receipt mdn) error {
+	// Several products omit the MIC unless both the message and the MDN are signed.
+	required := s.props.MDN == mdnSigned && s.props.Sign != none
+	switch {
+	case receipt.mic.digest == "" && required:
+		return errors.New("its MDN has no digest (MIC), and proves nothing about the content; discard the message if the partner confirms it")
+	case receipt.mic.digest == "", slices.ContainsFunc(out.digestible, receipt.mic.covers):
+		return nil
+	}
+	return fmt.Errorf("the digest (MIC) in its MDN, %q, differs from that of the message; the partner must keep line endings unchanged, and use the algorithm in sign", s.client.Excerpt(receipt.mic.String()))
+}
+
+// explainFailure returns the error for a failed request. Some partners send a negative MDN with status 4xx.
+func (s *sink) explainFailure(out *outgoing, reply *client.Reply, failure error, scratch *smime.Scratch) error {
+	if reply == nil || !sdk.IsPermanent(failure) {
+		return failure
+	}
+	receipt, err := parseMDN(smime.FromHTTP(reply.Header, smime.Text(reply.Body)), scratch)
+	if err == nil && receipt.refuses(out.id) {
+		return s.refusal(receipt)
+	}
+	return fmt.Errorf("%w; check url, id and partner.id with the partner", failure)
+}
+
+func (s *sink) refusal(receipt mdn) error {
+	return sdk.Permanent(fmt.Errorf("%s refused the message with %q; %s; its explanation: %q",
+		s.props.Partner.ID, s.client.Excerpt(receipt.disposition), s.remedy(receipt), s.client.Excerpt(receipt.explanation)))
+}
+
+func (s *sink) remedy(receipt mdn) string {
+	names := fmt.Sprintf("the partner must know us as %q and itself as %q", s.props.ID, s.props.Partner.ID)
+	certificate := "the partner must have our certificate " + keys.Describe(keys.Signer(s.keys.Own, time.Now()).Certificate)
+	_, code, _ := strings.Cut(strings.ToLower(receipt.disposition), ":")
+	switch strings.TrimSpace(code) {
+	case unknownPartner, "unknown-trading-relationship":
+		return names
+	case authenticationFailed:
+		return names + ", and " + certificate
+	case integrityCheckFailed:
+		return certificate
+	case decryptionFailed:
+		return "partner.certificates must have the partner's current certificate, and " + certificate
+	case insufficientSecurity, "unsupported mic-algorithms":
+		return "set sign and encrypt as the partner requires"
+	case decompressionFailed:
+		return "set compress: false"
+	}
+	return "ask the partner to check its log"
+}

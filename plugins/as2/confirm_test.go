@@ -1,0 +1,51 @@
+package main
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/lib/cms"
+	"github.com/fairlead-io/fairlead/plugins/as2/internal/smime"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// rewrite replaces the partner's MDN.
+func rewrite(signer *cms.Identity, change func(*mdn)) func(http.Header, []byte) []byte {
+	return func(h http.Header, body []byte) []byte {
+		receipt := must(parseMDN(smime.FromHTTP(h, smime.Text(body)), new(smime.Scratch)))
+		change(&receipt)
+		packed := must(receipt.pack(envelope{wantsSignedMDN: true}, signer))
+		h.Set("Content-Type", packed.header.Get("Content-Type"))
+		return read(packed.body)
+	}
+}
+
+func TestOnlyAVerifiedMDNConfirmsADelivery(t *testing.T) {
+	t.Parallel()
+	partner, keep := new(shop().Identity), func(*mdn) {}
+	for want, c := range map[string]struct {
+		response  func(http.Header, []byte) []byte
+		permanent bool
+	}{
+		"is not an MDN":             {setHeader("Content-Type", "text/html"), false},
+		"instead of <m1@fairlead>":  {rewrite(partner, func(m *mdn) { m.originalID = "<other>" }), false},
+		"is not signed":             {rewrite(nil, keep), true},
+		"partner.next_certificates": {rewrite(new(renewed().Identity), keep), true},
+		"cannot be verified":        {replace("was received", "was accepted"), true},
+		"differs from":              {rewrite(partner, func(m *mdn) { m.mic = must(computeMIC(smime.Text(document), "sha256")) }), true},
+		"has no digest":             {rewrite(partner, func(m *mdn) { m.mic = mic{} }), true},
+		"refused the message":       {rewrite(partner, func(m *mdn) { m.disposition = "failed/Failure: unsupported format" }), true},
+	} {
+		_, err := start(t, setup{response: c.response}).exchange(document, sdk.Accepted)
+		wantError(t, err, c.permanent, want)
+	}
+	for _, s := range []setup{
+		{response: rewrite(partner, func(m *mdn) { m.disposition = "Processed/Warning: duplicate-document" })},
+		{port: tree{"mdn": "unsigned"}},
+		{port: tree{"mdn": none}},
+	} {
+		if _, err := start(t, s).exchange(document, sdk.Accepted); err != nil {
+			t.Error(err)
+		}
+	}
+}

@@ -1,0 +1,105 @@
+// Package smime adds and removes the S/MIME layers of an AS2 message: signature, compression and
+// encryption. It keeps the exact bytes of each layer, which digests cover and MIME libraries discard.
+// Large content stays on disk.
+package smime
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/rand"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"mime/quotedprintable"
+	"net/http"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
+)
+
+const maxHeaderBytes = 32 << 10
+
+// Entity is a MIME header with its body. Use [Open] to read its sections.
+type Entity struct {
+	Header parts.Header
+	Body   *io.SectionReader
+	// Whole is the header and the body. It is only the body if the header traveled in HTTP.
+	Whole *io.SectionReader
+}
+
+// NewEntity returns an entity with a binary body. Partners then leave its line endings alone.
+func NewEntity(contentType, disposition string, body *io.SectionReader) Entity {
+	return compose(body,
+		parts.Field{Name: "Content-Type", Value: contentType},
+		parts.Field{Name: "Content-Transfer-Encoding", Value: "binary"},
+		parts.Field{Name: "Content-Disposition", Value: disposition})
+}
+
+// NewMultipart returns an entity with the given parts, each of which includes its header.
+func NewMultipart(contentType string, members ...*io.SectionReader) Entity {
+	boundary := rand.Text()
+	var sections []*io.SectionReader
+	for _, member := range members {
+		sections = append(sections, Text("--"+boundary+"\r\n"), member, Text("\r\n"))
+	}
+	sections = append(sections, Text("--"+boundary+"--\r\n"))
+	return compose(join(sections...), parts.Field{Name: "Content-Type", Value: contentType + `; boundary="` + boundary + `"`})
+}
+
+func compose(body *io.SectionReader, header ...parts.Field) Entity {
+	var head string
+	for _, f := range header {
+		head += f.Name + ": " + f.Value + "\r\n"
+	}
+	return Entity{Header: header, Body: body, Whole: join(Text(head+"\r\n"), body)}
+}
+
+// FromHTTP returns the entity of a request or a response.
+func FromHTTP(header http.Header, body *io.SectionReader) Entity {
+	e := Entity{Body: body, Whole: body}
+	for _, name := range []string{"Content-Type", "Content-Transfer-Encoding", "Content-Disposition"} {
+		e.Header = append(e.Header, parts.Field{Name: name, Value: header.Get(name)})
+	}
+	return e
+}
+
+func parseEntity(whole *io.SectionReader) (Entity, error) {
+	r := bufio.NewReader(io.NewSectionReader(whole, 0, maxHeaderBytes))
+	var head []byte
+	for {
+		line, err := r.ReadBytes('\n')
+		if errors.Is(err, io.EOF) {
+			return Entity{}, errors.New("a MIME header has no end")
+		} else if err != nil {
+			return Entity{}, err
+		}
+		if len(bytes.TrimRight(line, "\r\n")) == 0 {
+			body := slice(whole, int64(len(head)+len(line)), whole.Size())
+			return Entity{Header: parts.ParseHeader(head), Body: body, Whole: whole}, nil
+		}
+		head = append(head, line...)
+	}
+}
+
+func (e Entity) transferEncoding() string {
+	return strings.ToLower(e.Header.Get("Content-Transfer-Encoding"))
+}
+
+// Decode returns an entity's body without its transfer encoding.
+func (s *Scratch) Decode(e Entity) (*io.SectionReader, error) {
+	switch encoding := e.transferEncoding(); encoding {
+	case "", "binary", "8bit", "7bit":
+		return e.Body, nil
+	case "base64":
+		return s.decodeBase64(e.Body)
+	case "quoted-printable":
+		return s.Copy(quotedprintable.NewReader(Open(e.Body)))
+	default:
+		return nil, fmt.Errorf("the transfer encoding %.40q is not supported", encoding)
+	}
+}
+
+func (s *Scratch) decodeBase64(text *io.SectionReader) (*io.SectionReader, error) {
+	return s.Copy(base64.NewDecoder(base64.StdEncoding, bufio.NewReader(Open(text))))
+}

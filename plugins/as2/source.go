@@ -1,0 +1,126 @@
+package main
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/fairlead-io/fairlead/internal/lib/cms"
+	"github.com/fairlead-io/fairlead/plugins/http/client"
+	"github.com/fairlead-io/fairlead/plugins/internal/httpserver"
+	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/netconf"
+)
+
+const (
+	startPatience = 5 * time.Second
+	// maxUnpacking limits the processor time and memory that unverified messages can take.
+	maxUnpacking = 8
+)
+
+// source is a receive location.
+type source struct {
+	*httpserver.Location
+	props        receiveProperties
+	identities   []cms.Identity
+	partners     map[string]*partner
+	certificates inventory
+	unpacking    *semaphore.Weighted
+	alerts       *alerts
+}
+
+// partner is a partner that may send.
+type partner struct {
+	sendingPartner
+	trusted []*x509.Certificate
+	// unusable is the reason why its certificates cannot be read. That must not stop other partners.
+	unusable error
+	poster   *poster // nil without mdn_url
+}
+
+func newReceiver() sdk.Receiver {
+	ports := &httpserver.Ports{StartPatience: startPatience, DefaultPath: "/*", Refuse: func(w http.ResponseWriter, _ *http.Request, status int) {
+		writeStatus(w, status, "No AS2 location accepts messages at this path now.")
+	}}
+	return sdk.Pushed(func(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
+		s, err := newSource(ctx, p, env)
+		if err != nil {
+			return nil, err
+		}
+		if err := s.Open(ctx, ports); err != nil {
+			return nil, err
+		}
+		return s, nil
+	}, sdk.Listens())
+}
+
+func newSource(ctx context.Context, p receiveProperties, env sdk.Env) (_ *source, err error) {
+	s := &source{props: p, partners: map[string]*partner{}, unpacking: semaphore.NewWeighted(maxUnpacking), alerts: newAlerts(env.Log)}
+	s.Location = &httpserver.Location{Listen: p.Listen, Path: p.Path, MaxConnections: p.MaxConnections, Env: env, Serve: s.serve}
+	if s.TLS, err = netconf.OpenServer(ctx, p.ServerTLS); err != nil {
+		return nil, err
+	}
+	if s.identities, err = s.certificates.loadIdentities(p.Station); err != nil {
+		return nil, err
+	}
+	for _, settings := range p.Partners {
+		if s.partners[settings.ID], err = s.newPartner(ctx, settings); err != nil {
+			return nil, err
+		}
+	}
+	s.certificates.watch(ctx)
+	sdk.Watch(ctx, "partners", s.alerts.text)
+	return s, nil
+}
+
+func (s *source) newPartner(ctx context.Context, settings sendingPartner) (*partner, error) {
+	p := &partner{sendingPartner: settings}
+	if p.trusted, p.unusable = s.certificates.loadPartner(p.Partner); p.unusable != nil {
+		s.Env.WarnAbout("partner-certificates:"+p.ID, p.unusable.Error())
+	}
+	if p.MDNURL == "" {
+		return p, nil
+	}
+	connection := client.Connection{Auth: none, Client: s.props.Client}
+	c, err := client.New(ctx, client.Config{URL: p.MDNURL, Timeout: s.props.Timeout, Connection: connection}, s.Env)
+	if err != nil {
+		return nil, err
+	}
+	p.poster = newPoster(p.ID, c, s.alerts)
+	return p, nil
+}
+
+// Examine implements [sdk.Examiner].
+func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
+	s.certificates.examine(x)
+	errs := []error{examineArchive(s.props.ArchiveDirectory, x), s.Location.Examine(ctx, x)}
+	for _, settings := range s.props.Partners {
+		p := s.partners[settings.ID]
+		errs = append(errs, p.unusable)
+		if p.AllowUnsigned && !s.props.VerifiesClients() {
+			x.Warn("anyone who can reach %s can send as %s; remove allow_unsigned, or set client_ca", s.Listen, p.ID)
+		}
+		if p.poster != nil {
+			errs = append(errs, p.poster.client.Examine(ctx, x))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// Close implements [sdk.PushedSource].
+func (s *source) Close() error {
+	err := s.Location.Close()
+	var closing sync.WaitGroup
+	for _, p := range s.partners {
+		if p.poster != nil {
+			closing.Go(p.poster.close)
+		}
+	}
+	closing.Wait()
+	return err
+}
