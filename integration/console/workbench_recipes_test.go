@@ -31,7 +31,7 @@ import (
 func TestWorkbenchEqualsTheNodeForEveryRecipe(t *testing.T) {
 	m := testcluster.NewMachine(t)
 	m.Init("edi")
-	writeFile(t, "", m.Dir, "commands", "xslt-scripts")
+	writeFile(t, "", m.Dir, "commands", "xslt-scripts", "README")
 	m.Start("FAIRLEAD_SECRETS__COMMAND_DIR=" + filepath.Join(m.Dir, "commands"))
 	client := (&node{Machine: m, t: t}).client()
 	await.Success(t, testcluster.Timeout, func() error { return client.Ready(t.Context()) })

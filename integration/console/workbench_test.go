@@ -85,7 +85,7 @@ func (n *node) client() *api.Client {
 	return c
 }
 
-func (u user) press(key string, code int, text string) {
+func (u user) pressKey(key string, code int, text string) {
 	for _, kind := range []string{"keyDown", "keyUp"} {
 		u.Call("Input.dispatchKeyEvent", map[string]any{"type": kind, "key": key, "windowsVirtualKeyCode": code, "text": text}, nil)
 	}
@@ -102,15 +102,15 @@ func (u user) tabTo(label string) {
 		if u.Run(matches+"(document.activeElement)") == true {
 			return
 		}
-		u.press("Tab", 9, "")
+		u.pressKey("Tab", 9, "")
 	}
 	u.t.Fatalf("the keyboard cannot reach %q", label)
 }
 
-func (u user) activate(label string) {
+func (u user) chooseByKeyboard(label string) {
 	u.t.Helper()
 	u.tabTo(label)
-	u.press("Enter", 13, "\r")
+	u.pressKey("Enter", 13, "\r")
 }
 
 func (u user) retype(label, text string) {
@@ -142,14 +142,14 @@ func repairOrder(t *testing.T, width int) {
 
 	u.Emulate("light", width, 800)
 	u.Open(n.url + "/messages")
-	u.activate("orders.csv")
-	u.activate("Open in workbench")
+	u.chooseByKeyboard("orders.csv")
+	u.chooseByKeyboard("Open in workbench")
 	u.sees("Would be suspended")
 	u.sees("record 337 in the output of step 1: the program failed on line 4")
 	u.sees(`{"order":"PO-1169","sku":"PENCIL-17","qty":""}`)
 	u.inspect("workbench-failed")
 	u.Emulate("light", width, 800)
-	u.activate("Go to line 4")
+	u.chooseByKeyboard("Go to line 4")
 	u.types("      total: (map(.qty | tonumber? // 0")
 	u.sees("is not a valid jq program")
 	u.types(") | add)")
@@ -168,12 +168,12 @@ func repairOrder(t *testing.T, width int) {
 	}
 
 	u.retype("Name of the new test", "empty-quantity")
-	u.activate("Save as test")
+	u.chooseByKeyboard("Save as test")
 	u.sees("Downloaded empty-quantity.zip")
-	u.activate("Save to draft")
-	u.activate("Deploy version 2")
-	u.activate("Back to the message")
-	u.activate("Resume")
+	u.chooseByKeyboard("Save to draft")
+	u.chooseByKeyboard("Deploy version 2")
+	u.chooseByKeyboard("Back to the message")
+	u.chooseByKeyboard("Resume")
 
 	var sent []byte
 	var test *zip.ReadCloser
@@ -256,7 +256,7 @@ func TestWorkbenchUnderDev(t *testing.T) {
 	u.inspect("workbench-call")
 	u.Run(`document.querySelector("#stages .fields button").click()`)
 	u.sees("has no response for order.json")
-	u.activate("Add response")
+	u.chooseByKeyboard("Add response")
 	u.types(`{"name": "<img src=x>"}`)
 	u.sees("2 messages would be sent")
 	u.sees(`"name": "<img src=x>"`)

@@ -1,0 +1,35 @@
+package jq
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
+)
+
+// Each program raises its own result, so Locate finds a line only if the traced copy computes the same.
+func TestTracingKeepsTheMeaningOfAProgram(t *testing.T) {
+	programs := append([]string{
+		`first(.lines[]), limit(2; .lines[].n)`, `label $out | .lines[] | if .n > 1 then break $out end`, `path(.lines[].n | values)`,
+		`try error({a: 1}) catch .a`, `.sku.x? // "none"`, `.lines[] as [$n] ?// {$n} | $n`, `def f($x; g): $x + g; f(1; .qty)`,
+		`@base64 "a\(.sku)"`, `foreach .lines[] as $l (0; . + $l.n; [., -$l.n])`, `$ENV.HOME, $record`, `.sku | sub("(?<x>.)"; "\(.x)!")`,
+	}, edits...)
+	for _, keys := range []Order{Written, Inferred} {
+		for _, source := range programs {
+			p, err := Compile("["+source+"] |\nerror", keys)
+			if err != nil {
+				t.Fatal(source, err)
+			}
+			s, _ := jsonscan.New(strings.NewReader(order), nil)
+			first, _ := s.NextSignificant()
+			record, _ := p.Read(s, first)
+			for _, err := range p.Run(record, 1) {
+				f, _ := errors.AsType[*Failure](err)
+				if p.Locate(t.Context(), f, record, 1); f.Lines != "line 2" {
+					t.Errorf("%s, %s: got %v, want line 2", source, keys, f)
+				}
+			}
+		}
+	}
+}
