@@ -39,7 +39,7 @@ send_ports:
 			t.Fatal(err)
 		}
 	}
-	want := []string{"send port out: endpoint.directory is " + one + ", was " + two}
+	want := []string{"send port out: endpoint.directory has changed", "  - " + two, "  + " + one}
 	ask(func(ctx context.Context, n *api.Client) error {
 		all, err := n.Deployments(ctx)
 		if err != nil || len(all) != 2 || all[0].Version != 2 {
