@@ -145,11 +145,16 @@ func previewApplication(file *api.DeploymentFile, from preview.Release, inherite
 	} else if err != nil {
 		return a, err
 	}
-	if a.Steps, err = preview.Changes(manual.UpgradeSteps, d, from); err != nil {
+	changes, err := preview.Changes(manual.BehaviorChanges, d, from)
+	if err != nil {
 		return a, err
 	}
-	if a.Changes, err = preview.Changes(manual.BehaviorChanges, d, from); err != nil {
-		return a, err
+	for _, change := range changes {
+		if change.IsStep {
+			a.Steps = append(a.Steps, change)
+		} else {
+			a.Changes = append(a.Changes, change)
+		}
 	}
 	a.KeptDefaults, err = preview.Settings(d, installed.facts, inherited)
 	return a, err
@@ -185,7 +190,7 @@ func renderUpgradePreview(p *page, u *upgradePreview) {
 	p.linef(plain, "")
 	p.linef(plain, "Changes to commands, alerts and nodes are listed in docs/reference/compatibility.md.")
 	if u.From == preview.Earliest {
-		p.linef(plain, "Steps for the cluster as a whole, and for releases before 0.4.0, are in docs/how-to/upgrade.md.")
+		p.linef(plain, "Steps for the cluster as a whole, and for releases before 0.4.0, are on that page too.")
 	}
 }
 

@@ -93,6 +93,8 @@ type Change struct {
 	Subject   string   `json:"subject"`
 	Text      string   `json:"text"`
 	Endpoints []string `json:"endpoints"`
+	// IsStep means that the user may have to act.
+	IsStep bool `json:"-"`
 }
 
 // Changes returns the rows of a page that can affect a deployment on the given release.
@@ -116,7 +118,7 @@ func Changes(page string, d *config.Deployment, from Release) (all []Change, err
 			}
 		}
 		if len(endpoints) > 0 {
-			all = append(all, Change{r.subject, r.text, slices.Compact(endpoints)})
+			all = append(all, Change{r.subject, r.text, slices.Compact(endpoints), r.isStep})
 		}
 	}
 	return all, nil
@@ -152,6 +154,7 @@ func removeDefaults(parts []part) error {
 type row struct {
 	selector
 	subject, text string
+	isStep        bool
 }
 
 var (
@@ -163,6 +166,7 @@ func rowsOf(page string) (all []row, err error) {
 	for _, cells := range selectedRow.FindAllStringSubmatch(link.ReplaceAllString(page, "$1"), -1) {
 		// A required step has a third column, with the consequence of skipping it.
 		r := row{subject: cells[1], text: strings.Replace(cells[2], " | ", " Otherwise: ", 1)}
+		r.isStep = strings.Contains(cells[2], " | ")
 		decoder := yaml.NewDecoder(strings.NewReader(cells[3]))
 		decoder.KnownFields(true)
 		if err := decoder.Decode(&r.selector); err != nil {

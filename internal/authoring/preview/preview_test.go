@@ -28,10 +28,10 @@ func TestChangesNameTheEndpointsThatTheyCanAffect(t *testing.T) {
 | Sorting | It is stable. <!-- {in: 0.5, step: [sort]} --> |
 `
 	all := []Change{
-		{"Files", "They wait.", []string{"location plain"}},
-		{"Copies", "Do this. Otherwise: They vanish.", []string{"location tuned"}},
-		{"Dates", "They work.", []string{"port out"}},
-		{"Sorting", "It is stable.", []string{"location plain"}},
+		{"Files", "They wait.", []string{"location plain"}, false},
+		{"Copies", "Do this. Otherwise: They vanish.", []string{"location tuned"}, true},
+		{"Dates", "They work.", []string{"port out"}, false},
+		{"Sorting", "It is stable.", []string{"location plain"}, false},
 	}
 	for version, want := range map[string][]Change{"0.1.0-dev": all, "0.5.0-dev": all[:3], "v0.6.1": all[:1]} {
 		from, err := ParseRelease(version)
@@ -45,15 +45,14 @@ func TestChangesNameTheEndpointsThatTheyCanAffect(t *testing.T) {
 }
 
 func TestEverySelectorInTheManualIsRead(t *testing.T) {
-	for _, page := range []string{fairlead.UpgradeSteps, fairlead.BehaviorChanges} {
-		rows, err := rowsOf(page)
-		if want := strings.Count(page, "<!-- {"); err != nil || len(rows) != want || want == 0 {
-			t.Errorf("got %d rows, %v, want %d", len(rows), err, want)
-		}
-		for _, r := range rows {
-			if !Earliest.Before(r.In) || len(r.Location)+len(r.Port)+len(r.Step) == 0 {
-				t.Errorf("row %q can never be shown", r.subject)
-			}
+	page := fairlead.BehaviorChanges
+	rows, err := rowsOf(page)
+	if want := strings.Count(page, "<!-- {"); err != nil || len(rows) != want || want == 0 {
+		t.Errorf("got %d rows, %v, want %d", len(rows), err, want)
+	}
+	for _, r := range rows {
+		if !Earliest.Before(r.In) || len(r.Location)+len(r.Port)+len(r.Step) == 0 {
+			t.Errorf("row %q can never be shown", r.subject)
 		}
 	}
 }
