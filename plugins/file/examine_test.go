@@ -1,39 +1,21 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/filetest"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// said formats an examination with one finding per line.
-func said(x *adapterpb.Examination) string {
-	var all strings.Builder
-	for _, s := range x.GetSteps() {
-		fmt.Fprintf(&all, "%s: %s%s\n", s.GetName(), s.GetDetail(), s.GetProblem())
-	}
-	for _, w := range x.GetWarnings() {
-		fmt.Fprintf(&all, "warning: %s\n", w)
-	}
-	for _, i := range x.GetItems() {
-		fmt.Fprintf(&all, "take %s %d\n", i.GetName(), i.GetSize())
-	}
-	for _, r := range x.GetRejected() {
-		fmt.Fprintf(&all, "leave %d %q: %s\n", r.GetCount(), r.GetNames(), r.GetReason())
-	}
-	return all.String()
-}
-
 func mustSay(t *testing.T, x *adapterpb.Examination, all ...string) {
 	t.Helper()
 	for _, want := range all {
-		if !strings.Contains(said(x), want) {
-			t.Errorf("no finding contains %q:\n%s", want, said(x))
+		if !strings.Contains(filetest.Findings(x), want) {
+			t.Errorf("no finding contains %q:\n%s", want, filetest.Findings(x))
 		}
 	}
 }
@@ -69,7 +51,7 @@ func TestExamineReportsProblems(t *testing.T) {
 		x := adaptertest.Examine(t, adapter(), c.receive, c.props)
 		steps := x.GetSteps()
 		if len(steps) == 0 || !strings.Contains(steps[len(steps)-1].GetProblem(), c.want) {
-			t.Errorf("%s: no problem with %q:\n%s", what, c.want, said(x))
+			t.Errorf("%s: no problem with %q:\n%s", what, c.want, filetest.Findings(x))
 		}
 	}
 	mustSay(t, adaptertest.Examine(t, adapter(), false, map[string]any{"directory": missing, "create_directories": true}), "would be created")
