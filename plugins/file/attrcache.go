@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/mounttable"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
@@ -59,21 +59,15 @@ const nfsCache = 3 * time.Second
 // size of a changing file, according to a mountinfo file (proc(5)). It returns 0 for anything
 // but NFS and SMB.
 func attributeCache(mountinfo io.Reader, device string) time.Duration {
-	lines := bufio.NewScanner(mountinfo)
-	for lines.Scan() {
-		mount, share, _ := strings.Cut(lines.Text(), " - ")
-		if fields := strings.Fields(mount); len(fields) < 3 || fields[2] != device {
+	for _, m := range mounttable.Parse(mountinfo) {
+		if m.Device != device {
 			continue
 		}
-		fields := strings.Fields(share)
-		if len(fields) < 3 {
-			return 0
-		}
-		switch fields[0] {
+		switch m.Type {
 		case "nfs", "nfs4":
-			return cacheOption(fields[2], nfsCache, "acregmin")
+			return cacheOption(m.Options, nfsCache, "acregmin")
 		case "cifs", "smb3":
-			return cacheOption(fields[2], 0, "actimeo", "acregmax")
+			return cacheOption(m.Options, 0, "actimeo", "acregmax")
 		}
 		return 0
 	}

@@ -3,6 +3,9 @@
 package mounttable
 
 import (
+	"bufio"
+	"bytes"
+	"io"
 	"os"
 	"path"
 	"strings"
@@ -11,15 +14,43 @@ import (
 // Path is the mount table of this process; see proc_pid_mountinfo(5).
 const Path = "/proc/self/mountinfo"
 
+// maxLine has room for an overlay that lists hundreds of layers.
+const maxLine = 4 << 20
+
 // Mount is a mounted file system.
 type Mount struct{ ID, Point, Type string }
 
-type entry struct {
+// Entry is a line of the table.
+type Entry struct {
 	Mount
-	parent, device, root string
+	// Device is major:minor. Source and Options are those of the file system.
+	Device, Source, Options string
+
+	parent, root string
 }
 
 var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
+
+// Parse returns all lines of a table, except malformed ones.
+func Parse(table io.Reader) (entries []Entry) {
+	lines := bufio.NewScanner(table)
+	lines.Buffer(nil, maxLine)
+	for lines.Scan() {
+		before, after, _ := strings.Cut(lines.Text(), " - ")
+		place := strings.Fields(before)
+		if len(place) < 5 {
+			continue
+		}
+		kind, after, _ := strings.Cut(after, " ")
+		source, options, _ := strings.Cut(after, " ")
+		entries = append(entries, Entry{
+			Mount:  Mount{ID: place[0], Point: unescape.Replace(place[4]), Type: kind},
+			Device: place[2], Source: unescape.Replace(source), Options: options,
+			parent: place[1], root: unescape.Replace(place[3]),
+		})
+	}
+	return entries
+}
 
 // Read returns the mounts in a table. It omits directories that are bound onto themselves: systemd
 // does that for ReadWritePaths, whether or not a share is mounted there.
@@ -28,21 +59,16 @@ func Read(file string) ([]Mount, error) {
 	if err != nil {
 		return nil, err
 	}
-	var entries []entry
-	byID := map[string]entry{}
-	for line := range strings.Lines(string(text)) {
-		place, system, _ := strings.Cut(line, " - ")
-		if f := strings.Fields(place); len(f) >= 5 {
-			kind, _, _ := strings.Cut(system, " ")
-			e := entry{Mount{f[0], unescape.Replace(f[4]), kind}, f[1], f[2], unescape.Replace(f[3])}
-			entries, byID[f[0]] = append(entries, e), e
-		}
+	entries := Parse(bytes.NewReader(text))
+	byID := map[string]Entry{}
+	for _, e := range entries {
+		byID[e.ID] = e
 	}
 	var mounts []Mount
 	for _, e := range entries {
 		parent := byID[e.parent]
 		covered := path.Join(parent.root, strings.TrimPrefix(e.Point, parent.Point))
-		if e.Point == "/" || e.device != parent.device || e.root != covered {
+		if e.Point == "/" || e.Device != parent.Device || e.root != covered {
 			mounts = append(mounts, e.Mount)
 		}
 	}

@@ -1,7 +1,6 @@
 package survivors
 
 import (
-	"bufio"
 	"fmt"
 	"io"
 	"os"
@@ -9,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/mounttable"
 	"github.com/fairlead-io/fairlead/runtime/host"
 )
 
@@ -27,7 +27,7 @@ func (m mount) String() string { return fmt.Sprintf("%s (%s, %s)", m.point, m.ki
 // networkShares returns the network shares that the endpoints' absolute path properties refer
 // to. It reads only the mount table, because accessing a path could block.
 func networkShares(endpoints []host.Endpoint) (names []string) {
-	list, err := os.Open("/proc/self/mountinfo")
+	list, err := os.Open(mounttable.Path)
 	if err != nil {
 		return nil // not Linux
 	}
@@ -62,12 +62,9 @@ func mountAt(mounts []mount, path string) (at mount) {
 
 // readMounts reads a mountinfo file; see proc_pid_mountinfo(5).
 func readMounts(r io.Reader) (mounts []mount) {
-	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
-	for lines := bufio.NewScanner(r); lines.Scan(); {
-		place, system, _ := strings.Cut(lines.Text(), " - ")
-		before, after := strings.Fields(place), strings.Fields(system)
-		if len(before) >= 5 && len(after) >= 2 {
-			mounts = append(mounts, mount{point: unescape.Replace(before[4]), kind: after[0], source: unescape.Replace(after[1])})
+	for _, m := range mounttable.Parse(r) {
+		if m.Type != "" && m.Source != "" {
+			mounts = append(mounts, mount{point: m.Point, kind: m.Type, source: m.Source})
 		}
 	}
 	return mounts
