@@ -74,6 +74,9 @@ type activeState struct {
 	turn atomic.Uint32
 }
 
+// placeholderPassiveReply satisfies the library, which has no active mode. Its address is never dialed.
+const placeholderPassiveReply = "227 (0,0,0,0,0,1)"
+
 // goActive implements active mode by intercepting the library's PASV. It opens a listener,
 // announces it to the server, and returns a fake PASV reply. When the library then dials, dial
 // hands it the pending activeConn.
@@ -96,7 +99,7 @@ func (s *session) goActive() (reply string, err error) {
 		return fmt.Sprintf("425 %v; set data_mode: passive", err), nil
 	}
 	s.awaited = raw
-	return "227 (0,0,0,0,0,1)", nil
+	return placeholderPassiveReply, nil
 }
 
 // dropAwaited closes the listener of a transfer that never started.

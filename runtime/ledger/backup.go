@@ -115,7 +115,7 @@ func (m *Machine) restore(r Restored) {
 	}
 	m.s.ClusterId = successorID(m.s.ClusterId)
 	m.index = m.s.Index
-	m.at = time.Now().UnixMilli() // wall time, for display only
+	m.at = time.Now().UnixMilli() // wall time; items older than the restore are in doubt
 	for name, t := range m.s.Tokens {
 		if t.GetRole() == RoleNode || slices.Contains(r.RevokedTokens, name) { // a join token may have been used since
 			delete(m.s.Tokens, name)

@@ -29,6 +29,7 @@ import (
 //	   notices follow renames; admitted nodes have a record; counters: Draw, EditCounter; Mute
 //	   ReplaceItem; NameSpan; SetSecret.application; alerts have applications and revisions
 //	8  Deployment.inherited_defaults; deployment files can have a defaults line
+//	   results of calls; reason codes
 const MachineVersion = 8
 
 // VersionOfProgress is the first version in which the ledger records a message's progress at each

@@ -1,5 +1,5 @@
 // Package node is an embeddable Fairlead node: call New, Start and Stop. It wires the other
-// packages together and has no logic of its own. Several nodes can run in one process.
+// packages together, and backs the API. Several nodes can run in one process.
 package node
 
 import (

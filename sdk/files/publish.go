@@ -137,15 +137,19 @@ func (k *sink) locate(ctx context.Context, s *staged) (evidence, error) {
 		return foundNothing, err
 	}
 	found := foundNothing
+	marked := s.state == stateMarked
 	for _, c := range []struct {
-		path  string
-		means evidence
-	}{{cmp.Or(s.batch, s).marker(), foundMarker}, {s.replacedMarker(), foundReplaced}, {s.linking(), foundLinking}, {s.path, foundStaged}} {
+		path     string
+		means    evidence
+		possible func() bool
+	}{
+		{cmp.Or(s.batch, s).marker(), foundMarker, func() bool { return marked || s.batch != nil }},
 		// In a batch, the second name is newer than the file, so it counts only beside the batch's marker.
-		ownMarker := c.means == foundMarker && s.batch == nil || c.means == foundReplaced && found != foundMarker
-		neverMarked := ownMarker && s.state != stateMarked
-		neverLinked := c.means == foundLinking && !k.mayLink(s.names)
-		if neverMarked || neverLinked {
+		{s.replacedMarker(), foundReplaced, func() bool { return marked || found == foundMarker }},
+		{s.linking(), foundLinking, func() bool { return k.mayLink(s.names) }},
+		{s.path, foundStaged, func() bool { return true }},
+	} {
+		if !c.possible() {
 			continue
 		}
 		there, err := k.exists(ctx, c.path)

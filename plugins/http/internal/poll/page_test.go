@@ -80,7 +80,12 @@ func TestEmptyPagesAreFollowed(t *testing.T) {
 func TestPollOutlastsARateLimitAndTheListTimeout(t *testing.T) {
 	a := &api{size: 2}
 	a.grow(6)
-	a.before = func() int { return map[int]int{3: http.StatusTooManyRequests}[a.requests] }
+	a.before = func() int {
+		if a.requests == 3 {
+			return http.StatusTooManyRequests
+		}
+		return 0
+	}
 	l := start(t, paged(serve(t, a.ServeHTTP), "link", false))
 	a.mu.Lock() // holds up the first response
 	if l.listWait = 0; !sdk.IsBusy(l.fails("still running")) {

@@ -159,14 +159,16 @@ func (c *cursor) audit(ctx context.Context) {
 
 func (c *cursor) checkSpans(ctx context.Context) error {
 	expected, t := c.returned, c.saved.Trail
-	if c.returned = 0; t == nil {
+	c.returned = 0
+	if t == nil {
 		return nil
 	}
 	from := t.Floor
 	for i, s := range t.Spans {
 		ctx, cancel := c.briefly(ctx)
 		n, err := c.selection().notNull().behind(from).upTo(s.Through).count(ctx, s.Rows+spanRows)
-		if cancel(); err != nil {
+		cancel()
+		if err != nil {
 			return err
 		}
 		if extra := n - s.Rows - expected; extra > 0 {
