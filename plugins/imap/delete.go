@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/emersion/go-imap/v2"
 	"github.com/emersion/go-imap/v2/imapclient"
@@ -12,16 +13,16 @@ import (
 // deleted.
 const doneFlag = imap.Flag("$FairleadDelivered")
 
-// markDeleted marks an email as deleted, and adds doneFlag if the mailbox accepts new keywords.
-func (se *session) markDeleted(uid imap.UID) error {
+// markDeleted marks emails as deleted, and adds doneFlag if the mailbox accepts new keywords.
+func (se *session) markDeleted(uids []imap.UID) error {
 	if se.keywords {
-		err := se.flag(uid, imap.FlagDeleted, doneFlag)
+		err := se.flag(uids, imap.FlagDeleted, doneFlag)
 		if !isServerReply(err) || isTemporary(err) || isLostLogin(err) {
 			return err
 		}
 		se.keywords = false // some servers limit the number of keywords
 	}
-	return se.flag(uid, imap.FlagDeleted)
+	return se.flag(uids, imap.FlagDeleted)
 }
 
 // finishRemovals expunges the emails that an earlier session marked but did not expunge.
@@ -39,15 +40,15 @@ func (se *session) finishRemovals() error {
 	return nil
 }
 
-// flag sets flags on an email. It fails if the response lacks the flag, because some servers
+// flag sets flags on emails. It fails if a response lacks the flag, because some servers
 // reply OK to changes that they ignore.
-func (se *session) flag(uid imap.UID, flag imap.Flag, more ...imap.Flag) error {
-	command := se.client.Store(imap.UIDSetNum(uid), &imap.StoreFlags{Op: imap.StoreFlagsAdd, Flags: append(more, flag)}, nil)
+func (se *session) flag(uids []imap.UID, flag imap.Flag, more ...imap.Flag) error {
+	command := se.client.Store(imap.UIDSetNum(uids...), &imap.StoreFlags{Op: imap.StoreFlagsAdd, Flags: append(more, flag)}, nil)
 	ignored := false
 	for data := command.Next(); data != nil; data = command.Next() {
 		for item := data.Next(); item != nil; item = data.Next() {
-			if flags, ok := item.(imapclient.FetchItemDataFlags); ok {
-				ignored = !hasFlag(flags.Flags, flag)
+			if flags, ok := item.(imapclient.FetchItemDataFlags); ok && !hasFlag(flags.Flags, flag) {
+				ignored = true
 			}
 		}
 	}
@@ -58,13 +59,13 @@ func (se *session) flag(uid imap.UID, flag imap.Flag, more ...imap.Flag) error {
 	return err
 }
 
-// confirmRemoval runs a deletion or move, and fails if the server accepts it but keeps the email.
-func (se *session) confirmRemoval(uid imap.UID, remove func() error) error {
+// confirmRemoval runs a deletion or move, and fails if the server accepts it but keeps an email.
+func (se *session) confirmRemoval(uids []imap.UID, remove func() error) error {
 	before := se.count()
-	if err := remove(); err != nil || se.count() < before {
+	if err := remove(); err != nil || se.count()+uint32(len(uids)) <= before {
 		return err
 	}
-	if stays, err := se.exists(uid); err != nil || !stays {
+	if stays, err := se.exists(uids...); err != nil || !stays {
 		return err
 	}
 	cause := "it may be a virtual mailbox, or the account may lack the permission"
@@ -82,25 +83,26 @@ func (se *session) count() uint32 {
 	return 0
 }
 
-// remove deletes one email and no other. Without UIDPLUS, a server can only expunge everything
+// remove deletes these emails and no others. Without UIDPLUS, a server can only expunge everything
 // that is marked as deleted, so remove does that only if no other email is marked. Otherwise the
-// email stays marked until another client expunges the mailbox.
-func (s *source) remove(se *session, uid imap.UID) error {
-	if err := se.markDeleted(uid); err != nil {
+// emails stay marked until another client expunges the mailbox.
+func (s *source) remove(se *session, uids []imap.UID) error {
+	if err := se.markDeleted(uids); err != nil {
 		return err
 	}
 	if se.uidExpunge {
-		return se.client.UIDExpunge(imap.UIDSetNum(uid)).Close()
+		return se.client.UIDExpunge(imap.UIDSetNum(uids...)).Close()
 	}
 	marked, err := se.find(imap.SearchCriteria{Flag: []imap.Flag{imap.FlagDeleted}})
 	if err != nil {
 		return err
 	}
+	isForeign := func(uid imap.UID) bool { return !slices.Contains(uids, uid) }
 	switch {
-	case len(marked) == 1 && marked[0] == uid:
-		return se.client.Expunge().Close()
+	case slices.ContainsFunc(marked, isForeign):
+		s.log.Info("email is marked as deleted but not expunged, because the server lacks UIDPLUS and other emails are also marked", "uid", imap.UIDSetNum(uids...).String())
 	case len(marked) > 0:
-		s.log.Info("email is marked as deleted but not expunged, because the server lacks UIDPLUS and other emails are also marked", "uid", uint32(uid))
+		return se.client.Expunge().Close()
 	}
 	return nil
 }

@@ -6,42 +6,48 @@ import (
 	"github.com/emersion/go-imap/v2"
 )
 
-// copy copies an email to another mailbox, unless an earlier attempt already did. It creates the
-// mailbox if necessary.
-func (s *source) copy(se *session, r ref, to string) error {
-	if s.copied[r] {
-		return nil
-	}
-	err := se.withMailbox(to, func() error {
-		_, err := se.client.Copy(imap.UIDSetNum(r.uid), to).Wait()
+// copy copies emails to another mailbox.
+func (s *source) copy(se *session, uids []imap.UID, to string) error {
+	return s.fileOnce(se, uids, to, func(set imap.UIDSet) error {
+		_, err := se.client.Copy(set, to).Wait()
 		return err
 	})
-	if err == nil {
-		s.copied[r] = true
-	}
-	return err
 }
 
-// move moves an email to the move_to mailbox. If the server lacks MOVE (RFC 6851), it copies and
-// then deletes, so a connection failure in between leaves both emails.
-func (s *source) move(se *session, r ref) error {
-	if !se.client.Caps().Has(imap.CapMove) {
-		if err := s.copy(se, r, s.props.MoveTo); err != nil {
+// move moves emails to the move_to mailbox. If the server lacks MOVE, it copies and then deletes, so a
+// connection failure in between leaves both emails.
+func (s *source) move(se *session, uids []imap.UID) error {
+	if !se.moves {
+		if err := s.copy(se, uids, s.props.MoveTo); err != nil {
 			return err
 		}
-		return s.remove(se, r.uid)
+		return s.remove(se, uids)
 	}
-	if s.copied[r] {
-		return nil // the server kept the original, and another MOVE would add another copy
-	}
-	err := se.withMailbox(s.props.MoveTo, func() error {
-		_, err := se.client.Move(imap.UIDSetNum(r.uid), s.props.MoveTo).Wait()
+	return s.fileOnce(se, uids, s.props.MoveTo, func(set imap.UIDSet) error {
+		_, err := se.client.Move(set, s.props.MoveTo).Wait()
 		return err
 	})
-	if err == nil {
-		s.copied[r] = true
+}
+
+// fileOnce runs a COPY or MOVE for the emails that no earlier attempt has put into the mailbox. Some
+// servers keep the original after a MOVE, and each repeat would add a copy.
+func (s *source) fileOnce(se *session, uids []imap.UID, to string, command func(imap.UIDSet) error) error {
+	var set imap.UIDSet
+	for _, uid := range uids {
+		if !s.copied[ref{se.mailbox, se.validity, uid}] {
+			set.AddNum(uid)
+		}
 	}
-	return err
+	if len(set) == 0 {
+		return nil
+	}
+	if err := se.withMailbox(to, func() error { return command(set) }); err != nil {
+		return err
+	}
+	for _, uid := range uids {
+		s.copied[ref{se.mailbox, se.validity, uid}] = true
+	}
+	return nil
 }
 
 // withMailbox runs do. If the mailbox is missing, it creates the mailbox and retries. Not every

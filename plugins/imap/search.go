@@ -114,13 +114,14 @@ func (se *session) scan(criteria imap.SearchCriteria) ([]imap.UID, error) {
 	return uids, nil
 }
 
-// exists reports whether the selected mailbox still has an email that is not marked as deleted.
-func (se *session) exists(uid imap.UID) (bool, error) {
+// exists reports whether the selected mailbox still has any of the emails, not marked as deleted.
+func (se *session) exists(uids ...imap.UID) (bool, error) {
 	if err := se.client.Noop().Wait(); err != nil {
 		return false, err
 	}
-	uids, err := se.find(imap.SearchCriteria{UID: []imap.UIDSet{imap.UIDSetNum(uid)}, NotFlag: []imap.Flag{imap.FlagDeleted}})
-	return slices.Contains(uids, uid), err
+	set := imap.UIDSetNum(uids...)
+	found, err := se.find(imap.SearchCriteria{UID: []imap.UIDSet{set}, NotFlag: []imap.Flag{imap.FlagDeleted}})
+	return slices.ContainsFunc(found, set.Contains), err
 }
 
 // matchHeaders adds the emails that it has not seen before to s.matches.

@@ -31,6 +31,8 @@ type session struct {
 	validity uint32
 	// uidExpunge is true if the server supports UID EXPUNGE (RFC 4315).
 	uidExpunge bool
+	// moves is true if the server supports MOVE (RFC 6851).
+	moves bool
 	// keywords is true if the selected mailbox accepts new keywords.
 	keywords  bool
 	onNewMail func() // called when the server reports new emails
@@ -194,6 +196,7 @@ func (se *session) open(p receiveProperties, mailbox string) error {
 	se.mailbox = ""
 	caps := se.client.Caps() // before SELECT, because the library may still be requesting them
 	se.uidExpunge = caps.Has(imap.CapUIDPlus) || caps.Has(imap.CapIMAP4rev2)
+	se.moves = caps.Has(imap.CapMove)
 	var data *imap.SelectData
 	answers, err := se.transcript.during(func() (err error) {
 		data, err = se.client.Select(mailbox, &imap.SelectOptions{ReadOnly: p.AfterDelivery == afterKeep}).Wait()

@@ -29,6 +29,8 @@ type source struct {
 	props receiveProperties
 	log   *slog.Logger
 
+	settles settleQueue
+
 	// busyCh is a semaphore that guards session and the fields after it.
 	busyCh  chan struct{}
 	session *session // nil if not connected
@@ -232,6 +234,7 @@ func (s *source) Read(ctx context.Context, item sdk.Item) (io.ReadCloser, error)
 	if err := s.acquire(ctx); err != nil {
 		return nil, mail.Waited(err)
 	}
+	s.settleOverdue(ctx)
 	var f *fetchReader
 	err := s.attempt(ctx, func(se *session) (err error) {
 		f, err = s.fetch(ctx, se, r)
@@ -243,47 +246,6 @@ func (s *source) Read(ctx context.Context, item sdk.Item) (io.ReadCloser, error)
 	}
 	f.release = s.session.bind(ctx)
 	return f, nil
-}
-
-// Settle checks that the email still exists, then marks, moves or deletes it.
-func (s *source) Settle(ctx context.Context, item sdk.Item) error {
-	r := item.Handle.(ref)
-	if err := s.acquire(ctx); err != nil {
-		return err
-	}
-	defer s.free()
-	err := s.attempt(ctx, func(se *session) error {
-		if err := se.open(s.props, r.mailbox); err != nil {
-			return err
-		}
-		mails, err := se.client.Fetch(imap.UIDSetNum(r.uid), &imap.FetchOptions{UID: true, Flags: true}).Collect()
-		if err != nil {
-			return err
-		}
-		if len(mails) == 0 || se.validity != r.validity {
-			return s.gone(r)
-		}
-		if s.props.CopyTo != "" {
-			if err := s.copy(se, r, s.props.CopyTo); err != nil {
-				return fmt.Errorf("copy email to mailbox %s: %w", s.props.CopyTo, err)
-			}
-		}
-		switch s.props.AfterDelivery {
-		case afterMark:
-			return se.flag(r.uid, imap.FlagSeen)
-		case afterDelete:
-			return se.confirmRemoval(r.uid, func() error { return s.remove(se, r.uid) })
-		case afterMove:
-			if err := se.confirmRemoval(r.uid, func() error { return s.move(se, r) }); err != nil {
-				return fmt.Errorf("move email to mailbox %s: %w", s.props.MoveTo, err)
-			}
-		}
-		return nil
-	})
-	if err == nil || sdk.IsGone(err) {
-		delete(s.copied, r)
-	}
-	return err
 }
 
 // Close logs out.
