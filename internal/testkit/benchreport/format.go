@@ -55,6 +55,24 @@ func throughputCells(r row, m metrics) []string {
 	return append([]string{m.sum(r.unit, r.unit), peer, m.sum("", "ratio-to-"+r.peer)}, costCells(r, m)...)
 }
 
+func camelCells(_ row, m metrics) []string {
+	return []string{
+		m.sum("msgs/s", "msgs/s"), m.sum("", "camel-msgs/s"), m.sum("", "ratio-to-camel"),
+		m.sum("", "tuned-msgs/s"), m.sum("", "ratio-to-tuned"),
+	}
+}
+
+func killCells(_ row, m metrics) []string {
+	cell := func(prefix string) string {
+		if _, ok := m[prefix+"messages"]; !ok {
+			return notMeasured
+		}
+		return fmt.Sprintf("%.0f lost, %.0f duplicated, %.0f incomplete of %.0f",
+			m[prefix+"lost"], m[prefix+"duplicated"], m[prefix+"incomplete"], m[prefix+"messages"])
+	}
+	return []string{cell(""), cell("camel-")}
+}
+
 func latencyCells(r row, m metrics) []string {
 	return append([]string{m.sum("ms", "median-ms"), m.sum("ms", "max-ms")}, costCells(r, m)...)
 }

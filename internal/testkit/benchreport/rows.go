@@ -14,7 +14,7 @@ type row struct {
 	peer, unit string
 }
 
-// isOnRequest reports whether the default report leaves the row out, to stay under 15 minutes.
+// isOnRequest reports whether the default report leaves the row out, to save time.
 func (r row) isOnRequest() bool { return strings.HasPrefix(r.benchmark, "Object") }
 
 // section is one table.
@@ -34,6 +34,8 @@ func sections(withBento bool) []section {
 	}
 	return []section{
 		throughput,
+		{[]string{"Beside Apache Camel", "Fairlead", "Camel", "Ratio", "Camel, tuned", "Ratio"}, camelCells, camelRows},
+		{[]string{"Through eight kills", "Fairlead", "Camel"}, killCells, killRows},
 		{append([]string{"Latency of a lone message", "Median", "Slowest"}, costHeader...), latencyCells, latencyRows},
 		{[]string{"Source and sink that do nothing", "Rate", "CPU", "System calls", "Context switches", "Allocations"}, floorCells, floorRows},
 		{[]string{"Ledger alone", "Limit", "Time per message"}, ledgerCells, ledgerRows},
@@ -82,6 +84,27 @@ var throughputRows = []row{
 	{"JetStream to JetStream, three nodes, tuned", "QueueToQueue/nodes-3/exactly-once", "", "plain", "msgs/s"},
 	{"HTTP to JetStream", "HTTPToQueue/nodes-1/defaults", "", "plain", "requests/s"},
 	{"HTTP to JetStream, tuned", "HTTPToQueue/nodes-1/tuned", "", "plain", "requests/s"},
+}
+
+var camelRows = []row{
+	{title: "Folder to folder", benchmark: "Camel/folder"},
+	{title: "Folder to FTP", benchmark: "Camel/ftp"},
+	{title: "SFTP to a folder", benchmark: "Camel/sftp"},
+	{title: "SFTP to a folder, 40 ms away", benchmark: "Camel/sftp-40ms"},
+	{title: "IMAP to a folder, 1,500 emails", benchmark: "Camel/imap"},
+	{title: "IMAP to a folder, 15,000 emails", benchmark: "Camel/imap-large"},
+	{title: "IMAP to a folder, 40 ms away", benchmark: "Camel/imap-40ms"},
+	{title: "POP3 to a folder", benchmark: "Camel/pop3"},
+	{title: "POP3 to a folder, 40 ms away", benchmark: "Camel/pop3-40ms"},
+	{title: "Kafka to Kafka", benchmark: "Camel/kafka"},
+	{title: "Kafka to PostgreSQL", benchmark: "Camel/postgres"},
+}
+
+var killRows = []row{
+	{title: "Folder to FTP", benchmark: "CamelKills/ftp"},
+	{title: "SFTP to a folder", benchmark: "CamelKills/sftp"},
+	{title: "Kafka to Kafka", benchmark: "CamelKills/kafka"},
+	{title: "Kafka to PostgreSQL", benchmark: "CamelKills/postgres"},
 }
 
 var latencyRows = []row{

@@ -1,0 +1,269 @@
+package bench
+
+import (
+	"crypto/rand"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/testkit/delayproxy"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/testserver"
+)
+
+// flow is a full source and an empty destination, with each product's settings for them.
+type flow struct {
+	transfer
+	// camel holds settings of start-camel, and tuned those that Camel's manual advises for throughput.
+	camel, tuned []string
+	// count returns the number of messages that have arrived, and contents the messages.
+	count    func() int
+	contents func() []string
+}
+
+// flowMaker returns a new flow on servers that are running.
+type flowMaker func(messages int) flow
+
+const (
+	camelPolling = "delete=true&delay=1"
+	camelLogin   = "username=tester&password=secret"
+	// completeFiles tells Fairlead what Camel assumes: that nobody is still writing a file.
+	completeFiles = "stable_for: 0s, max_write_pause: 0s"
+)
+
+func uniqueName() string { return "r" + strings.ToLower(rand.Text()[:10]) }
+
+func fillFolder(b *testing.B, dir string, n int, header string) {
+	for i := range n {
+		path := filepath.Join(dir, fmt.Sprintf("1700000000.M%06d.test", i)) // also valid in a maildir
+		mustSucceed(b, os.WriteFile(path, append([]byte(header), numbered(i, smallSize)...), 0o644))
+		mustSucceed(b, testserver.Chown(path))
+	}
+}
+
+// intoFolder returns a flow whose consumer takes files away as they appear, so that a repeat cannot
+// hide by overwriting.
+func intoFolder(b *testing.B, dir string) flow {
+	away := b.TempDir()
+	var taken []string
+	f := flow{camel: []string{"TO=file:" + dir}}
+	f.send = fmt.Sprintf("adapter: file, endpoint: {directory: %q}", dir)
+	f.count = func() int {
+		for _, name := range testcluster.FinalNames(b, dir) {
+			path := filepath.Join(away, strconv.Itoa(len(taken)))
+			if os.Rename(filepath.Join(dir, name), path) == nil { // Camel deletes a file before it writes it again
+				taken = append(taken, path)
+			}
+		}
+		return len(taken)
+	}
+	f.contents = func() (all []string) {
+		f.count()
+		for _, path := range taken {
+			content, err := os.ReadFile(path)
+			mustSucceed(b, err)
+			all = append(all, string(content))
+		}
+		return all
+	}
+	return f
+}
+
+func fromFolder(b *testing.B, f flow, n int) flow {
+	dir := b.TempDir()
+	fillFolder(b, dir, n, "")
+	f.receive = fmt.Sprintf("adapter: file, endpoint: {directory: %q, %s}", dir, completeFiles)
+	f.camel = append(f.camel, "FROM=file:"+dir+"?"+camelPolling)
+	f.tuned = append(f.tuned, "THREADS=8")
+	return f
+}
+
+func folderToFolder(b *testing.B) flowMaker {
+	return func(n int) flow { return fromFolder(b, intoFolder(b, b.TempDir()), n) }
+}
+
+func folderToFTP(b *testing.B) flowMaker {
+	s := testserver.Start(b, "vsftpd", testserver.TransferLogOnly)
+	return func(n int) flow {
+		dir := uniqueName()
+		f := intoFolder(b, s.Folder(b, dir))
+		f.send = fmt.Sprintf("adapter: ftp, endpoint: {address: %q, user: tester, password: secret, directory: %s}", s.Address(0), dir)
+		to := fmt.Sprintf("TO=ftp://%s/%s?%s&binary=true&passiveMode=true", s.Address(0), dir, camelLogin)
+		f.camel = []string{to}
+		f.tuned = []string{to + "&stepwise=false"}
+		return fromFolder(b, f, n)
+	}
+}
+
+func delayed(b *testing.B, address string, rtt time.Duration) string {
+	if rtt == 0 {
+		return address
+	}
+	return delayproxy.Start(b, delayproxy.Config{Target: address, RTT: rtt}).Address
+}
+
+func sftpToFolder(rtt time.Duration) func(*testing.B) flowMaker {
+	return func(b *testing.B) flowMaker {
+		s, properties := testserver.StartSFTP(b)
+		address := delayed(b, s.Address(0), rtt)
+		properties = strings.Replace(properties, s.Address(0), address, 1)
+		return func(n int) flow {
+			dir := uniqueName()
+			fillFolder(b, s.Folder(b, dir), n, "")
+			f := intoFolder(b, b.TempDir())
+			f.receive = fmt.Sprintf("adapter: sftp, endpoint: {%s, directory: %s, %s}", properties, dir, completeFiles)
+			from := fmt.Sprintf("FROM=sftp://%s/%s?%s&username=%s&privateKeyFile=%s&useUserKnownHostsFile=false", address, dir, camelPolling, s.Info["user"], s.Info["key"])
+			f.camel = append(f.camel, from)
+			f.tuned = []string{from + "&stepwise=false"}
+			return f
+		}
+	}
+}
+
+func mailToFolder(protocol string, rtt time.Duration) func(*testing.B) flowMaker {
+	const header = "From: a@example.org\r\nTo: b@example.org\r\nSubject: Order\r\n\r\n"
+	return func(b *testing.B) flowMaker {
+		return func(n int) flow {
+			s := testserver.Start(b, "dovecot")
+			fillFolder(b, filepath.Join(s.Data, "new"), n, header)
+			address := s.Address(0)
+			if protocol == "imap" {
+				address = s.Address(2)
+			}
+			address = delayed(b, address, rtt)
+			f := intoFolder(b, b.TempDir())
+			f.receive = fmt.Sprintf("adapter: %s, endpoint: {address: %q, user: tester, password: secret, after_delivery: delete}", protocol, address)
+			f.camel = append(f.camel, fmt.Sprintf("FROM=%s://%s?%s&%s", protocol, address, camelLogin, camelPolling))
+			return f
+		}
+	}
+}
+
+// realKafka is a broker and a client.
+type realKafka struct {
+	*servers.Kafka
+	address string
+	client  *kgo.Client
+}
+
+func startRealKafka(b *testing.B) realKafka {
+	k := servers.StartKafka(b, 1)
+	address := k.Brokers[0].Address(0)
+	client, err := kgo.NewClient(kgo.SeedBrokers(address))
+	mustSucceed(b, err)
+	b.Cleanup(client.Close)
+	return realKafka{k, address, client}
+}
+
+func (k realKafka) newTopic(b *testing.B) string {
+	topic := uniqueName()
+	k.CreateTopic(b, topic, kafkaPartitions, nil)
+	return topic
+}
+
+// source returns a flow from a new topic, with 5,000 keys.
+func (k realKafka) source(b *testing.B, n int) (f flow) {
+	topic := k.newTopic(b)
+	var records []*kgo.Record
+	for i := range n {
+		records = append(records, &kgo.Record{Topic: topic, Key: []byte(strconv.Itoa(i % 5000)), Value: numbered(i, queueSize)})
+	}
+	mustSucceed(b, k.client.ProduceSync(b.Context(), records...).FirstErr())
+	f.receive = fmt.Sprintf(`adapter: queue, endpoint: {broker: "kafka://%s", topic: %s, consumer: %[2]s}`, k.address, topic)
+	// The short session lets a restarted consumer get its partitions soon.
+	from := fmt.Sprintf("FROM=kafka:%s?groupId=%[1]s&brokers=%s&autoOffsetReset=earliest&sessionTimeoutMs=6000", topic, k.address)
+	f.camel = []string{from}
+	f.tuned = []string{from + "&consumersCount=4"}
+	return f
+}
+
+func (k realKafka) count(b *testing.B, topic string) (n int) {
+	asked := kmsg.ListOffsetsRequestTopic{Topic: topic}
+	for i := range int32(kafkaPartitions) {
+		p := kmsg.NewListOffsetsRequestTopicPartition()
+		p.Partition = i
+		p.Timestamp = -1 // the end
+		asked.Partitions = append(asked.Partitions, p)
+	}
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.Topics = append(request.Topics, asked)
+	response, err := request.RequestWith(b.Context(), k.client)
+	mustSucceed(b, err)
+	for _, p := range response.Topics[0].Partitions {
+		n += max(0, int(p.Offset))
+	}
+	return n
+}
+
+func (k realKafka) values(b *testing.B, topic string) (all []string) {
+	reader, err := kgo.NewClient(kgo.SeedBrokers(k.address), kgo.ConsumeTopics(topic))
+	mustSucceed(b, err)
+	defer reader.Close()
+	defer time.AfterFunc(toolLimit, reader.Close).Stop()
+	for want := k.count(b, topic); len(all) < want; {
+		fetched := reader.PollFetches(b.Context())
+		mustSucceed(b, fetched.Err())
+		for r := range fetched.RecordsAll() {
+			all = append(all, string(r.Value))
+		}
+	}
+	return all
+}
+
+func kafkaToKafka(b *testing.B) flowMaker {
+	k := startRealKafka(b)
+	return func(n int) flow {
+		topic := k.newTopic(b)
+		f := k.source(b, n)
+		f.send = fmt.Sprintf(`adapter: queue, endpoint: {broker: "kafka://%s", topic: %s}`, k.address, topic)
+		to := fmt.Sprintf("TO=kafka:%s?brokers=%s", topic, k.address)
+		f.camel = append(f.camel, to)
+		f.tuned = append(f.tuned, to+"&lingerMs=0")
+		f.count = func() int { return k.count(b, topic) }
+		f.contents = func() []string { return k.values(b, topic) }
+		return f
+	}
+}
+
+func kafkaToPostgres(b *testing.B) flowMaker {
+	k := startRealKafka(b)
+	address := testserver.Start(b, "postgres", "FSYNC=1").Address(0)
+	db, err := pgxpool.New(b.Context(), "postgres://tester:secret@"+address+"/postgres?sslmode=disable")
+	mustSucceed(b, err)
+	b.Cleanup(db.Close)
+	_, err = db.Exec(b.Context(), sqlTables)
+	mustSucceed(b, err)
+	return func(n int) flow {
+		table := uniqueName()
+		_, err := db.Exec(b.Context(), "CREATE TABLE "+table+" (content text, id serial PRIMARY KEY)")
+		mustSucceed(b, err)
+		f := k.source(b, n)
+		f.send = fmt.Sprintf(`adapter: sql, endpoint: {driver: postgres, address: %q, database: postgres, user: tester, password: secret, `+
+			`statement: "INSERT INTO %s VALUES (:content)", parameters: {content: body}}`, address, table)
+		f.camel = append(f.camel, "POSTGRES="+address, "TO=sql:INSERT INTO "+table+" VALUES (:#${body})")
+		f.count = func() (count int) {
+			// Counting rows would load the server, so that waits until the IDs, which have gaps, are near the end.
+			query := fmt.Sprintf("SELECT CASE WHEN max(id) >= %d THEN (SELECT count(*) FROM %s) ELSE coalesce(max(id), 0) END FROM %[2]s", n, table)
+			mustSucceed(b, db.QueryRow(b.Context(), query).Scan(&count))
+			return count
+		}
+		f.contents = func() []string {
+			rows, err := db.Query(b.Context(), "SELECT content FROM "+table)
+			mustSucceed(b, err)
+			all, err := pgx.CollectRows(rows, pgx.RowTo[string])
+			mustSucceed(b, err)
+			return all
+		}
+		return f
+	}
+}
