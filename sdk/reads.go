@@ -93,6 +93,9 @@ func markReads(s *jsonschema.Schema, t reflect.Type) error {
 			return fmt.Errorf("the Reads method of %s: no such property %q", t, name)
 		}
 	}
-	s.Extras = map[string]any{protocol.ReadsKeyword: r}
+	if s.Extras == nil {
+		s.Extras = map[string]any{}
+	}
+	s.Extras[protocol.ReadsKeyword] = r
 	return nil
 }

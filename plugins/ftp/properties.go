@@ -9,6 +9,9 @@ import (
 	"time"
 	_ "time/tzdata" // the machine need not have a database of time zones
 
+	"github.com/invopop/jsonschema"
+
+	"github.com/fairlead-io/fairlead/internal/contract/inflight"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
@@ -190,4 +193,9 @@ func (c connection) hostPort() (host, port string, err error) {
 		return "", "", err
 	}
 	return net.SplitHostPort(address)
+}
+
+// JSONSchemaExtend declares the default of max_in_flight.
+func (sendProperties) JSONSchemaExtend(s *jsonschema.Schema) {
+	inflight.Rule{Defaults: "0.7", If: inflight.Unless("direct_upload", true), Messages: 128}.Declare(s)
 }

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/invopop/jsonschema"
+
+	"github.com/fairlead-io/fairlead/internal/contract/inflight"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -56,6 +59,11 @@ func (p receiveProperties) skipsSeen() bool {
 		return p.AfterDelivery == afterMark
 	}
 	return p.Search == searchUnseen
+}
+
+// JSONSchemaExtend declares the default of max_in_flight, which limits how many emails are settled together.
+func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
+	inflight.Rule{Defaults: "0.7", Messages: 128}.Declare(s)
 }
 
 // Reads declares which emails a location reads.

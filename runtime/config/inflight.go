@@ -1,13 +1,10 @@
 package config
 
 import (
-	"bytes"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
-	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // The default of max_in_flight depends on the adapters, which change with upgrades. A parsed
@@ -33,19 +30,20 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 	out.SendPorts = maps.Clone(d.SendPorts)
 	out.ReceiveLocations = maps.Clone(d.ReceiveLocations)
 	sends, receives := inFlightSchemas{}, inFlightSchemas{}
-	capacity := map[string]int{} // 0 for a port at which more messages would only wait
+	capacity := map[string]inFlight{} // zero for a port at which more messages would only wait
 	for name, p := range d.SendPorts {
-		n := sends.declared(p.Adapter, adapters[p.Adapter].SendSchema, p.Endpoint)
+		declared := sends.of(p.Adapter, adapters[p.Adapter].SendSchema).at(p.Endpoint, d.defaultsOf(name))
 		switch {
 		case p.Ordered:
 			continue
 		case p.Adapter == batchconfig.Adapter && p.defaultInFlight:
 			p.MaxInFlight = gatheringInFlight
-		case n > 0 && p.Rate == "" && len(p.Steps) == 0:
-			if p.defaultInFlight {
-				p.MaxInFlight = max(generalInFlight, n)
-			}
-			capacity[name] = p.MaxInFlight
+		case p.Rate != "" || len(p.Steps) > 0:
+		case p.defaultInFlight:
+			p.MaxInFlight = max(generalInFlight, declared.always, declared.sends)
+			capacity[name] = declared
+		default:
+			capacity[name] = declared.setTo(p.MaxInFlight)
 		}
 		out.SendPorts[name] = p
 	}
@@ -54,9 +52,11 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 		if !l.defaultInFlight || !d.mayRaiseInFlight(l) {
 			continue
 		}
-		n := receives.declared(l.Adapter, adapters[l.Adapter].ReceiveSchema, l.Endpoint)
-		for _, port := range reach(name) { // a message that waits for a slot is in doubt after a crash
-			n = min(n, capacity[port])
+		ports := reach(name)
+		withRules := d.followsInFlightRules(l, ports)
+		n := receives.of(l.Adapter, adapters[l.Adapter].ReceiveSchema).at(l.Endpoint, d.defaultsOf(name)).messages(withRules)
+		for _, port := range ports { // a message that waits for a slot is in doubt after a crash
+			n = min(n, capacity[port].messages(withRules))
 		}
 		l.MaxInFlight = max(generalInFlight, n)
 		out.ReceiveLocations[name] = l
@@ -72,31 +72,13 @@ func (d *Deployment) mayRaiseInFlight(l ReceiveLocation) bool {
 	return d.Hosts[l.Host].Clustered && len(l.To) > 0 && len(l.Steps) == 0 && !l.Ordered
 }
 
-// inFlightSchemas caches the decoded schemas of one direction, by adapter. A schema that declares no
-// default is nil.
-type inFlightSchemas map[string]map[string]any
-
-// declared returns the default that an adapter declares for an endpoint, or 0.
-func (cache inFlightSchemas) declared(adapter string, schema []byte, endpoint map[string]any) (n int) {
-	s, ok := cache[adapter]
-	if !ok {
-		if bytes.Contains(schema, []byte(protocol.InFlightKeyword)) {
-			_ = decodeExactly(schema, &s) // validation reports an invalid schema
-		}
-		cache[adapter] = s
-	}
-	if s == nil {
-		return 0
-	}
-	for property, value := range endpoint {
-		if unless, ok := subschema(s, property)[protocol.InFlightKeyword+"-unless"]; ok && fmt.Sprint(unless) == fmt.Sprint(value) {
-			return 0
-		}
-		if declared, ok := number64(subschema(s, property)[protocol.InFlightKeyword]); ok && value != "" {
-			n = max(n, int(min(declared, maxInFlightLimit)))
-		}
-	}
-	return n
+// followsInFlightRules is false if a crash would repeat or suspend the location's messages in flight,
+// or if steps would hold their responses in memory.
+func (d *Deployment) followsInFlightRules(l ReceiveLocation, ports []string) bool {
+	return l.Delivery != AtLeastOnce && !slices.ContainsFunc(ports, func(name string) bool {
+		p := d.SendPorts[name]
+		return p.InDoubt == "suspend" || len(p.ResponseSteps) > 0
+	})
 }
 
 // unsetInFlight lists the endpoints whose file sets no max_in_flight, sorted by name. The ledger stores

@@ -107,3 +107,41 @@ send_ports:
 		}
 	}
 }
+
+func TestInFlightRulesFollowTheVersionOfTheDefaults(t *testing.T) {
+	rule := func(more string) []byte {
+		return []byte(`{"properties": {"blind": {"x-fairlead-in-flight-unless": true}, "batch": {}}, "x-fairlead-in-flight-rule":
+			{"defaults": "0.7", "if": {"properties": {"batch": false}}, ` + more + `}}`)
+	}
+	facts := Facts{Adapters: map[string]AdapterFacts{
+		"q":  {ReceiveSchema: rule(`"messages": 256`), SendSchema: rule(`"messages": 256, "sends": 256`)},
+		"db": {SendSchema: rule(`"messages": 128`)},
+	}}
+	const latest, plain = `defaults: "0.7"`, "adapter: q, endpoint: {}"
+	for _, c := range []struct {
+		name, line, location, port string
+		want                       [2]int
+	}{
+		{"no version", "", plain, plain, [2]int{16, 16}},
+		{"an earlier version", `defaults: "0.6"`, plain, plain, [2]int{16, 16}},
+		{"its version", latest, plain, plain, [2]int{256, 256}},
+		{"a port with few connections", latest, plain, "adapter: db, endpoint: {}", [2]int{128, 16}},
+		{"the condition fails", latest, "adapter: q, endpoint: {batch: 5}", plain, [2]int{16, 256}},
+		{"a port that cannot probe", latest, plain, "adapter: q, endpoint: {blind: true}", [2]int{16, 16}},
+		{"set on the port", latest, plain, plain + ", max_in_flight: 32", [2]int{32, 32}},
+		{"at least once", latest, plain + ", delivery: at-least-once", plain, [2]int{16, 256}},
+		{"doubt suspends", latest, plain, plain + ", in_doubt: suspend", [2]int{16, 256}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			file := fmt.Appendf(nil, "%s\nreceive_locations: {in: {%s, to: [out]}}\nsend_ports: {out: {%s}}\n", c.line, c.location, c.port)
+			d, err := ParseDeployment("app.yaml", file, facts)
+			if err != nil {
+				t.Fatal(err)
+			}
+			d = d.WithAdapterDefaults(facts.Adapters)
+			if got := [2]int{d.ReceiveLocations["in"].MaxInFlight, d.SendPorts["out"].MaxInFlight}; got != c.want {
+				t.Errorf("max_in_flight of the location and the port = %v, want %v", got, c.want)
+			}
+		})
+	}
+}

@@ -3,6 +3,7 @@ package send
 import (
 	"github.com/invopop/jsonschema"
 
+	"github.com/fairlead-io/fairlead/internal/contract/inflight"
 	"github.com/fairlead-io/fairlead/internal/contract/settling"
 )
 
@@ -13,10 +14,11 @@ const (
 	mayWritePattern = `(?i)\(|;\s*\S|\b(INSERT|UPDATE|DELETE|MERGE|EXEC|EXECUTE|INTO)\b`
 )
 
-// JSONSchemaExtend tells validation which ports only read.
+// JSONSchemaExtend tells validation which ports only read, and declares the default of max_in_flight.
 func (Properties) JSONSchemaExtend(s *jsonschema.Schema) {
 	statement := map[string]any{"pattern": selectPattern, "not": map[string]any{"pattern": mayWritePattern}}
 	s.Extras = map[string]any{settling.ReadOnlyKeyword: map[string]any{
 		"properties": map[string]any{"statement": statement},
 	}}
+	inflight.Rule{Defaults: "0.7", If: inflight.Unless("id_table", noIDTable), Messages: 256}.Declare(s)
 }
