@@ -182,10 +182,25 @@ func subjectOf(q *gojq.Query) *gojq.Query {
 	return &gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeIdentity}}
 }
 
+// locateUndefined adds the lines to the error for an unknown function or variable.
+func locateUndefined(err error, query *gojq.Query, source string) error {
+	_, name, _ := strings.Cut(err.Error(), " not defined: ")
+	var uses []*gojq.Func
+	for _, f := range find[*gojq.Func](query) {
+		if name == f.Name || name == fmt.Sprintf("%s/%d", f.Name, len(f.Args)) {
+			uses = append(uses, &gojq.Func{Name: f.Name}) // its arguments may be on other lines
+		}
+	}
+	if lines := linesOf(uses, source); lines != "" {
+		return fmt.Errorf("%s: %w", lines, err)
+	}
+	return err
+}
+
 // linesOf returns the lines that have an expression's names, or "" if it has none.
-func linesOf(q *gojq.Query, source string) string {
+func linesOf(tree any, source string) string {
 	var offsets []int
-	walk(reflect.ValueOf(q), func(node any) {
+	walk(reflect.ValueOf(tree), func(node any) {
 		var name string
 		switch n := node.(type) {
 		case *gojq.Func:

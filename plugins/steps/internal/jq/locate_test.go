@@ -33,3 +33,8 @@ func TestTracingKeepsTheMeaningOfAProgram(t *testing.T) {
 		}
 	}
 }
+
+func TestUndefinedNamesHaveALine(t *testing.T) {
+	check(t, ".a |\nmapp(\n.b)", "1", "error: line 2: function not defined: mapp/1")
+	check(t, ".a |\n\n$x", "1", "error: line 3: variable not defined: $x")
+}

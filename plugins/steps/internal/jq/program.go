@@ -93,8 +93,10 @@ func Compile(source string, order Order) (*Program, error) {
 		p.rewrite(query, &inference{}, func() { instrument(query, source) })
 		return p.compile(query, "$request", "$request_text")
 	})
-	p.code, err = p.compile(query, "$request", "$request_text")
-	return p, err
+	if p.code, err = p.compile(query, "$request", "$request_text"); err != nil {
+		return nil, locateUndefined(err, query, source)
+	}
+	return p, nil
 }
 
 // rewrite adds exact numbers, key order and the embedded definitions to a query. An inferred order
