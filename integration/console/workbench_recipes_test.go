@@ -159,3 +159,26 @@ func useFolders(t *testing.T, file, application, data string, sample *apitypes.T
 	must(t, err)
 	writeFile(t, string(source), file)
 }
+
+// A message whose response has failed a step becomes a test even without track: content.
+func TestWorkbenchHasTheResponseOfASuspendedCall(t *testing.T) {
+	n := startNode(t, "node-a", "cluster", "init", "edi", "--profile", testcluster.LongLeaseProfile)
+	app := n.CLI
+	app.Dir = n.folder("app")
+	app.Run("init", "--recipe", "enrich-from-api")
+	sample, err := flowtest.Read(filepath.Join(app.Dir, "tests", "sample"))
+	must(t, err)
+	sample.Responses[0].Content = []byte(`{"id": 7}`)
+	useFolders(t, filepath.Join(app.Dir, "app.yaml"), "shop", n.Dir, sample)
+	writeFile(t, string(sample.Inputs[0].Content), n.Dir, "in", "orders", "order.json")
+	app.Run("deploy", "app.yaml", "--set", "receive_locations.orders.track=headers")
+	n.AwaitOutput("suspended", "message", "list")
+	list, err := n.client().Messages(t.Context(), api.MessageFilter{})
+	must(t, err)
+	for _, m := range list.Messages {
+		saved := app.Run("message", "save-test", m.ID, m.ID)
+		if report, _ := app.Try("test", "--run", m.ID); !strings.Contains(report, "a required value is missing: name") {
+			t.Errorf("the test does not repeat the failure of %+v:\n%s%s", m, saved, report)
+		}
+	}
+}

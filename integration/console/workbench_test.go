@@ -85,12 +85,6 @@ func (n *node) client() *api.Client {
 	return c
 }
 
-func (u user) pressKey(key string, code int, text string) {
-	for _, kind := range []string{"keyDown", "keyUp"} {
-		u.Call("Input.dispatchKeyEvent", map[string]any{"type": kind, "key": key, "windowsVirtualKeyCode": code, "text": text}, nil)
-	}
-}
-
 func (u user) types(text string) { u.Call("Input.insertText", map[string]any{"text": text}, nil) }
 
 // tabTo presses Tab until the control whose label starts with a text has the focus.
@@ -102,7 +96,7 @@ func (u user) tabTo(label string) {
 		if u.Run(matches+"(document.activeElement)") == true {
 			return
 		}
-		u.pressKey("Tab", 9, "")
+		u.press("Tab", 9, "")
 	}
 	u.t.Fatalf("the keyboard cannot reach %q", label)
 }
@@ -110,7 +104,7 @@ func (u user) tabTo(label string) {
 func (u user) chooseByKeyboard(label string) {
 	u.t.Helper()
 	u.tabTo(label)
-	u.pressKey("Enter", 13, "\r")
+	u.press("Enter", 13, "\r")
 }
 
 func (u user) retype(label, text string) {

@@ -4,7 +4,7 @@ import { showViewer } from "./viewer.js";
 import { fromBase64 } from "./workbench-sample.js";
 
 // Less than the viewer's own first excerpt, because several viewers are drawn after every edit.
-const firstBytes = 4 << 10;
+const firstBytes = 2 << 10;
 const levels = { ok: "ok", dropped: "warning", failed: "critical" };
 
 function viewerOf({ content, size }) {

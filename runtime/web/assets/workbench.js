@@ -7,7 +7,7 @@ import { responsesView } from "./workbench-responses.js";
 import { fromBase64, propertiesEditor, sampleEditor } from "./workbench-sample.js";
 import { isSend, stageView } from "./workbench-stage.js";
 
-const typingPause = 40;
+const typingPause = 10;
 // A run that takes longer than this is canceled by the next edit. Waiting for a shorter one keeps its processes.
 const slowRun = 1500;
 
