@@ -72,8 +72,6 @@ type Trial struct {
 	chain  *pipeline.Chain
 	// request is the request of the response that is being processed.
 	request *adapterpb.Part
-	// finished counts the steps that the current run has passed.
-	finished int
 }
 
 // Open starts the plugins and opens every step. Call Close when done.
@@ -207,12 +205,12 @@ func (t *Trial) run(ctx context.Context, m *adapterpb.Message, drawn Numbers, ea
 	if failure != nil {
 		return each(t.router.output(pipeline.Outcome{Message: m, Failure: failure}, 0))
 	}
-	t.finished = 0
+	progress := &observer{report: t.cfg.Observe}
 	result, err := t.chain.Run(ctx, numbered, pipeline.Options{
 		Dir: filepath.Join(t.dir, "spool"), MaxBytes: cmp.Or(t.cfg.MaxBytes, maxOutputBytes),
 		SkipBadParts: t.cfg.Deployment.ReceiveLocations[t.cfg.Location].OnBadPart == "fail_part",
 		Request:      t.request,
-		AfterStep:    t.observe,
+		Observer:     progress,
 	})
 	beforeSend := t.cfg.Port != "" && !t.cfg.Responses
 	if err == nil && result.Split && beforeSend {
@@ -222,7 +220,7 @@ func (t *Trial) run(ctx context.Context, m *adapterpb.Message, drawn Numbers, ea
 		o := t.router.output(pipeline.Outcome{Message: m, Failure: failure}, 0)
 		if failure.Input != nil {
 			o.FailedInput = newOutput(pipeline.Outcome{Message: failure.Input, Failure: failure}, 0)
-			o.FailedInput.Step = t.finished + 1
+			o.FailedInput.Step = progress.finished + 1
 		}
 		return each(o)
 	} else if err != nil {
@@ -247,13 +245,19 @@ func partsOf(r *pipeline.Result) int {
 	return 0
 }
 
-// observe reports a step's outputs, without the parts that an earlier step has dropped or failed.
-func (t *Trial) observe(soFar *pipeline.Result) error {
-	t.finished = len(soFar.Steps)
-	if t.cfg.Observe == nil {
+// observer follows one run.
+type observer struct {
+	report   func(*Output) error // may be nil
+	finished int                 // steps so far
+}
+
+// AfterStep reports a step's outputs, without the parts that an earlier step has dropped or failed.
+func (ob *observer) AfterStep(soFar *pipeline.Result) error {
+	ob.finished = len(soFar.Steps)
+	if ob.report == nil {
 		return nil
 	}
-	label := soFar.Steps[t.finished-1].Step
+	label := soFar.Steps[ob.finished-1].Step
 	for outcome, err := range soFar.Outcomes() {
 		if err != nil {
 			return err
@@ -262,8 +266,8 @@ func (t *Trial) observe(soFar *pipeline.Result) error {
 			continue
 		}
 		o := newOutput(outcome, partsOf(soFar))
-		o.Step = t.finished
-		if err := t.cfg.Observe(o); err != nil {
+		o.Step = ob.finished
+		if err := ob.report(o); err != nil {
 			return err
 		}
 	}

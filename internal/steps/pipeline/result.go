@@ -26,8 +26,14 @@ type Options struct {
 	SkipBadParts bool
 	// Request is set for response steps. It is the body of the message that was answered.
 	Request *adapterpb.Part
-	// AfterStep, if not nil, gets the result so far after each step. It is valid only during the call.
-	AfterStep func(*Result) error
+	// Observer may be nil.
+	Observer Observer
+}
+
+// Observer follows a run.
+type Observer interface {
+	// AfterStep gets the result so far, which is valid only during the call.
+	AfterStep(*Result) error
 }
 
 // Failure describes why a message, or one part of it, has failed.
@@ -37,7 +43,7 @@ type Failure struct {
 	// Position is where in the message the problem is. It may be empty.
 	Position string
 	Reason   string
-	// Input is the message or part that the step failed on. It is set only with Options.AfterStep.
+	// Input is the message or part that the step failed on. It is set only with Options.Observer.
 	Input *adapterpb.Message
 
 	rewrittenBy int // as in run

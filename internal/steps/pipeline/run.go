@@ -64,8 +64,8 @@ func (c *Chain) run(ctx context.Context, m *adapterpb.Message, o Options) (*Resu
 		}
 		list.remove()
 		list, counts = s.out, append(counts, s.counts)
-		if o.AfterStep != nil {
-			if err := o.AfterStep(r.result(list, counts)); err != nil {
+		if o.Observer != nil {
+			if err := o.Observer.AfterStep(r.result(list, counts)); err != nil {
 				return nil, err
 			}
 		}
@@ -119,7 +119,7 @@ type queued struct {
 func (s *stage) describe(err error) error {
 	if f, ok := errors.AsType[*Failure](err); ok {
 		f.rewrittenBy = s.rewrittenBy
-		if s.AfterStep != nil && s.culprit != nil {
+		if s.Observer != nil && s.culprit != nil {
 			f.Input = messageOf(s.root, s.culprit)
 		}
 	}
