@@ -73,20 +73,31 @@ func (p receiveProperties) Validate() error {
 		problemIf(p.Timeout <= 0, "timeout", "must be greater than 0"),
 	}
 	seen := map[string]bool{}
-	for i, partner := range p.Partners {
-		at := fmt.Sprintf("partners.%d.", i)
+	for _, partner := range p.Partners {
 		errs = append(errs,
-			nameProblem(at+"id", partner.ID),
-			problemIf(seen[partner.ID], at+"id", "is listed twice; for a second certificate, use next_certificates"),
-			problemIf(partner.Certificates == "" && !partner.AllowUnsigned, at+"certificates", "is required, unless allow_unsigned is set"),
-			problemIf(partner.MDNURL != "" && !isMDNURL(partner.MDNURL), at+"mdn_url", "must be an http:// or https:// URL without a login or placeholders"),
+			partner.problemIf(!isName(partner.ID), "id "+nameRule),
+			partner.problemIf(seen[partner.ID], "id is listed twice; for a second certificate, use next_certificates"),
+			partner.problemIf(partner.Certificates == "" && !partner.AllowUnsigned, "certificates is required, unless allow_unsigned is set"),
+			partner.problemIf(partner.MDNURL != "" && !isMDNURL(partner.MDNURL), "mdn_url must be an http:// or https:// URL without a login or placeholders"),
 		)
 		seen[partner.ID] = true
 	}
 	return errors.Join(errs...)
 }
 
+// problemIf returns no PropertyError, because a deployment's validation ignores those for a property
+// that contains a reference, as nearly every partner does.
+func (p Partner) problemIf(invalid bool, problem string) error {
+	if !invalid {
+		return nil
+	}
+	return fmt.Errorf("partner %q: %s", p.ID, problem)
+}
+
 func isMDNURL(text string) bool {
+	if strings.Contains(text, "${") {
+		return true // it is checked again once it is resolved
+	}
 	u, err := url.Parse(text)
 	if err != nil || strings.Contains(text, "{{") {
 		return false
@@ -123,7 +134,7 @@ func (p sendProperties) Validate() error {
 	return errors.Join(
 		connection,
 		p.Station.problems(),
-		nameProblem("partner.id", p.Partner.ID),
+		p.Partner.problemIf(!isName(p.Partner.ID), "id "+nameRule),
 		problemIf(needsCertificates && p.Partner.Certificates == "", "partner.certificates", "is required to encrypt messages and to verify MDNs"),
 		problemIf(p.ContentType != "" && documentType(p.ContentType) == "", "content_type", "must be the type of a single document, such as application/edi-x12"),
 	)
@@ -143,12 +154,13 @@ func documentType(contentType string) string {
 
 func (s Station) problems() error {
 	isRelative := s.ArchiveDirectory != "" && localpath.SystemOf(s.ArchiveDirectory) == ""
-	return errors.Join(nameProblem("id", s.ID), problemIf(isRelative, "archive_directory", "must be an absolute path"))
+	return errors.Join(problemIf(!isName(s.ID), "id", nameRule), problemIf(isRelative, "archive_directory", "must be an absolute path"))
 }
 
-func nameProblem(property, name string) error {
-	valid := isPrintable(name) && name == strings.TrimSpace(name) && name == unquoteName(name)
-	return problemIf(!valid, property, "must be printable ASCII, without surrounding spaces or quotes")
+const nameRule = "must be printable ASCII, without surrounding spaces or quotes"
+
+func isName(name string) bool {
+	return isPrintable(name) && name == strings.TrimSpace(name) && name == unquoteName(name)
 }
 
 func problemIf(invalid bool, property, problem string) error {

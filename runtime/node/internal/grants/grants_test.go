@@ -11,7 +11,7 @@ import (
 )
 
 var schema = []byte(`{"properties": {
-	"directory": {}, "address": {"x-fairlead-reach": true}, "broker": {"x-fairlead-reach": true}, "url": {}, "token_url": {}, "sts_url": {}, "proxy": {}, "listen": {}, "agent": {},
+	"directory": {}, "address": {"x-fairlead-reach": true}, "broker": {"x-fairlead-reach": true}, "url": {}, "token_url": {}, "sts_url": {}, "mdn_url": {}, "proxy": {}, "listen": {}, "agent": {},
 	"tls": {"properties": {"key_file": {"x-fairlead-local-path": true}}}, "run": {"x-fairlead-command": true}, "headers": {},
 	"bind": {"x-fairlead-listener": "address"}
 }}`)
@@ -48,6 +48,7 @@ func TestEndpointsNeedGrants(t *testing.T) {
 		{`"platform_identity": true`, Feature},
 		{`"platform_identity": "${secret:b-1}"`, Feature},
 		{`"sts_url": "https://sts.hr.example"`, Server},
+		{`"mdn_url": "https://as2.hr.example/mdn"`, Server},
 		{`"proxy": "socks5://gate.hr.example:1080"`, Server},
 		{`"proxy": "http://gate.b.example:3128"`, ""},
 		{`"directory": "/srv/b2"`, Directory},
