@@ -41,6 +41,7 @@ var gateTests = []test{
 	{"plugins/sql/internal/send", "TestSinkConformance/mariadb"},
 	{"plugins/http/internal/poll", "TestNginx"},
 	{"plugins/http/internal/send", "TestNginx"},
+	{"integration/listeners", "TestAS2Lib"},
 	{"plugins/mllp", "TestLabBehindNginx"},
 	{"integration/listeners", "TestListenerWaitsForItsPortAndFinishesUploads"},
 
