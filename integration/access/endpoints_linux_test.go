@@ -300,7 +300,7 @@ func sqlMode(property string) tree {
 }
 
 func companions(p *partners, adapter, property string) tree {
-	if adapter == "as2" && strings.HasPrefix(property, "client_") {
+	if adapter == "as2" && strings.HasPrefix(property, "client_") && property != "client_auth" {
 		return tree{"tls": tree{"certificate": valid, "key": valid}, "client_certificate": valid, "client_key": valid}
 	}
 	switch property {
