@@ -53,9 +53,11 @@ func BenchmarkAS2ToFolder(b *testing.B) {
 	for _, c := range all {
 		c.round() // warms up Java's compiler
 	}
-	rounds := 1 + compareRates(b, newCosts(b, nil, c), "messages/s", as2Rounds, all)
+	spent := newCosts(b, nil, c)
+	rounds := compareRates(b, spent, "messages/s", as2Rounds, all)
+	spent.report(b, rounds*scaled(b, as2Messages))
 	for _, dir := range []string{out, filepath.Join(peer.Data, "in")} {
-		testcluster.AwaitFiles(b, dir, rounds*scaled(b, as2Messages))
+		testcluster.AwaitFiles(b, dir, (1+rounds)*scaled(b, as2Messages))
 	}
 }
 
