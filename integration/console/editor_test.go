@@ -290,7 +290,7 @@ func showsEveryKindOfProperty(u user, n *node) {
 		u.Await(idle)
 		for _, adapter := range u.Run(`[...document.querySelector("[name=adapter]").options].slice(1).map((o) => o.value)`).([]any) {
 			u.fill("[name=adapter]", adapter.(string))
-			if adapter != "discard" && u.Run(`document.querySelectorAll(".card")[1].querySelector("[aria-required=true]")?.checkVisibility()`) != true {
+			if adapter != "discard" && u.Run(`document.querySelectorAll("#workspace .card")[1].querySelector("[aria-required=true]")?.checkVisibility()`) != true {
 				u.t.Errorf("the form for %s %s shows no required property", adapter, kind)
 			}
 		}
