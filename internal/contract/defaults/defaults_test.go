@@ -10,7 +10,7 @@ import (
 	"github.com/invopop/jsonschema"
 )
 
-func tableOf[T any](t *testing.T) (Table, error) {
+func markedTable[T any](t *testing.T) (Table, error) {
 	t.Helper()
 	s := (&jsonschema.Reflector{DoNotReference: true}).ReflectFromType(reflect.TypeFor[T]())
 	if err := Mark(s, reflect.TypeFor[T]()); err != nil {
@@ -21,7 +21,7 @@ func tableOf[T any](t *testing.T) (Table, error) {
 }
 
 func TestAVersionAddsOnlyItsOwnValuesToUnsetSettings(t *testing.T) {
-	table, err := tableOf[struct {
+	table, err := markedTable[struct {
 		Anything any    `json:"anything"`
 		Order    string `json:"order" defaults:"0.4=input,0.6=sorted"`
 		Fold     bool   `json:"fold" defaults:"0.6=true"`
@@ -58,13 +58,13 @@ func TestAValueAlsoAppliesToLaterVersions(t *testing.T) {
 }
 
 func TestInvalidTagsAreRefused(t *testing.T) {
-	_, wrongType := tableOf[struct {
+	_, wrongType := markedTable[struct {
 		Field bool `json:"f" defaults:"0.6=maybe"`
 	}](t)
-	_, wrongValue := tableOf[struct {
+	_, wrongValue := markedTable[struct {
 		Field string `json:"f" jsonschema:"enum=a" defaults:"0.6=b"`
 	}](t)
-	_, implied := tableOf[struct {
+	_, implied := markedTable[struct {
 		Field string `json:"f" defaults:"0.5=a"`
 	}](t)
 	for i, err := range []error{wrongType, wrongValue, implied} {
