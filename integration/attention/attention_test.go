@@ -150,7 +150,7 @@ var ways = []stall{
 	{"a node that is drained", func(p *site, f string) {
 		p.deploy(f)
 		p.run("node", "drain", "node-a", "--timeout", "1s")
-	}, "node node-a is drained", nil},
+	}, "node node-a is draining", nil},
 }
 
 func TestEveryStallRaisesAlertWithFix(t *testing.T) {
