@@ -3,7 +3,6 @@ package upgrade
 import (
 	"context"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -27,8 +26,7 @@ func TestReceiptsBesideAnOlderNode(t *testing.T) {
 		f.replace(t, a, now)
 		f.deliverThrough(t, a.Name, out)
 		arrived(t, out, orders.finish(t))
-		files, err := os.ReadDir(out)
-		must(t, err)
+		files := testcluster.FinalNames(t, out) // a marker may still be there
 		list := func(n *cluster.Node) (found *api.MessageList) {
 			t.Helper()
 			await.Success(t, testcluster.Timeout, func() (err error) {
