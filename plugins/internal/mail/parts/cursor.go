@@ -55,6 +55,5 @@ func (c *cursor) skip(n int64) {
 	}
 }
 
-func (c *cursor) byte() byte     { return c.bytes(1)[0] }
 func (c *cursor) uint16() uint16 { return binary.LittleEndian.Uint16(c.bytes(2)) }
 func (c *cursor) uint32() int64  { return int64(binary.LittleEndian.Uint32(c.bytes(4))) }
