@@ -151,7 +151,7 @@ func exchangeWith(t *testing.T, peer string, moreModes ...string) {
 	awaitExactly(t, filepath.Join(r.peer.Data, "sent"), inbound)
 	awaitExactly(t, filepath.Join(r.peer.Data, "in"), outbound)
 	r.awaitMDNs(t, "answer", "signed by CN=PEER", len(outbound))
-	r.awaitMDNs(t, "sender_receipt", "signed by CN=FAIRLEAD", len(inbound))
+	r.awaitMDNs(t, "sender_receipt", "MDN requested", len(inbound))
 }
 
 // awaitMDNs checks a column of the auditor's file, and the details of one of its messages.
@@ -174,7 +174,7 @@ func (r *as2Rig) awaitMDNs(t *testing.T, column, text string, want int) {
 		}
 		return nil
 	})
-	r.cli.AwaitOutput("MDN for", "message", "show", ids[0])
+	r.cli.AwaitOutput(text, "message", "show", ids[0])
 }
 
 func TestAS2ValidationChecksPartnersThatHaveReferences(t *testing.T) {

@@ -24,6 +24,7 @@ const (
 	refusedMessage alertKind = iota
 	delayedMDN
 	lostMDN
+	failedArchive
 )
 
 type alertKey struct {
@@ -64,6 +65,17 @@ func (a *alerts) clear(key alertKey) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.active, key)
+}
+
+// inherit takes over the alerts that a change of the configuration cannot resolve.
+func (a *alerts) inherit(from *alerts) {
+	from.mu.Lock()
+	old := maps.Clone(from.active)
+	from.mu.Unlock()
+	maps.DeleteFunc(old, func(key alertKey, _ alert) bool { return key.kind == refusedMessage })
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	maps.Copy(a.active, old)
 }
 
 func (a *alerts) text() string {

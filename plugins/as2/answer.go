@@ -18,13 +18,17 @@ import (
 const tryLater = "The message cannot be confirmed now. Send it again later, with the same Message-ID."
 
 // answer sends an MDN in the way that the request has asked for.
-func answer(w http.ResponseWriter, in *incoming, receipt packedMDN) {
+func (s *source) answer(w http.ResponseWriter, in *incoming, receipt packedMDN) {
 	switch {
 	case !in.wantsMDN:
+		receipt.archived.confirm(s.alerts)
 		write(w, http.StatusOK, smime.Text(""))
 	case in.mdnURL == "":
 		maps.Copy(w.Header(), receipt.header)
-		write(w, http.StatusOK, receipt.body)
+		connected := in.request.Context().Err() == nil // a write to a closed connection can succeed
+		if write(w, http.StatusOK, receipt.body) && connected {
+			receipt.archived.confirm(s.alerts)
+		}
 	case in.partner.poster.enqueue(in.id, receipt):
 		write(w, http.StatusOK, smime.Text(""))
 	default:
@@ -62,7 +66,7 @@ func (s *source) fail(w http.ResponseWriter, in *incoming, err error) {
 		writeStatus(w, http.StatusBadRequest, refused.forSender)
 		return
 	}
-	answer(w, in, receipt)
+	s.answer(w, in, receipt)
 }
 
 func (s *source) reportRefusal(in *incoming, err error) {
@@ -85,14 +89,14 @@ func writeStatus(w http.ResponseWriter, status int, text string) {
 	write(w, status, smime.Text(text+"\n"))
 }
 
-// write never uses chunks, which some partners cannot read. It ignores errors, because a partner that
-// misses the answer sends its message again.
-func write(w http.ResponseWriter, status int, body *io.SectionReader) {
+// write never uses chunks, which some partners cannot read. A failure needs no handling, because a
+// partner that misses the answer sends its message again.
+func write(w http.ResponseWriter, status int, body *io.SectionReader) (written bool) {
 	controller := http.NewResponseController(w)
 	_ = controller.SetWriteDeadline(time.Now().Add(httpserver.WriteTimeout))
 	w.Header().Set("Content-Length", strconv.FormatInt(body.Size(), 10))
 	w.WriteHeader(status)
 	text, _ := io.ReadAll(smime.Open(body)) // it is in memory
-	_, _ = w.Write(text)
-	_ = controller.Flush()
+	_, err := w.Write(text)
+	return err == nil && controller.Flush() == nil
 }

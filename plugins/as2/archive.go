@@ -18,6 +18,14 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
+// The end of a proof's file name says what it proves.
+const (
+	sentSuffix        = "-sent.tar"
+	receivedSuffix    = "-received.tar"
+	unconfirmedSuffix = "-unconfirmed.tar" // our MDN is not known to have been sent
+	originalSuffix    = "-original.tar"    // no MDN, although the message may have been delivered
+)
+
 // proof is a tar file with a message and its MDN. The message is written before it is passed on, so
 // that a full or missing disk delays it instead of duplicating it. A nil proof archives nothing.
 type proof struct {
@@ -53,7 +61,7 @@ func beginProof(root string, message smime.Evidence) (*proof, error) {
 
 func (p *proof) add(name string, e smime.Evidence) error {
 	if e.Content == nil {
-		return nil // no MDN was requested
+		return nil // there is no MDN
 	}
 	if err := p.addFile(name+".mime", e.Content); err != nil || e.Signer == nil {
 		return err
@@ -77,7 +85,7 @@ func (p *proof) commit(name string, receipt smime.Evidence) error {
 		return nil
 	}
 	dir := filepath.Dir(p.file.Name())
-	path := filepath.Join(dir, name+".tar")
+	path := filepath.Join(dir, name)
 	if _, err := os.Stat(path); err == nil {
 		return nil
 	}
@@ -88,6 +96,34 @@ func (p *proof) commit(name string, receipt smime.Evidence) error {
 		return archiveError(err)
 	}
 	return archiveError(durable.Directory(dir))
+}
+
+func (p *proof) commitOriginal(id string) error { return p.commit(id+originalSuffix, smime.Evidence{}) }
+
+// commitUnconfirmed stores the proof before our MDN is sent, so that no MDN lacks one after a crash.
+func (p *proof) commitUnconfirmed(id string, receipt smime.Evidence) (unconfirmedProof, error) {
+	if p == nil {
+		return "", nil
+	}
+	path := filepath.Join(filepath.Dir(p.file.Name()), id)
+	if _, err := os.Stat(path + receivedSuffix); err == nil {
+		return "", nil
+	}
+	return unconfirmedProof(path), p.commit(id+unconfirmedSuffix, receipt)
+}
+
+// unconfirmedProof is the path of a proof without its suffix, or "".
+type unconfirmedProof string
+
+// confirm records that the MDN was sent.
+func (p unconfirmedProof) confirm(a *alerts) {
+	if p == "" {
+		return
+	}
+	err := os.Rename(string(p)+unconfirmedSuffix, string(p)+receivedSuffix)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a repeat may have confirmed it
+		a.raise(alertKey{kind: failedArchive}, alertLifetime, "an MDN was sent, but is archived as unconfirmed: "+archiveError(err).Error())
+	}
 }
 
 // close removes the proof unless it is committed.

@@ -6,17 +6,28 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
 func TestTheManualsCommandsVerifyBothArchives(t *testing.T) {
 	t.Parallel()
+	for _, sign := range []string{"sha1", "sha-256", "sha-512"} {
+		verifyArchives(t, sign)
+	}
+}
+
+func archived(dir, suffix string) []string {
+	return must(filepath.Glob(filepath.Join(dir, "*", "*"+suffix)))
+}
+
+func verifyArchives(t *testing.T, sign string) {
 	dir := t.TempDir()
-	archive := tree{"archive_directory": dir}
-	r := start(t, setup{location: archive, port: archive})
+	r := start(t, setup{location: tree{"archive_directory": dir}, port: tree{"archive_directory": dir, "sign": sign}})
 	r.exchange("leaves no proof", sdk.Rejected)
 	must(r.exchange(document, sdk.Accepted))
-	proofs := must(filepath.Glob(filepath.Join(dir, "*", "*")))
+	await.Until(t, "the proof is confirmed", func() bool { return len(archived(dir, receivedSuffix)) == 1 })
+	proofs := archived(dir, "")
 	if len(proofs) != 2 {
 		t.Fatalf("got %q, want one proof for each direction", proofs)
 	}
@@ -37,5 +48,21 @@ func TestMessagesWaitForTheArchive(t *testing.T) {
 		if err := start(t, s).send(document); !sdk.IsDisconnected(err) {
 			t.Errorf("got %v, want the message to wait", err)
 		}
+	}
+}
+
+func TestUndecidedMessageKeepsItsOriginalAndClaimsNoMDN(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	request, _ := start(t, setup{location: tree{"archive_directory": dir}}).exchange(document, sdk.Undecided)
+	if got := request.Context[receiptProperty]; !strings.HasPrefix(got, "MDN requested") || strings.Contains(got, "signed by") {
+		t.Errorf("the history shows %q", got)
+	}
+	proofs := archived(dir, originalSuffix)
+	if len(proofs) != 1 {
+		t.Fatalf("got %q, want the original", archived(dir, ""))
+	}
+	if got := string(must(os.ReadFile(proofs[0]))); !strings.Contains(got, document) || strings.Contains(got, "mdn.mime") {
+		t.Error("the archive must have the document and no MDN")
 	}
 }

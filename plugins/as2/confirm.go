@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/cms"
@@ -17,6 +16,7 @@ import (
 
 // confirmation is a partner's proof of delivery.
 type confirmation struct {
+	address  string
 	summary  string
 	evidence smime.Evidence
 }
@@ -24,7 +24,7 @@ type confirmation struct {
 // confirm checks that a 2xx response proves the delivery of a message.
 func (s *sink) confirm(out *outgoing, reply *client.Reply, scratch *smime.Scratch) (confirmation, error) {
 	if s.props.MDN == none {
-		return confirmation{summary: fmt.Sprintf("status %d for %s; no MDN was requested", reply.Status, out.id)}, nil
+		return confirmation{address: reply.Address, summary: fmt.Sprintf("status %d for %s; no MDN was requested", reply.Status, out.id)}, nil
 	}
 	partner := s.props.Partner.ID
 	entity := smime.FromHTTP(reply.Header, smime.Text(reply.Body))
@@ -38,21 +38,26 @@ func (s *sink) confirm(out *outgoing, reply *client.Reply, scratch *smime.Scratc
 		return confirmation{}, fmt.Errorf("the response of %s is not an MDN (%w), but the message may have arrived; check url, and ask the partner to return synchronous MDNs", partner, err)
 	case receipt.refuses(out.id):
 		return confirmation{}, s.refusal(receipt)
-	case bareID(receipt.originalID) != bareID(out.id):
+	case !receipt.isPositive():
 		return confirmation{}, fmt.Errorf("%s returned an MDN for %q instead of %s, but the message may have arrived; ask the partner to check its AS2 server", partner, s.client.Excerpt(receipt.originalID), out.id)
 	}
-	disposition := s.client.Excerpt(receipt.disposition)
-	if err := cmp.Or(s.checkSigner(opened, signatureErr), s.checkMIC(out, receipt)); err != nil {
-		// A retry would fail alike, and most partners would process the document each time.
-		return confirmation{}, sdk.Permanent(fmt.Errorf("%s answered %q and probably has message %s, so ask before you resume it; %w", partner, disposition, out.id, err))
+	if err := cmp.Or(s.checkID(out, receipt), s.checkSigner(opened, signatureErr), s.checkMIC(out, receipt)); err != nil {
+		return confirmation{}, s.unverifiedError(out, reply, err)
 	}
-	summary := describeMDN(opened.Signer, out.id, receipt.mic) + "; " + disposition
-	return confirmation{summary, cmp.Or(opened.Evidence, smime.Evidence{Content: entity.Whole})}, nil
+	summary := describeMDN(opened.Signer, out.id, receipt.mic) + "; " + s.client.Excerpt(receipt.disposition)
+	return confirmation{reply.Address, summary, cmp.Or(opened.Evidence, smime.Evidence{Content: entity.Whole})}, nil
 }
 
 // refuses needs no signature, because a partner cannot sign for a sender that it does not know.
 func (m mdn) refuses(id string) bool {
 	return !m.isPositive() && (m.originalID == "" || bareID(m.originalID) == bareID(id))
+}
+
+func (s *sink) checkID(out *outgoing, receipt mdn) error {
+	if bareID(receipt.originalID) == bareID(out.id) {
+		return nil
+	}
+	return fmt.Errorf("its MDN is for %q instead of %s; ask the partner to check its AS2 server", s.client.Excerpt(receipt.originalID), out.id)
 }
 
 func (s *sink) checkSigner(opened *smime.Unpacked, err error) error {
@@ -76,8 +81,10 @@ func (s *sink) checkMIC(out *outgoing, receipt mdn) error {
 	// Several products omit the MIC unless both the message and the MDN are signed.
 	required := s.props.MDN == mdnSigned && s.props.Sign != none
 	switch {
+	case receipt.mic.digest == "" && receipt.code() == "duplicate-document":
+		return errors.New("its MDN only reports a known Message-ID, which some products also do after refusing the message")
 	case receipt.mic.digest == "" && required:
-		return errors.New("its MDN has no digest (MIC), and proves nothing about the content; discard the message if the partner confirms it")
+		return errors.New("its MDN has no digest (MIC), and proves nothing about the content")
 	case receipt.mic.digest == "", slices.ContainsFunc(out.digestible, receipt.mic.covers):
 		return nil
 	}
@@ -86,26 +93,37 @@ func (s *sink) checkMIC(out *outgoing, receipt mdn) error {
 
 // explainFailure returns the error for a failed request. Some partners send a negative MDN with status 4xx.
 func (s *sink) explainFailure(out *outgoing, reply *client.Reply, failure error, scratch *smime.Scratch) error {
-	if reply == nil || !sdk.IsPermanent(failure) {
+	if reply == nil {
 		return failure
 	}
 	receipt, err := parseMDN(smime.FromHTTP(reply.Header, smime.Text(reply.Body)), scratch)
-	if err == nil && receipt.refuses(out.id) {
+	switch {
+	case err == nil && receipt.isPositive():
+		return s.unverifiedError(out, nil, fmt.Errorf("the HTTP status is %d; ask the partner to check its AS2 server", reply.Status))
+	case !sdk.IsPermanent(failure):
+		return failure
+	case err == nil && receipt.refuses(out.id):
 		return s.refusal(receipt)
 	}
 	return fmt.Errorf("%w; check url, id and partner.id with the partner", failure)
 }
 
+// undecryptableError is a refusal that another of the partner's certificates may avoid.
+type undecryptableError struct{ error }
+
 func (s *sink) refusal(receipt mdn) error {
-	return sdk.Permanent(fmt.Errorf("%s refused the message with %q; %s; its explanation: %q",
-		s.props.Partner.ID, s.client.Excerpt(receipt.disposition), s.remedy(receipt), s.client.Excerpt(receipt.explanation)))
+	err := fmt.Errorf("%s refused the message with %q; %s; its explanation: %q",
+		s.props.Partner.ID, s.client.Excerpt(receipt.disposition), s.remedy(receipt), s.client.Excerpt(receipt.explanation))
+	if receipt.code() == decryptionFailed {
+		err = undecryptableError{err}
+	}
+	return sdk.Permanent(err)
 }
 
 func (s *sink) remedy(receipt mdn) string {
 	names := fmt.Sprintf("the partner must know us as %q and itself as %q", s.props.ID, s.props.Partner.ID)
 	certificate := "the partner must have our certificate " + keys.Describe(keys.Signer(s.keys.Own, time.Now()).Certificate)
-	_, code, _ := strings.Cut(strings.ToLower(receipt.disposition), ":")
-	switch strings.TrimSpace(code) {
+	switch receipt.code() {
 	case unknownPartner, "unknown-trading-relationship":
 		return names
 	case authenticationFailed:

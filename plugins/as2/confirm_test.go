@@ -2,6 +2,7 @@ package main
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/lib/cms"
@@ -29,15 +30,20 @@ func TestOnlyAVerifiedMDNConfirmsADelivery(t *testing.T) {
 	}{
 		"is not an MDN":             {setHeader("Content-Type", "text/html"), false},
 		"instead of <m1@fairlead>":  {rewrite(partner, func(m *mdn) { m.originalID = "<other>" }), false},
-		"is not signed":             {rewrite(nil, keep), true},
-		"partner.next_certificates": {rewrite(new(renewed().Identity), keep), true},
-		"cannot be verified":        {replace("was received", "was accepted"), true},
-		"differs from":              {rewrite(partner, func(m *mdn) { m.mic = must(computeMIC(smime.Text(document), "sha256")) }), true},
-		"has no digest":             {rewrite(partner, func(m *mdn) { m.mic = mic{} }), true},
+		"is not signed":             {rewrite(nil, keep), false},
+		"partner.next_certificates": {rewrite(new(renewed().Identity), keep), false},
+		"cannot be verified":        {replace("was received", "was accepted"), false},
+		"differs from":              {rewrite(partner, func(m *mdn) { m.mic = must(computeMIC(smime.Text(document), "sha256")) }), false},
+		"has no digest":             {rewrite(partner, func(m *mdn) { m.mic = mic{} }), false},
+		"a known Message-ID":        {rewrite(partner, func(m *mdn) { m.mic, m.disposition = mic{}, "processed/Warning: duplicate-document" }), false},
 		"refused the message":       {rewrite(partner, func(m *mdn) { m.disposition = "failed/Failure: unsupported format" }), true},
 	} {
-		_, err := start(t, setup{response: c.response}).exchange(document, sdk.Accepted)
+		r := start(t, setup{response: c.response})
+		_, err := r.exchange(document, sdk.Accepted)
 		wantError(t, err, c.permanent, want)
+		if !c.permanent && want != "is not an MDN" {
+			wantError(t, r.send(document), false, want) // a resend would get no answer
+		}
 	}
 	for _, s := range []setup{
 		{response: rewrite(partner, func(m *mdn) { m.disposition = "Processed/Warning: duplicate-document" })},
@@ -48,4 +54,15 @@ func TestOnlyAVerifiedMDNConfirmsADelivery(t *testing.T) {
 			t.Error(err)
 		}
 	}
+}
+
+func TestPositiveMDNWithAnErrorStatusLeavesDoubt(t *testing.T) {
+	t.Parallel()
+	receipt := must(mdn{originalID: "<m1@fairlead>", disposition: processed}.pack(envelope{}, nil))
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", receipt.header.Get("Content-Type"))
+		write(w, http.StatusBadRequest, receipt.body)
+	}))
+	defer server.Close()
+	wantError(t, start(t, setup{port: tree{"url": server.URL}}).send(document), false, "probably has")
 }

@@ -32,7 +32,7 @@ func adapter() sdk.Adapter {
 		Version: version,
 		Summary: "Exchanges signed and encrypted documents with trading partners over AS2.",
 		Receive: newReceiver(),
-		Send:    sdk.Sends(openSink, sdk.OnePart()),
+		Send:    newSender(),
 		Context: []string{fromProperty, toProperty, idProperty, subjectProperty, nameProperty, signerProperty, receiptProperty},
 	}
 }

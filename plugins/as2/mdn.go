@@ -39,11 +39,19 @@ func (m mdn) isPositive() bool {
 	return strings.TrimSpace(kind) == processed && (modifier == "" || modifier == "warning")
 }
 
+// code returns the error or warning in the disposition, such as "decryption-failed".
+func (m mdn) code() string {
+	_, code, _ := strings.Cut(strings.ToLower(m.disposition), ":")
+	return strings.TrimSpace(code)
+}
+
 // packedMDN is an MDN that is ready to send.
 type packedMDN struct {
 	header   http.Header
 	body     *io.SectionReader
 	evidence smime.Evidence
+	// archived is the proof to confirm once the MDN is sent.
+	archived unconfirmedProof
 }
 
 // pack encodes the answer to a request. It is signed if the request asks for that and signer is not nil.
@@ -68,7 +76,7 @@ func (m mdn) pack(request envelope, signer *cms.Identity) (packedMDN, error) {
 	}
 	header := newHeader(request.to, request.from, messageID(rand.Text()), entity)
 	header.Set("Subject", "Message Disposition Notification")
-	return packedMDN{header, entity.Body, evidence}, nil
+	return packedMDN{header: header, body: entity.Body, evidence: evidence}, nil
 }
 
 func textPart(contentType, text string) *io.SectionReader {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"mime"
@@ -36,6 +37,14 @@ func (s *sink) labelsOf(m *sdk.Message, now time.Time) (l labels, err error) {
 	return l, nil
 }
 
+// attempt holds the inputs for packing a message.
+type attempt struct {
+	labels
+	now        time.Time
+	messageID  string
+	recipients []*x509.Certificate
+}
+
 // outgoing is a message that is ready to send.
 type outgoing struct {
 	id       string
@@ -47,18 +56,18 @@ type outgoing struct {
 }
 
 // pack signs before it compresses, because products disagree on the MIC for the other order.
-func (s *sink) pack(m *sdk.Message, l labels, scratch *smime.Scratch, now time.Time) (*outgoing, error) {
+func (s *sink) pack(m *sdk.Message, a attempt, scratch *smime.Scratch) (*outgoing, error) {
 	content, err := copyBody(m, scratch)
 	if err != nil {
 		return nil, fmt.Errorf("read the message: %w", err)
 	}
-	entity := smime.NewEntity(l.contentType, mime.FormatMediaType("attachment", map[string]string{"filename": l.name}), content)
-	out := &outgoing{id: messageID(m.DeliveryID()), evidence: smime.Evidence{Content: entity.Whole}}
+	entity := smime.NewEntity(a.contentType, mime.FormatMediaType("attachment", map[string]string{"filename": a.name}), content)
+	out := &outgoing{id: a.messageID, evidence: smime.Evidence{Content: entity.Whole}}
 	out.digestible = []*io.SectionReader{entity.Whole}
 	algorithm := defaultAlgorithm
 	if s.props.Sign != none {
 		algorithm = s.props.Sign
-		if entity, out.evidence, err = smime.Sign(entity, keys.Signer(s.keys.Own, now), hashNamed(algorithm), algorithm); err != nil {
+		if entity, out.evidence, err = smime.Sign(entity, keys.Signer(s.keys.Own, a.now), hashNamed(algorithm), algorithm); err != nil {
 			return nil, fmt.Errorf("sign: %w", err)
 		}
 	}
@@ -71,13 +80,13 @@ func (s *sink) pack(m *sdk.Message, l labels, scratch *smime.Scratch, now time.T
 		out.digestible = append(out.digestible, content, entity.Whole, entity.Body)
 	}
 	if s.props.Encrypt != none {
-		if entity, err = scratch.Encrypt(entity, ciphers[s.props.Encrypt], keys.Recipients(s.keys.Trusted, now)); err != nil {
+		if entity, err = scratch.Encrypt(entity, ciphers[s.props.Encrypt], a.recipients); err != nil {
 			return nil, fmt.Errorf("encrypt: %w", err)
 		}
 	}
 	out.body = entity.Body
 	out.header = newHeader(s.props.ID, s.props.Partner.ID, out.id, entity)
-	out.header.Set("Subject", mime.QEncoding.Encode("utf-8", parts.OneLine(l.subject)))
+	out.header.Set("Subject", mime.QEncoding.Encode("utf-8", parts.OneLine(a.subject)))
 	if s.props.MDN != none {
 		out.header.Set("Disposition-Notification-To", "as2@fairlead.invalid") // required, but never used as an address
 	}

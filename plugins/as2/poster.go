@@ -33,6 +33,19 @@ type mdnClient interface {
 	io.Closer
 }
 
+// pendingMDN is an asynchronous MDN that has not been posted yet.
+type pendingMDN struct {
+	packedMDN
+	partner, originalID string
+}
+
+// abandon raises the alert for an MDN that will never be posted.
+func (m pendingMDN) abandon(a *alerts, cause error) {
+	const format = "gave up posting the MDN for message %.100q to %s: %v; check mdn_url, and ask the partner to resend with the same Message-ID"
+	a.clear(alertKey{delayedMDN, m.partner})
+	a.raise(alertKey{lostMDN, m.partner}, alertLifetime, fmt.Sprintf(format, m.originalID, m.partner, cause))
+}
+
 // poster sends the asynchronous MDNs of one partner. They are only in memory: a partner that misses
 // one sends its message again, and gets a new MDN.
 type poster struct {
@@ -46,8 +59,9 @@ type poster struct {
 	retrying, running         context.Context
 	stopRetrying, stopRunning context.CancelFunc
 
-	mu    sync.Mutex // orders enqueue and close
-	tasks sync.WaitGroup
+	mu       sync.Mutex // also orders enqueue and close
+	unposted []pendingMDN
+	tasks    sync.WaitGroup
 }
 
 func newPoster(partner string, c mdnClient, a *alerts) *poster {
@@ -66,26 +80,32 @@ func (p *poster) enqueue(originalID string, receipt packedMDN) bool {
 	}
 	p.tasks.Go(func() {
 		defer p.pending.Release(1)
-		p.deliver(originalID, receipt)
+		p.deliver(pendingMDN{receipt, p.partner, originalID})
 	})
 	return true
 }
 
-func (p *poster) deliver(originalID string, receipt packedMDN) {
+func (p *poster) deliver(m pendingMDN) {
 	delayed := alertKey{delayedMDN, p.partner}
-	defer p.alerts.clear(delayed)
 	for attempt := 1; ; attempt++ {
 		closing := !pause.For(p.retrying, firstPostDelay<<(attempt-1))
-		err := p.post(receipt)
-		if err == nil {
+		switch err := p.post(m.packedMDN); {
+		case err == nil:
+			p.alerts.clear(delayed)
+			m.archived.confirm(p.alerts)
 			return
-		}
-		if closing || attempt == maxPostAttempts {
-			const format = "gave up posting the MDN for message %.100q to %s: %v; check mdn_url, and ask the partner to resend with the same Message-ID"
-			p.alerts.raise(alertKey{lostMDN, p.partner}, alertLifetime, fmt.Sprintf(format, originalID, p.partner, err))
+		case closing:
+			p.alerts.log.Warn("MDN not posted; it is lost unless this process reopens the location", "partner", p.partner, "message_id", m.originalID, "error", err)
+			p.mu.Lock()
+			p.unposted = append(p.unposted, m)
+			p.mu.Unlock()
 			return
+		case attempt == maxPostAttempts:
+			m.abandon(p.alerts, err)
+			return
+		default:
+			p.alerts.raise(delayed, alertLifetime, fmt.Sprintf("cannot post an MDN to %s, retrying automatically: %v; check mdn_url", p.partner, err))
 		}
-		p.alerts.raise(delayed, alertLifetime, fmt.Sprintf("cannot post an MDN to %s, retrying automatically: %v; check mdn_url", p.partner, err))
 	}
 }
 
@@ -98,7 +118,7 @@ func (p *poster) post(receipt packedMDN) error {
 	return err
 }
 
-// close makes a last attempt for each pending MDN.
+// close makes a last attempt for each pending MDN, and leaves those that fail in unposted.
 func (p *poster) close() {
 	p.mu.Lock()
 	p.stopRetrying()

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto"
-	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -81,7 +81,7 @@ func (s *source) receive(w http.ResponseWriter, in *incoming) error {
 		return err
 	}
 	s.alerts.clear(alertKey{refusedMessage, in.from})
-	answer(w, in, receipt)
+	s.answer(w, in, receipt)
 	return nil
 }
 
@@ -134,7 +134,7 @@ func (s *source) accept(in *incoming) (receipt packedMDN, err error) {
 			return receipt, err
 		}
 	}
-	request, err := s.newRequest(in, receipt)
+	request, err := s.newRequest(in)
 	if err != nil {
 		return receipt, err
 	}
@@ -146,13 +146,21 @@ func (s *source) accept(in *incoming) (receipt packedMDN, err error) {
 	// The delivery continues if the partner disconnects, so it keeps its content.
 	result := s.Submit(context.WithoutCancel(in.request.Context()), request)
 	in.mayBeDelivered = result.Outcome != sdk.Unavailable || result.Partial
-	if result.Outcome != sdk.Accepted {
-		return receipt, notAccepted(result)
+	// After a timeout the message's ID is unknown. The hash gives all repeats one name.
+	id := cmp.Or(result.MessageID, fmt.Sprintf("%.16x", sha256.Sum256(append([]byte(request.Key), request.Fingerprint...))))
+	if result.Outcome == sdk.Accepted {
+		receipt.archived, err = proof.commitUnconfirmed(id, receipt.evidence)
+		return receipt, err
 	}
-	return receipt, proof.commit(cmp.Or(result.MessageID, rand.Text())+"-received", receipt.evidence)
+	if result.Outcome == sdk.Undecided || result.Partial {
+		if err := proof.commitOriginal(id); err != nil {
+			s.alerts.raise(alertKey{kind: failedArchive}, alertLifetime, fmt.Sprintf("message %.100q from %s may be delivered without its archive: %v", in.id, in.from, err))
+		}
+	}
+	return receipt, notAccepted(result)
 }
 
-func (s *source) newRequest(in *incoming, receipt packedMDN) (sdk.Request, error) {
+func (s *source) newRequest(in *incoming) (sdk.Request, error) {
 	payload := in.message.Payload
 	// A repeat may be signed and encrypted again, so only the document identifies it.
 	fingerprint, err := cms.Digest(crypto.SHA256, smime.Open(payload.Body))
@@ -162,7 +170,7 @@ func (s *source) newRequest(in *incoming, receipt packedMDN) (sdk.Request, error
 		Fingerprint: fingerprint,
 		Timeout:     s.props.Timeout.D(),
 		Sender:      in.request.Context(),
-		Context:     in.properties(receipt),
+		Context:     in.properties(),
 		Size:        payload.Body.Size(),
 		Open: func(context.Context) (*sdk.Content, error) {
 			part := sdk.Part{ContentType: payload.Header.Get("Content-Type"), Reader: smime.Open(payload.Body)}
@@ -176,7 +184,7 @@ func (s *source) newRequest(in *incoming, receipt packedMDN) (sdk.Request, error
 }
 
 // properties sets every property, so that a route's condition never lacks one.
-func (in *incoming) properties(receipt packedMDN) map[string]string {
+func (in *incoming) properties() map[string]string {
 	name := in.message.Payload.Header.FileName()
 	name = name[strings.LastIndexAny(name, `/\`)+1:]
 	var signer, summary string
@@ -184,7 +192,8 @@ func (in *incoming) properties(receipt packedMDN) map[string]string {
 		signer = in.message.Signer.Subject.String()
 	}
 	if in.wantsMDN {
-		summary = describeMDN(receipt.evidence.Signer, in.id, in.mic)
+		// Properties are stored before the answer is known, and cannot change afterward.
+		summary = fmt.Sprintf("MDN requested (answer not recorded); Message-ID %s; MIC %s", in.id, in.mic)
 	}
 	return map[string]string{
 		fromProperty:    in.from,

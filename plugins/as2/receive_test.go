@@ -12,6 +12,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/cms"
 	"github.com/fairlead-io/fairlead/plugins/as2/internal/smime"
+	"github.com/fairlead-io/fairlead/plugins/internal/mail/mailtest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -99,6 +100,18 @@ func TestFailuresInsideEncryptionLookAlike(t *testing.T) {
 		{partner: tree{"certificates": renewed().crt}},
 	} {
 		wantError(t, start(t, s).send(document), true, want.Error())
+	}
+}
+
+func TestSignedFileInsideASignatureIsTheDocument(t *testing.T) {
+	t.Parallel()
+	file := mailtest.Signed("invoice")
+	signed, _, err := smime.Sign(smime.NewEntity("application/pkcs7-mime", "attachment", smime.Text(file)), acme().Identity, crypto.SHA256, defaultAlgorithm)
+	var scratch smime.Scratch
+	defer scratch.Close()
+	m, err := scratch.Unpack(must(signed, err), smime.Keys{Trusted: []*x509.Certificate{acme().Certificate}}, 1<<16)
+	if err != nil || m.Signer == nil || string(read(m.Payload.Body)) != file {
+		t.Errorf("got %+v, %v", m, err)
 	}
 }
 

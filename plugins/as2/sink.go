@@ -7,7 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/fairlead-io/fairlead/plugins/as2/internal/keys"
 	"github.com/fairlead-io/fairlead/plugins/as2/internal/smime"
@@ -21,12 +24,22 @@ type sink struct {
 	keys         smime.Keys
 	certificates inventory
 	client       *client.Client
+	unverified   *unverifiedMDNs
+	// firstRecipient is the index of the certificate that the partner is assumed to use.
+	firstRecipient atomic.Int64
 }
 
 var _ sdk.Examiner = (*sink)(nil)
 
-func openSink(ctx context.Context, p sendProperties, env sdk.Env) (_ sdk.Sink, err error) {
-	s := &sink{props: p}
+func newSender() sdk.Sender {
+	unverified, _ := lru.New[deliveryKey, *unverifiedError](maxUnverified) // the size is valid
+	return sdk.Sends(func(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
+		return openSink(ctx, p, env, unverified)
+	}, sdk.OnePart())
+}
+
+func openSink(ctx context.Context, p sendProperties, env sdk.Env, unverified *unverifiedMDNs) (_ sdk.Sink, err error) {
+	s := &sink{props: p, unverified: unverified}
 	if s.keys.Own, err = s.certificates.loadIdentities(p.Station); err != nil {
 		return nil, err
 	}
@@ -50,9 +63,33 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 	if err != nil {
 		return sdk.Permanent(err)
 	}
+	recipients := keys.Recipients(s.keys.Trusted, now)
+	first := int(s.firstRecipient.Load())
+	a := attempt{labels: labels, now: now, messageID: messageID(m.DeliveryID())}
+	// Some products try only the first recipient, so each certificate gets a turn there.
+	for turn := 1; ; turn++ {
+		first %= max(len(recipients), 1)
+		a.recipients = slices.Concat(recipients[first:], recipients[:first])
+		err := s.deliver(ctx, m, a)
+		if err == nil && turn > 1 {
+			s.firstRecipient.Store(int64(first))
+		}
+		_, undecryptable := errors.AsType[undecryptableError](err)
+		if !undecryptable || turn >= len(recipients) || m.Redelivered {
+			return err
+		}
+		// The same products ignore a Message-ID that they have refused. A new one is safe, because no
+		// earlier attempt can have arrived.
+		a.messageID = messageID(fmt.Sprintf("%s.%d", m.DeliveryID(), turn))
+		first++
+	}
+}
+
+// deliver packs a message, and gets and archives its MDN.
+func (s *sink) deliver(ctx context.Context, m *sdk.Message, a attempt) error {
 	var scratch smime.Scratch
 	defer scratch.Close()
-	out, err := s.pack(m, labels, &scratch, now)
+	out, err := s.pack(m, a, &scratch)
 	if errors.Is(err, sdk.ErrBufferFailed) {
 		return sdk.Busy(err)
 	} else if err != nil {
@@ -64,20 +101,37 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 	}
 	defer proof.close()
 
-	reply, err := s.client.Post(ctx, out.header, out.body)
-	if err != nil {
-		return s.explainFailure(out, reply, err, &scratch)
+	key := deliveryKey{s.props.URL, s.props.Partner.ID, m.DeliveryID()}
+	confirmed, err := s.exchange(ctx, key, out, &scratch)
+	if unverified, ok := errors.AsType[*unverifiedError](err); ok {
+		s.unverified.Add(key, unverified)
+		return errors.Join(err, proof.commitOriginal(m.DeliveryID()))
 	}
-	confirmed, err := s.confirm(out, reply, &scratch)
 	if err != nil {
 		return err
 	}
-	if err := proof.commit(m.DeliveryID()+"-sent", confirmed.evidence); err != nil {
+	if err := proof.commit(m.DeliveryID()+sentSuffix, confirmed.evidence); err != nil {
 		return fmt.Errorf("%s has the message, but its MDN was not archived: %w", s.props.Partner.ID, err)
 	}
-	m.ReportWritten(labels.name)
-	m.ReportAnswer(reply.Address, confirmed.summary)
+	m.ReportWritten(a.name)
+	m.ReportAnswer(confirmed.address, confirmed.summary)
 	return nil
+}
+
+// exchange posts a message, unless the partner has accepted it before, and verifies the MDN.
+func (s *sink) exchange(ctx context.Context, key deliveryKey, out *outgoing, scratch *smime.Scratch) (confirmation, error) {
+	if earlier, ok := s.unverified.Get(key); ok {
+		if earlier.reply == nil {
+			return confirmation{}, earlier
+		}
+		out.id = earlier.messageID
+		return s.confirm(out, earlier.reply, scratch)
+	}
+	reply, err := s.client.Post(ctx, out.header, out.body)
+	if err != nil {
+		return confirmation{}, s.explainFailure(out, reply, err, scratch)
+	}
+	return s.confirm(out, reply, scratch)
 }
 
 // checkCertificates returns the reason why no message can be sent, or nil.

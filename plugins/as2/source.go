@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/fairlead-io/fairlead/internal/lib/cms"
@@ -32,6 +33,7 @@ type source struct {
 	certificates inventory
 	unpacking    *semaphore.Weighted
 	alerts       *alerts
+	handovers    *handovers // nil if the location is only examined
 }
 
 // partner is a partner that may send.
@@ -47,6 +49,7 @@ func newReceiver() sdk.Receiver {
 	ports := &httpserver.Ports{StartPatience: startPatience, DefaultPath: "/*", Refuse: func(w http.ResponseWriter, _ *http.Request, status int) {
 		writeStatus(w, status, "No AS2 location accepts messages at this path now.")
 	}}
+	closed, _ := lru.New[string, handover](maxHandovers) // the size is valid
 	return sdk.Pushed(func(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
 		s, err := newSource(ctx, p, env)
 		if err != nil {
@@ -54,6 +57,12 @@ func newReceiver() sdk.Receiver {
 		}
 		if err := s.Open(ctx, ports); err != nil {
 			return nil, err
+		}
+		if !env.Examining {
+			s.handovers = closed
+			for _, name := range append([]string{env.Endpoint}, env.FormerNames...) {
+				s.takeOver(name)
+			}
 		}
 		return s, nil
 	}, sdk.Listens())
@@ -122,5 +131,8 @@ func (s *source) Close() error {
 		}
 	}
 	closing.Wait()
+	if s.handovers != nil {
+		s.handOver()
+	}
 	return err
 }

@@ -5314,7 +5314,7 @@ components:
           description: '`from` and `subject` are the properties ADAPTER.from and ADAPTER.subject of a message that has a sender, such as an email.'
         sender_receipt:
           type: string
-          description: '`sender_receipt` is the property ADAPTER.sender_receipt. It describes the receipt that the sender gets for the message, such as an AS2 MDN.'
+          description: '`sender_receipt` is the property ADAPTER.sender_receipt. It describes the receipt that the sender requested, such as an AS2 MDN, and does not show that one was sent.'
         state:
           type: string
           description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`.'

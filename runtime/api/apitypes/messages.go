@@ -26,7 +26,7 @@ type Message struct {
 	From    string `json:"from,omitempty"`
 	Subject string `json:"subject,omitempty"`
 	// SenderReceipt is the property ADAPTER.sender_receipt. It describes the receipt that the sender
-	// gets for the message, such as an AS2 MDN.
+	// requested, such as an AS2 MDN, and does not show that one was sent.
 	SenderReceipt string `json:"sender_receipt,omitempty"`
 	// State is one of MessageStates.
 	State string `json:"state"`

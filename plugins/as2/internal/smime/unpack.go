@@ -59,13 +59,14 @@ func (u *unpacker) unpack(e Entity) error {
 			inner, err = u.openDetached(e)
 		case "application/pkcs7-mime", "application/x-pkcs7-mime":
 			inner, err = u.openCMS(e)
-		default:
+		}
+		if err != nil {
+			return err
+		}
+		if inner == nil { // e is the document
 			u.Content = cmp.Or(u.Content, e.Whole)
 			u.Payload = e
 			u.Payload.Body, err = u.scratch.Decode(e)
-			return err
-		}
-		if err != nil {
 			return err
 		}
 		if e, err = parseEntity(inner); err != nil {
@@ -145,10 +146,15 @@ func (u *unpacker) verify(m *cms.Message, data, content *io.SectionReader) error
 	return err
 }
 
+// openCMS returns nil if e is not a layer, but a document such as a .p7m file.
 func (u *unpacker) openCMS(e Entity) (*io.SectionReader, error) {
 	m, data, err := u.parseCMS(e)
 	if err != nil {
 		return nil, err
+	}
+	// AS2 applies each layer once, so a second one inside the verified signature is the document's own.
+	if u.Signer != nil && m.Kind != cms.Compressed && slices.Contains(u.Layers, m.Kind) {
+		return nil, nil
 	}
 	if err := u.enter(m.Kind, slice(data, m.Size, data.Size())); err != nil {
 		return nil, err
