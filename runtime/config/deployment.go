@@ -98,6 +98,7 @@ type ReceiveLocation struct {
 	ReplyFrom   string         `json:"reply_from,omitempty" jsonschema_description:"Send port whose response goes back to the sender of each request. Only for adapters that listen, such as http."`
 	SettleAfter string         `json:"settle_after,omitempty" jsonschema:"enum=chain,enum=call" defaults:"0.6=chain" jsonschema_description:"When an item whose port responds leaves its source, or its sender is answered. With chain, that is once all results are delivered. With call, it is once the first response is stored; the response then continues by itself. Default: \"chain\", but \"call\" for a waiting sender or a row that can change."`
 
+	minInFlight     int
 	defaultInFlight bool // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
 }
 

@@ -53,17 +53,26 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 			continue
 		}
 		ports := reach(name)
-		withRules := d.followsInFlightRules(l, ports)
-		n := receives.of(l.Adapter, adapters[l.Adapter].ReceiveSchema).at(l.Endpoint, d.defaultsOf(name)).messages(withRules)
+		declared := receives.of(l.Adapter, adapters[l.Adapter].ReceiveSchema).at(l.Endpoint, d.defaultsOf(name))
+		always := declared.always
+		most := declared.most()
 		for _, port := range ports { // a message that waits for a slot is in doubt after a crash
-			n = min(n, capacity[port].messages(withRules))
+			always = min(always, capacity[port].always)
+			most = min(most, capacity[port].most())
 		}
-		l.MaxInFlight = max(generalInFlight, n)
+		l.MaxInFlight = max(generalInFlight, always)
+		if most > l.MaxInFlight && d.followsInFlightRules(l, ports) {
+			l.minInFlight = l.MaxInFlight
+			l.MaxInFlight = most
+		}
 		out.ReceiveLocations[name] = l
 	}
 	out.addVersionedDefaults(adapters)
 	return &out
 }
+
+// MinInFlight returns the limit that applies instead of MaxInFlight while deliveries are slow, or 0.
+func (l ReceiveLocation) MinInFlight() int { return l.minInFlight }
 
 // mayRaiseInFlight reports whether more messages in flight are harmless. They would multiply the
 // memory of steps, and keep work from the other nodes of a
@@ -73,9 +82,9 @@ func (d *Deployment) mayRaiseInFlight(l ReceiveLocation) bool {
 }
 
 // followsInFlightRules is false if a crash would repeat or suspend the location's messages in flight,
-// or if steps would hold their responses in memory.
+// if steps would hold their responses in memory, or if one port would set the pace for another.
 func (d *Deployment) followsInFlightRules(l ReceiveLocation, ports []string) bool {
-	return l.Delivery != AtLeastOnce && !slices.ContainsFunc(ports, func(name string) bool {
+	return len(l.To) == 1 && l.Delivery != AtLeastOnce && !slices.ContainsFunc(ports, func(name string) bool {
 		p := d.SendPorts[name]
 		return p.InDoubt == "suspend" || len(p.ResponseSteps) > 0
 	})

@@ -19,12 +19,7 @@ type inFlight struct {
 	byRule, sends int
 }
 
-func (f inFlight) messages(withRules bool) int {
-	if withRules {
-		return max(f.always, f.byRule)
-	}
-	return f.always
-}
+func (f inFlight) most() int { return max(f.always, f.byRule) }
 
 // setTo replaces the declared numbers with the one in a port's file.
 func (f inFlight) setTo(n int) inFlight {

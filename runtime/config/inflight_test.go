@@ -142,6 +142,9 @@ func TestInFlightRulesFollowTheVersionOfTheDefaults(t *testing.T) {
 			if got := [2]int{d.ReceiveLocations["in"].MaxInFlight, d.SendPorts["out"].MaxInFlight}; got != c.want {
 				t.Errorf("max_in_flight of the location and the port = %v, want %v", got, c.want)
 			}
+			if got := d.ReceiveLocations["in"].MinInFlight(); (got == 16) != (c.want[0] > 16) {
+				t.Errorf("the limit for slow deliveries is %d", got)
+			}
 		})
 	}
 }

@@ -147,6 +147,8 @@ type Location struct {
 	SettleAfter string `json:",omitempty"`
 	// MaxInFlight is the maximum number of concurrent deliveries.
 	MaxInFlight int
+	// MinInFlight, unless it is zero, is the limit while deliveries are slow.
+	MinInFlight int `json:",omitempty"`
 	// PollItems and PollBytes limit how much is picked up per listing. Zero means no limit.
 	PollItems int
 	PollBytes int64

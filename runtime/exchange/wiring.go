@@ -53,7 +53,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	oneLane := l.Ordered && l.Lane == nil
 	limitsPolls := l.PollItems != 0 || l.PollBytes != 0
 	settings := intake.Config{
-		Name: l.Name, Record: record, MaxInFlight: l.MaxInFlight, PollItems: l.PollItems, PollBytes: l.PollBytes,
+		Name: l.Name, Record: record, MaxInFlight: l.MaxInFlight, MinInFlight: l.MinInFlight, PollItems: l.PollItems, PollBytes: l.PollBytes,
 		Ordered: l.Ordered, Hold: l.Hold, HoldFor: l.HoldFor, Lane: l.Lane, IgnoresRecords: l.IgnoresRecords, Timetable: l.Timetable,
 		ReadsAhead: oneLane && !l.KeepShared && !limitsPolls,
 		Ports:      l.Ports, Routed: l.Route != nil, SeveralPorts: l.Route != nil || len(l.Ports) > 1,

@@ -17,7 +17,7 @@ import (
 func exchangeLocation(name string, l config.ReceiveLocation, routes *route.Table) exchange.Location {
 	out := exchange.Location{
 		Name: name, Adapter: l.Adapter, Ports: l.To, MaxInFlight: concurrencyLimit(l.MaxInFlight, l.Ordered && l.OrderBy == ""),
-		Ordered: l.Ordered, Hold: l.OnFailure == config.FailureHolds, IgnoresRecords: l.IgnoresRecords(),
+		MinInFlight: l.MinInFlight(), Ordered: l.Ordered, Hold: l.OnFailure == config.FailureHolds, IgnoresRecords: l.IgnoresRecords(),
 		AtLeastOnce: l.Delivery == config.AtLeastOnce, Keep: l.Track == config.TrackContent, Quiet: l.Track == config.TrackNone,
 		KeepSuspended: l.Keep == config.KeepSuspended, KeepShared: l.Keep == config.KeepCluster,
 		KeepSuspendedOffers: l.Keep != "none" && l.Track != config.TrackNone,

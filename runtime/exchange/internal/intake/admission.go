@@ -73,7 +73,7 @@ func (m *Machine) hasCapacity() bool {
 	if !m.removing.isFull() {
 		idle += len(m.removing.sizes)
 	}
-	return len(m.flights.byKey)+len(m.Sharing.locking)-idle < m.cfg.MaxInFlight
+	return len(m.flights.byKey)+len(m.Sharing.locking)-idle < m.pace.limit(&m.cfg)
 }
 
 // begin starts a candidate's delivery if it needs one now, and reports whether it did.
@@ -175,6 +175,7 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 		m.Fates.rememberEntry(f.Item)
 	}
 	if o.Delivered {
+		m.pace.record(&m.cfg)
 		delete(m.Gap.backlog, key) // its fate may be gone already
 	}
 	awaited := f.Kind == items.Awaited

@@ -14,6 +14,7 @@ import (
 type Config struct {
 	Name, Record  string
 	MaxInFlight   int
+	MinInFlight   int
 	PollItems     int
 	PollBytes     int64
 	Ordered, Hold bool

@@ -37,6 +37,7 @@ type Machine struct {
 	cfg          Config
 	effects      effects
 	reads        readFailures
+	pace         pace
 	removing     slowRemovals
 	schedule     *schedule
 	lanes        *lanes
