@@ -56,6 +56,8 @@ type shownOutput struct {
 	Binary    bool   `json:"binary"`
 	Truncated bool   `json:"truncated"`
 	File      string `json:"file,omitempty"`
+	// Record is the start of the record that the error names, which may be far beyond the preview.
+	Record string `json:"failed_record,omitempty"`
 }
 
 func newTrialReport(t *stepTrial, cfg steptrial.Config) *trialReport {
@@ -109,9 +111,20 @@ func (r *trialReport) add(o *steptrial.Output) error {
 	if r.Counts[o.State] > r.show {
 		return nil
 	}
+	shown.Record = excerptOf(o.FailedRecord(), r.preview)
 	err := shown.readPreview(r.preview)
 	r.Outputs = append(r.Outputs, shown)
 	return errors.Join(err, r.addFailedInput(o.FailedInput))
+}
+
+func excerptOf(text string, limit int) string {
+	if limit <= 0 {
+		return ""
+	}
+	if len(text) > limit {
+		text = text[:limit] + "…"
+	}
+	return strings.ToValidUTF8(text, "")
 }
 
 func (r *trialReport) save(o *steptrial.Output) error {
@@ -167,6 +180,7 @@ func (r *trialReport) render(p *page) {
 	for _, o := range r.Outputs {
 		p.linef(plain, "")
 		o.render(p)
+		o.renderRecord(p)
 	}
 	if r.FailedInput != nil {
 		r.renderAtStep(p, "input of", r.FailedInput)
@@ -257,6 +271,17 @@ func (o *shownOutput) renderPreview(p *page) {
 	if text = strings.TrimRight(text, "\r\n"); o.Truncated {
 		text += "…"
 	}
+	renderContent(p, text)
+}
+
+func (o *shownOutput) renderRecord(p *page) {
+	if o.Record != "" {
+		p.linef(warn, "  failed record:")
+		renderContent(p, o.Record)
+	}
+}
+
+func renderContent(p *page, text string) {
 	for line := range strings.Lines(text) {
 		p.linef(dim, "  | %s", strings.TrimRight(line, "\r\n"))
 	}

@@ -17,6 +17,8 @@ import (
 type output struct {
 	path string
 	data []byte
+	// released is a reason as earlier versions wrote it.
+	released string
 	// notCanonical says why content that should be canonical is compared as it is.
 	notCanonical error
 }
@@ -27,7 +29,8 @@ func (o output) isReason() bool {
 
 func (o output) matches(want output) bool {
 	if o.isReason() {
-		return bytes.Contains(o.data, bytes.TrimSpace(want.data))
+		part := bytes.TrimSpace(want.data)
+		return bytes.Contains(o.data, part) || strings.Contains(o.released, string(part))
 	}
 	return bytes.Equal(o.data, want.data) && (o.notCanonical == nil) == (want.notCanonical == nil)
 }
@@ -36,7 +39,7 @@ func (o output) matches(want output) bool {
 func (c testCase) group(all *outputs) map[string][]output {
 	groups := map[string][]output{}
 	for _, path := range slices.Sorted(maps.Keys(all.files)) {
-		o := output{path: path, data: all.files[path]}
+		o := output{path: path, data: all.files[path], released: all.released[path]}
 		port, _, _ := strings.Cut(path, "/")
 		switch {
 		case o.isReason():

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // Limits for the outputs of one test, which are compared in memory.
@@ -27,25 +28,37 @@ type outputs struct {
 	files       map[string][]byte
 	repeats     map[string]int
 	size, limit int
+	// released has the reasons among the files as earlier versions wrote them.
+	released map[string]string
 }
 
 func newOutputs() *outputs {
-	return &outputs{files: map[string][]byte{}, repeats: map[string]int{}, limit: maxBytes}
+	return &outputs{files: map[string][]byte{}, repeats: map[string]int{}, limit: maxBytes, released: map[string]string{}}
 }
 
-// add numbers the outputs that repeat a name, so that none hides another.
 func (o *outputs) add(path string, content io.Reader) error {
 	data, err := io.ReadAll(io.LimitReader(content, int64(o.limit-o.size)+1))
 	if o.size += len(data); o.size > o.limit || len(o.files) == maxOutputs {
 		return fmt.Errorf("the test exceeds the limit of %d MiB or 100,000 outputs; use a smaller sample", o.limit>>20)
 	}
+	o.files[o.unusedPath(path)] = data
+	return err
+}
+
+func (o *outputs) addReason(path, reason, released string) error {
+	path = o.unusedPath(path)
+	o.released[path] = released
+	return o.add(path, strings.NewReader(reason+"\n"))
+}
+
+// unusedPath numbers the outputs that repeat a name, so that none hides another.
+func (o *outputs) unusedPath(path string) string {
 	unique := path
 	for o.files[unique] != nil {
 		o.repeats[path]++
 		unique = fmt.Sprintf("%s~%d", path, o.repeats[path]+1)
 	}
-	o.files[unique] = data
-	return err
+	return unique
 }
 
 func readOutputs(dir string) (*outputs, error) {

@@ -217,7 +217,7 @@ func (r *Runner) dispatch(ctx context.Context, o *steptrial.Output, got *outputs
 		if o.State == steptrial.Dropped {
 			dir = droppedDir
 		}
-		return got.add(dir+"/"+ownName(o), strings.NewReader(o.Reason+"\n"))
+		return got.addReason(dir+"/"+ownName(o), o.Reason, o.ReleasedReason())
 	}
 	for _, port := range o.To {
 		t, err := r.trial(ctx, "", port)

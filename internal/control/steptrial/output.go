@@ -47,7 +47,9 @@ type Output struct {
 	// FailedInput is the input of the step that failed a whole message.
 	FailedInput *Output `json:"-"`
 
-	body *adapterpb.Part
+	body    *adapterpb.Part
+	failure *pipeline.Failure // if a step has failed
+	mapping *mappingFailure   // if that step is a transform
 
 	// Numbers go with the message to a port that takes over.
 	Numbers Numbers `json:"-"`
@@ -121,6 +123,7 @@ func newOutput(from pipeline.Outcome, parts int) *Output {
 	}
 	if from.Failure != nil {
 		o.State, o.Reason = Failed, from.Failure.Error()
+		o.failure = from.Failure
 	} else if from.Dropped != "" {
 		o.State, o.Reason = Dropped, from.Dropped
 	}

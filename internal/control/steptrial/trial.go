@@ -66,6 +66,7 @@ type Trial struct {
 	Counts []pipeline.Counts
 
 	cfg    Config
+	steps  []config.Step
 	router *router
 	dir    string
 	runner *pipeline.Runner
@@ -89,7 +90,7 @@ func Open(ctx context.Context, cfg Config) (*Trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Trial{cfg: cfg}
+	t := &Trial{cfg: cfg, steps: steps}
 	if t.router, err = newRouter(cfg); err != nil {
 		return nil, err
 	}
@@ -221,17 +222,20 @@ func (t *Trial) run(ctx context.Context, m *adapterpb.Message, drawn Numbers, ea
 		if failure.Input != nil {
 			o.FailedInput = newOutput(pipeline.Outcome{Message: failure.Input, Failure: failure}, 0)
 			o.FailedInput.Step = progress.finished + 1
+			o.mapping = mappingFailureOf(o.FailedInput, t.steps, progress.split)
 		}
 		return each(o)
 	} else if err != nil {
 		return fmt.Errorf("%w; a node would try this message again later", err)
 	}
 	t.Counts = result.Steps
-	for o, err := range result.Outcomes() {
+	for outcome, err := range result.Outcomes() {
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
-		if err := each(t.router.output(o, partsOf(result))); err != nil {
+		o := t.router.output(outcome, partsOf(result))
+		o.mapping = mappingFailureOf(o, t.steps, result.Split)
+		if err := each(o); err != nil {
 			return err
 		}
 	}
@@ -249,11 +253,13 @@ func partsOf(r *pipeline.Result) int {
 type observer struct {
 	report   func(*Output) error // may be nil
 	finished int                 // steps so far
+	split    bool
 }
 
 // AfterStep reports a step's outputs, without the parts that an earlier step has dropped or failed.
 func (ob *observer) AfterStep(soFar *pipeline.Result) error {
 	ob.finished = len(soFar.Steps)
+	ob.split = soFar.Split
 	if ob.report == nil {
 		return nil
 	}

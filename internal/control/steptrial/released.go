@@ -1,0 +1,54 @@
+package steptrial
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
+)
+
+// rewordings restore the released wording of steps' errors. Add a row when you reword one.
+var rewordings = []struct {
+	current  *regexp.Regexp
+	released string
+}{
+	{regexp.MustCompile(`^the program failed on lines? \d+( to \d+)?:`), "the program failed:"},
+	{regexp.MustCompile(`has an unknown signer \(.*\);`), "has an unknown signer, or several;"},
+	{regexp.MustCompile(`the signature is invalid; the message may have been changed in transit`), "$0, or use an unsupported algorithm such as RSA-PSS"},
+}
+
+var limitExceeded = regexp.MustCompile(`^the program (ran for more than|exceeded the memory limit)`)
+
+// ReleasedReason returns Reason as versions up to 0.6.0 wrote it, because users' tests expect that text.
+func (o *Output) ReleasedReason() string {
+	if o.failure == nil || o.Reason != o.failure.Error() { // a port may have refused the message since
+		return o.Reason
+	}
+	released := pipeline.Failure{Step: o.failure.Step, Position: o.failure.Position, Reason: o.failure.Reason}
+	for _, r := range rewordings {
+		released.Reason = r.current.ReplaceAllString(released.Reason, r.released)
+	}
+	if o.mapping != nil {
+		released.Position = cmp.Or(o.mapping.releasedPosition(released.Reason), released.Position)
+	}
+	return released.Error()
+}
+
+// releasedPosition returns "" if the position has not changed, or cannot be found.
+func (f *mappingFailure) releasedPosition(reason string) string {
+	isSyntaxError := strings.HasPrefix(f.within, "line ")
+	if isSyntaxError || f.layout != inputDocument && f.record == 0 {
+		return ""
+	}
+	position, err := f.start()
+	if limitExceeded.MatchString(reason) {
+		position = cmp.Or(f.within, "record 1")
+	} else if err != nil {
+		return ""
+	}
+	if f.part != "" {
+		return f.part + " (" + position + " of the part)"
+	}
+	return position
+}
