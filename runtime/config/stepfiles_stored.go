@@ -70,7 +70,7 @@ func (c *comparison) files(before, after *Deployment) {
 		case !bytes.Equal(old, current):
 			c.lines = append(c.lines, fmt.Sprintf("file %s: content has changed (%d bytes, was %d)", path, len(current), len(old)))
 			if c.showsFiles && mappingFile.MatchString(path) && utf8.Valid(old) && utf8.Valid(current) {
-				c.lineDiff(displayed(string(old), ""), displayed(string(current), ""))
+				c.lineDiff(displayed(redactMapping(string(old)), ""), displayed(redactMapping(string(current)), ""))
 			}
 		}
 	}

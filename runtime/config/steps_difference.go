@@ -75,7 +75,7 @@ func (c *comparison) redactSettings(step string, with any) any {
 	if s := c.stepSchema(step); s != nil {
 		root = s.raw
 	}
-	return redact(with, root, root)
+	return redact(redactMappings(with), root, root)
 }
 
 // redactSteps returns a copy of steps without possible secrets.
