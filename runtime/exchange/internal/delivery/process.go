@@ -86,7 +86,7 @@ func (d *Delivery) runSteps(ctx context.Context) error {
 			}
 			return d.suspendFor(ctx, because(reasons.ChainFailed, reason))
 		}
-		return d.fail(ctx, failureOf(failure))
+		return d.fail(ctx, failure)
 	}
 	noLongerSplit := d.steps.parts == nil && before.IsSplit()
 	if err == nil && noLongerSplit {

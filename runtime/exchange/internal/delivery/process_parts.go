@@ -313,7 +313,7 @@ func (d *Delivery) sendPart(ctx context.Context, o pipeline.Outcome) error {
 		d.journal.recordDecision(Event{Kind: "dropped", Text: o.Dropped}, tracking.Decision{End: apitypes.OutcomeFilteredOut})
 	default:
 		if o.Failure != nil && pendingFailure(fate) == nil {
-			if err := d.fail(ctx, failureOf(o.Failure)); err != nil {
+			if err := d.fail(ctx, o.Failure); err != nil {
 				return err
 			}
 		}

@@ -165,7 +165,7 @@ func (d *Delivery) choosePorts(ctx context.Context, m *Message) ([]string, error
 		} else if len(ports) > 0 {
 			return ports, nil
 		}
-		if err := d.fail(ctx, &pb.MessageFailure{Reason: reason}); err != nil {
+		if err := d.fail(ctx, &pipeline.Failure{Reason: reason}); err != nil {
 			return nil, err
 		}
 	}

@@ -237,14 +237,18 @@ func (d *Delivery) suspensionOf(ctx context.Context, why reasons.Reason) *pb.Sus
 // fail handles a message on which a step or routing has failed. It sets d.steps.failure if the
 // message goes to the location's failed_to port. Otherwise it suspends the message and returns an
 // error.
-func (d *Delivery) fail(ctx context.Context, f *pb.MessageFailure) error {
+func (d *Delivery) fail(ctx context.Context, failure *pipeline.Failure) error {
 	if err := d.sends.awaitLane(ctx); err != nil {
 		return err
 	}
-	code, text := reasons.NoRoute, f.GetReason()
+	f := failureOf(failure)
+	code, text := reasons.NoRoute, failure.Reason
 	if f.GetStep() != "" {
 		code = reasons.StepFailed
-		text = (&pipeline.Failure{Step: f.GetStep(), Position: f.GetPosition(), Reason: f.GetReason()}).Error()
+		short := *failure
+		short.Position = f.GetPosition()
+		short.Reason = f.GetReason()
+		text = short.Error()
 	}
 	// A message that has ports already stays theirs, until an operator decides otherwise.
 	fate := d.fate.current()
@@ -254,7 +258,6 @@ func (d *Delivery) fail(ctx context.Context, f *pb.MessageFailure) error {
 		return d.suspendFor(ctx, reasons.Reason{Code: code, Subject: f.GetStep(), Text: text})
 	}
 	f.Port = d.cfg.FailedTo
-	f.Reason = shortened(f.GetReason())
 	d.steps.failure = f
 	d.journal.log().Warn("sending message to the failed_to port", "failed_to", f.GetPort(), "reason", text)
 	d.journal.recordDecision(Event{Kind: "failed", Text: text}, tracking.Decision{FailedTo: []string{f.GetPort()}})
