@@ -35,7 +35,8 @@ func (d *Dialer) trackedConfig(props ClientTLS, host string) (*tls.Config, error
 		if len(chains) == 0 { // a pin outlasts the expiry, but not the renewal that is due
 			chains = [][]*x509.Certificate{{leaf}}
 		}
-		d.partners.Record("server "+cmp.Or(host, state.ServerName, holderOf(leaf)), chains, time.Now())
+		server := "server " + cmp.Or(host, state.ServerName, holderOf(leaf))
+		serverRenewals.record(serverUse{d.partners, server}, chains, time.Now())
 		return nil
 	}
 	return cfg, nil

@@ -1,6 +1,7 @@
 package netconf_test
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"net/http"
@@ -82,5 +83,29 @@ func TestOnlyTrustedClientsAreAnnounced(t *testing.T) {
 
 	if err := server.VerifyClient(issue(t, ca, day, 365*day).Leaf, nil); err != nil || warning() != "" {
 		t.Errorf("after its renewal: got %v, %q", err, warning())
+	}
+}
+
+func TestRenewalClearsTheWarningOfAnIdleEndpoint(t *testing.T) {
+	ca := newCA(t, "ca", day, 3000*day)
+	connect := func(endpoint context.Context, c *certificates.Certificate) context.Context {
+		_, err := netconf.NewDialer(endpoint, trusting(t, ca), time.Minute).HTTPClient().Head(serve(t, c, http.NotFoundHandler()))
+		check(t, err)
+		return endpoint
+	}
+	open := func(c *certificates.Certificate) context.Context {
+		return connect(partnercerts.WithTracker(t.Context()), c)
+	}
+	warns := func(endpoint context.Context) bool { return partnercerts.From(endpoint).Warning(time.Now()) != "" }
+	old, renewed := issue(t, ca, 363*day, 2*day), issue(t, ca, day, 365*day)
+	busy, idle, otherService := open(old), open(old), open(issue(t, ca, 362*day, 3*day))
+
+	open(renewed)
+	if !warns(idle) {
+		t.Error("another service on the same host has cleared the warning")
+	}
+	connect(busy, renewed)
+	if warns(busy) || warns(idle) || !warns(otherService) {
+		t.Errorf("warnings after the renewal: busy %t, idle %t, other service %t", warns(busy), warns(idle), warns(otherService))
 	}
 }
