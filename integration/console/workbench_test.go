@@ -128,9 +128,15 @@ func repairOrder(t *testing.T, width int) {
 	writeShop(t, shop)
 	writeFile(t, orderRows(500, 337), shop, "in", "orders.csv")
 	n.Run("deploy", "shop/app.yaml")
-	n.AwaitOutput("suspended", "message", "list")
+	n.AwaitOutput("record 337 in the output of step 1", "message", "list", "--state", "suspended", "-o", "json")
 	u.Open(n.url + "/workbench")
 	u.sees("Sign in to use the workbench")
+	u.signInWith(n, "elsewhere", "--role", "admin")
+	u.Run("localStorage.clear()") // another port of this host gets only the cookie
+	for _, page := range []string{"/workbench", "/edit"} {
+		u.Open(n.url + page)
+		u.sees("Sign in again with the same token")
+	}
 	u.signIn(n, "admin")
 	u.Call("Page.setDownloadBehavior", map[string]any{"behavior": "allow", "downloadPath": downloads}, nil)
 
@@ -165,6 +171,11 @@ func repairOrder(t *testing.T, width int) {
 	u.chooseByKeyboard("Save as test")
 	u.sees("Downloaded empty-quantity.zip")
 	u.chooseByKeyboard("Save to draft")
+	u.chooseByKeyboard("Download draft")
+	await.Until(t, "the edited mapping is downloaded", func() bool {
+		mapping, _ := os.ReadFile(filepath.Join(downloads, "erp.jq"))
+		return strings.Contains(string(mapping), "3 + 4")
+	})
 	u.chooseByKeyboard("Deploy version 2")
 	u.chooseByKeyboard("Back to the message")
 	u.chooseByKeyboard("Resume")
@@ -178,7 +189,6 @@ func repairOrder(t *testing.T, width int) {
 		return err
 	})
 	defer test.Close()
-	n.Run("application", "show", "shop", "--dir", "repaired")
 	must(t, os.CopyFS(n.folder("repaired"), test))
 	for file, want := range map[string]string{"tests/empty-quantity/expected/erp/0001-orders.json": string(sent), "erp.jq": "{tax: (3 + 4), orders: .}\r\n"} {
 		if got, err := os.ReadFile(filepath.Join(n.Dir, "repaired", file)); string(got) != want {
@@ -186,13 +196,16 @@ func repairOrder(t *testing.T, width int) {
 		}
 	}
 	n.Run("test", "repaired")
-	must(t, os.CopyFS(shop, test))
+	must(t, os.CopyFS(filepath.Join(shop, "tests"), os.DirFS(n.folder("repaired/tests"))))
 	if report, err := n.Try("test", "shop"); err == nil || !strings.Contains(report, "record 337") {
 		t.Errorf("the test must fail without the repair: %v, %s", err, report)
 	}
 	report, _ := n.Try("test", "step", "-f", "shop/app.yaml", "--location", "orders", "shop/tests/empty-quantity/input/orders.csv")
 	if _, input, _ := strings.Cut(report, "input of step 2 (transform)"); !strings.Contains(input, `"sku":"PENCIL-01"`) {
 		t.Errorf("test step does not show the failed step's input:\n%s", report)
+	}
+	if !strings.Contains(report, `| {"order":"PO-1169","sku":"PENCIL-17","qty":""}`) {
+		t.Errorf("test step does not show the failed record:\n%s", report)
 	}
 }
 
@@ -288,6 +301,29 @@ func TestWorkbenchUnderDev(t *testing.T) {
 	u.sees("Running…")
 	u.fill("#stages textarea", "step: transform\nwith: {progam: '.'}")
 	u.sees("did you mean program?")
+}
+
+func TestWorkbenchFollowsEditsThatAreCopiedToTheFiles(t *testing.T) {
+	u := user{chromium.Start(t), t}
+	m := testcluster.NewMachine(t)
+	writeShop(t, m.Dir)
+	u.Open(startDev(t, m) + "/workbench")
+	u.fill("#inputs textarea", orderRows(1, 0))
+	u.fill("[data-file]", "{tax: (3 + 4), orders: .}\n")
+	u.fill("[aria-label$='step 2']", "step: transform\nwith: {program: '40 + 2'}")
+	u.sees(`"orders": 42`)
+
+	copyMapping := func(mapping, result string) {
+		writeFile(t, mapping, m.Dir, "erp.jq")
+		u.Await(fmt.Sprintf(`dispatchEvent(new Event("focus")) && document.body.innerText.includes(%q)`, result))
+	}
+	copyMapping("{tax: (3 + 4), orders: .}\n", "still has edits")
+	u.sees(`"tax": 7`)
+	copyMapping("{tax: (4 + 4), orders: .}\n", `"tax": 8`)
+	u.sees(`"orders": 42`) // the edit that was not copied
+	u.fill("[name=test]", "copied")
+	u.click("Save as test")
+	u.sees("Copy your edits to the files before")
 }
 
 // BenchmarkWorkbenchEdit measures the time from a keystroke to the frame that shows its result, for 100 KB

@@ -130,3 +130,10 @@ func TestPhoneInAnotherTimeZone(t *testing.T) {
 	}`)
 	b.Await("document.querySelector('[name=until]').value !== '' && document.querySelector('.chart .bar').children.length < 20")
 }
+
+func TestCommandsAndSettingsAreShownAsCode(t *testing.T) {
+	got := prose("run `fairlead status`; `keep: cluster` helps; no column `a`")
+	if want := "run <code>fairlead status</code>; <code>keep: cluster</code> helps; no column `a`"; string(got) != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

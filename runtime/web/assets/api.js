@@ -39,9 +39,9 @@ export async function call(path, body, signal) {
   throw Object.assign(new Error([problem.detail ?? problem.title, ...(problem.findings ?? [])].join("\n")), { problem });
 }
 
-// prose returns a text as nodes, with the commands in it as code.
+// prose returns a text as nodes, with the commands and settings in it as code.
 export const prose = (text) =>
-  text.split(/`(fairlead [^`]+)`/).map((part, i) => (i % 2 ? Object.assign(document.createElement("code"), { textContent: part }) : part)).filter(Boolean);
+  text.split(/`(fairlead [^`]+|[a-z_.]+: [^`]+)`/).map((part, i) => (i % 2 ? Object.assign(document.createElement("code"), { textContent: part }) : part)).filter(Boolean);
 
 const notice = document.querySelector("#notice");
 let clearing = null;

@@ -1,6 +1,6 @@
 // The draft: a copy of the deployment file that collects edits until they are deployed together.
 // It is kept in this tab's session storage, and the node stores nothing of it.
-import { call, draftName } from "./api.js";
+import { call, draftName, report } from "./api.js";
 import { apiPath, application } from "./editor-dom.js";
 
 const isDefault = application === "default";
@@ -138,11 +138,18 @@ export async function deploy() {
   return reply;
 }
 
-export function download(file) {
-  const href = URL.createObjectURL(new Blob([file.source], { type: "application/yaml" }));
-  const name = file.name.includes(" + ") ? "deployment.yaml" : file.name.split(/[/\\]/).pop();
-  Object.assign(document.createElement("a"), { href, download: name }).click();
+export function downloadAs(path, content, type) {
+  const href = URL.createObjectURL(new Blob([content], { type }));
+  Object.assign(document.createElement("a"), { href, download: path.split(/[/\\]/).pop() }).click();
   URL.revokeObjectURL(href);
+}
+
+// download saves a deployment file, and the steps' files that the draft has changed.
+export function download(file) {
+  downloadAs(file.name.includes(" + ") ? "deployment.yaml" : file.name, file.source, "application/yaml");
+  const paths = Object.keys(draft.files ?? {});
+  for (const path of paths) downloadAs(path, Uint8Array.from(atob(draft.files[path]), (c) => c.charCodeAt(0)), "application/octet-stream");
+  if (paths.length > 0) report(`The draft also changes ${paths.join(", ")}. Allow multiple downloads if your browser asks.`);
 }
 
 // notes says what the user should know before editing this kind of file.

@@ -124,7 +124,7 @@ async function changes(content) {
 
 // storedFiles lists the files that steps can use. The node keeps them for a draft that still lists them.
 function storedFiles() {
-  const about = ["Steps can list these files. To add or change one, or to download them, use ", element("code", {}, "fairlead application show --dir DIR"), " and ", element("code", {}, "fairlead deploy"), "."];
+  const about = ["Steps can list these files. Edit them in the workbench. To add one, or to download them all, use ", element("code", {}, "fairlead application show --dir DIR"), " and ", element("code", {}, "fairlead deploy"), "."];
   return deployed.files ? [card("Files", element("p", { class: "dim" }, about), bullets(Object.keys(deployed.files), "settings"))] : [];
 }
 

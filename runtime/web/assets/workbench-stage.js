@@ -70,7 +70,8 @@ function changesOf(path, before, after) {
 }
 
 // stageView shows the steps at a path of the deployment file. Its extras element is for responses.
-export function stageView(path, { steps = [], files = {} }) {
+// carried has the edits of the view that this one replaces, if any.
+export function stageView(path, { steps = [], files = {} }, carried = {}) {
   const rows = [];
   const list = element("div");
   const extras = element("div");
@@ -107,15 +108,22 @@ export function stageView(path, { steps = [], files = {} }) {
     return row;
   }
 
-  const before = steps.map((yaml) => add(yaml).area.value);
+  const before = steps.map((yaml) => codeArea("Step", yaml).value);
+  const texts = () => rows.map((row) => row.area.value);
+  const changes = () => changesOf(path, before, texts());
+  const changedFiles = () => rows.flatMap((row) => row.files).filter((file) => file.isEdited());
+  for (const yaml of carried.steps ?? steps) {
+    for (const { name, node } of add(yaml).files) node.value = carried.files?.get(name) ?? node.value;
+  }
   draw();
   const last = element("div", { class: "heading row" }, element("h3", {}, isSend(path) ? "Result" : "Routing"), addButton);
   return {
     node: element("section", { class: "card" }, element("h2", {}, titleOf(path)), list, element("div", { class: "pair" }, element("div", {}, last, extras), result.node)),
     path,
     extras,
-    changes: () => changesOf(path, before, rows.map((row) => row.area.value)),
-    editedFiles: () => rows.flatMap((row) => row.files).filter((file) => file.isEdited()).map((file) => [file.name, file.read()]),
+    changes,
+    editedFiles: () => changedFiles().map((file) => [file.name, file.read()]),
+    edits: () => ({ path, steps: changes().length > 0 ? texts() : null, files: new Map(changedFiles().map((file) => [file.name, file.node.value])) }),
     show(stage) {
       rows.forEach((row, i) => row.output.show(stage?.steps?.[i]));
       result.show(stage?.results);

@@ -2,7 +2,7 @@
 // keeps neither.
 import { call, prose, report } from "./api.js";
 import { apiPath, application, banner, element, leave, plural, task, workspace } from "./editor-dom.js";
-import { deployed, draft, edit, isEdited, load, save, saveFiles } from "./editor-draft.js";
+import { deployed, downloadAs, draft, edit, isEdited, load, save, saveFiles } from "./editor-draft.js";
 import { responsesView } from "./workbench-responses.js";
 import { fromBase64, propertiesEditor, sampleEditor } from "./workbench-sample.js";
 import { isSend, stageView } from "./workbench-stage.js";
@@ -20,12 +20,14 @@ const entry = find("#entry");
 let base; // the application without this page's edits
 let sample; // the test case that was loaded, and its editors
 const stages = new Map(); // by path
+const carried = new Map(); // the edits of stages that are being reloaded, by path
 const responses = new Map(); // by port
 
 const open = (selection) => json(apiPath("openWorkbench"), { draft: base, ...selection });
 const changes = () => [...stages.values()].flatMap((stage) => stage.changes());
 const editedFiles = () => Object.fromEntries([...stages.values()].flatMap((stage) => stage.editedFiles()));
 const hasEdits = (stage) => stage.changes().length + stage.editedFiles().length > 0;
+const editedStages = () => [...stages.values()].filter(hasEdits);
 
 function setSample(test) {
   const start = test.port ? "port " + test.port : "location " + test.location;
@@ -84,7 +86,8 @@ function summarize(run) {
 
 async function addStages(paths) {
   for (const path of paths.filter((p) => !stages.has(String(p)))) {
-    const stage = stageView(path, await open({ path }));
+    const stage = stageView(path, await open({ path }), carried.get(String(path)));
+    carried.delete(String(path));
     stages.set(String(path), stage);
     find("#stages").insertBefore(stage.node, path[0] === "receive_locations" ? find("#stages").firstChild : null);
   }
@@ -119,14 +122,15 @@ async function showSteps({ location, port }) {
 
 async function runOnce(signal) {
   try {
-    const body = request();
-    if (sample.test.blank && !body.case.inputs[0].content) return await showSteps(body.case);
-    const run = await json(apiPath("runWorkbench"), body, signal);
-    await showRun(run);
-    summarize(run);
+    await withNewest(async () => {
+      const body = request();
+      if (sample.test.blank && !body.case.inputs[0].content) return showSteps(body.case);
+      const run = await json(apiPath("runWorkbench"), body, signal);
+      await showRun(run);
+      summarize(run);
+    });
   } catch (failure) {
     if (signal.aborted) return;
-    if (failure.problem?.status === 409 && (await followDeployment())) return runOnce(signal);
     // Positions are those in the whole file, which this page does not show.
     const findings = failure.problem?.findings?.map((text) => text.replace(/^.*?:\d+:\d+: /, "")).filter((text) => !text.startsWith("warning: "));
     workspace.classList.add("outdated");
@@ -134,12 +138,31 @@ async function runOnce(signal) {
   }
 }
 
-// followDeployment starts over with a newer version, unless that would lose edits.
+let following = null; // the promise of followDeployment, while it runs
+
+// withNewest repeats an action that has failed because a newer version was deployed.
+async function withNewest(action) {
+  await following;
+  const used = base.base;
+  try {
+    return await action();
+  } catch (failure) {
+    if (failure.problem?.status !== 409) throw failure;
+    following ??= followDeployment().finally(() => (following = null));
+    await following;
+    if (base.base === used) throw failure;
+    return withNewest(action);
+  }
+}
+
+// followDeployment loads a newer version. Edits move to it only under fairlead dev, because a draft
+// could undo another user's deployment.
 async function followDeployment() {
-  if (base.source || [...stages.values()].some(hasEdits)) return false;
-  const before = base.base;
+  const { version } = await open({ draft: { application } });
+  if (version === base.base || base.source) return;
+  if (page.mode !== "files" && editedStages().length > 0) return;
   await loadApplication();
-  return base.base !== before;
+  if (editedStages().length > 0) report("The files have changed, and this page still has edits that differ from them. Reload it to discard those.");
 }
 
 let running = null; // the AbortController of the current run
@@ -161,15 +184,16 @@ async function refresh() {
 
 async function saveTest() {
   const name = find("#save").elements.test.value.trim();
-  const run = await json(apiPath("runWorkbench"), { ...request(), save_as: name });
+  const run = await withNewest(() => json(apiPath("runWorkbench"), { ...request(), save_as: name }));
+  const edited = base.source || editedStages().length > 0;
+  refresh(); // the stages may have been reloaded
   if (run.saved_to) {
     listTests((await open()).tests);
-    return report(`Saved the test in ${run.saved_to}.`);
+    return report(`Saved the test in ${run.saved_to}.${edited ? " Copy your edits to the files before you run it." : ""}`);
   }
-  const href = URL.createObjectURL(new Blob([fromBase64(run.archive)], { type: "application/zip" }));
-  Object.assign(document.createElement("a"), { href, download: name + ".zip" }).click();
-  URL.revokeObjectURL(href);
-  report(`Downloaded ${name}.zip. Unpack it in the application's directory.`);
+  downloadAs(name + ".zip", fromBase64(run.archive), "application/zip");
+  const advice = `Unpack it in the application's directory${edited ? ", where it replaces the files that you edited" : ""}`;
+  report([`Downloaded ${name}.zip`, advice, ...(run.warnings ?? []).map(sentence)].join(". ") + ".");
 }
 
 async function saveToDraft() {
@@ -200,8 +224,10 @@ async function loadApplication() {
   entry.replaceChildren(...locations.map((name) => option("location " + name, "Receive location " + name)), ...ports.map((name) => option("port " + name, "Send port " + name)));
   if (entry.length === 0) throw new Error("This application has no receive location or send port yet.");
   listTests(tests);
+  for (const stage of editedStages()) carried.set(String(stage.path), stage.edits());
   stages.clear();
   find("#stages").replaceChildren();
+  await addStages([...carried.values()].map(({ path }) => path));
 }
 
 function listen() {

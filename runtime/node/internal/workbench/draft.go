@@ -20,16 +20,16 @@ import (
 type draft struct {
 	*api.Draft
 
-	files   apitypes.StepFiles
-	version uint64 // the deployed one, or 0
+	files    apitypes.StepFiles
+	deployed *pb.Deployment // nil for a new application
 }
 
 // edit applies a request's edits to the deployed application.
 func (b *Bench) edit(ctx context.Context, r apitypes.WorkbenchDraft) (d draft, err error) {
 	var current *pb.Deployment
 	b.cfg.Deployed.View(func(s *pb.State) { current = ledger.Current(s, r.Application) })
-	d = draft{files: apitypes.StepFiles{}, version: current.GetVersion()}
-	if r.Base != nil && *r.Base != d.version { // changes address steps by their numbers
+	d = draft{files: apitypes.StepFiles{}, deployed: current}
+	if r.Base != nil && *r.Base != current.GetVersion() { // changes address steps by their numbers
 		return d, api.Conflict("application %s has changed since you started editing; copy your edits, and reload the page", r.Application)
 	}
 	if r.Source == "" {
@@ -74,7 +74,7 @@ func (b *Bench) OpenWorkbench(ctx context.Context, r apitypes.WorkbenchOpenReque
 	var sections map[string]map[string]map[string][]struct{ Files []string }
 	_ = json.Unmarshal(d.Content, &sections)
 	w := &apitypes.Workbench{
-		Version: d.version, Files: apitypes.StepFiles{},
+		Version: d.deployed.GetVersion(), Files: apitypes.StepFiles{},
 		Locations: slices.Sorted(maps.Keys(sections["receive_locations"])), Ports: slices.Sorted(maps.Keys(sections["send_ports"])),
 	}
 	if len(r.Path) == 0 {

@@ -5,11 +5,8 @@
 package workbench
 
 import (
-	"archive/zip"
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -107,7 +104,7 @@ func (b *Bench) RunWorkbench(ctx context.Context, r apitypes.WorkbenchRunRequest
 	case b.IsDevelopment():
 		run.SavedTo, err = b.save(dir)
 	default:
-		run.Archive, err = archive(project)
+		err = b.addArchive(ctx, run, project, r.Draft)
 	}
 	return run, err
 }
@@ -154,11 +151,4 @@ func (b *Bench) save(test string) (string, error) {
 		return "", api.Conflict("%v", err)
 	}
 	return to, nil
-}
-
-func archive(dir string) ([]byte, error) {
-	var data bytes.Buffer
-	w := zip.NewWriter(&data)
-	err := errors.Join(w.AddFS(os.DirFS(dir)), w.Close())
-	return data.Bytes(), err
 }
