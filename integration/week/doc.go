@@ -8,7 +8,7 @@
 // The servers are real, with these exceptions:
 //
 //   - Local HTTPS services stand in for web APIs, and Azurite for Azure Blob Storage.
-//   - Kafka is simulated, because integration/servers has no broker.
+//   - Kafka is simulated.
 //
 // An operator triggers what would take too long: polls that are over a minute apart, the daily batch, and
 // the first poll of most mishaps.

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/invopop/jsonschema"
+
+	"github.com/fairlead-io/fairlead/internal/contract/inflight"
 	"github.com/fairlead-io/fairlead/internal/lib/localpath"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
@@ -82,4 +85,9 @@ func checkMarker(name string) error {
 		return sdk.PropertyErrorf("marker", "%q is not a plain file name; the marker must be directly in directory", name)
 	}
 	return nil
+}
+
+// JSONSchemaExtend lets the default of max_in_flight follow the rule of the location's port.
+func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
+	inflight.Rule{Defaults: "0.7", Messages: 128}.Declare(s)
 }

@@ -40,7 +40,7 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 			p.MaxInFlight = gatheringInFlight
 		case p.Rate != "" || len(p.Steps) > 0:
 		case p.defaultInFlight:
-			p.MaxInFlight = max(generalInFlight, declared.always, declared.sends)
+			p.MaxInFlight = max(generalInFlight, declared.always)
 			capacity[name] = declared
 		default:
 			capacity[name] = declared.setTo(p.MaxInFlight)
@@ -55,7 +55,7 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 		ports := reach(name)
 		declared := receives.of(l.Adapter, adapters[l.Adapter].ReceiveSchema).at(l.Endpoint, d.defaultsOf(name))
 		always := declared.always
-		most := declared.most()
+		most := declared.byRule
 		for _, port := range ports { // a message that waits for a slot is in doubt after a crash
 			always = min(always, capacity[port].always)
 			most = min(most, capacity[port].most())

@@ -15,8 +15,8 @@ import (
 type inFlight struct {
 	// always applies with every version of the defaults.
 	always int
-	// byRule and sends come from an [inflight.Rule].
-	byRule, sends int
+	// byRule comes from an [inflight.Rule].
+	byRule int
 }
 
 func (f inFlight) most() int { return max(f.always, f.byRule) }
@@ -81,7 +81,6 @@ func (s inFlightSchema) at(endpoint map[string]any, version string) (f inFlight)
 	hasVersion := slices.Index(defaults.Versions, version) >= slices.Index(defaults.Versions, s.rule.Defaults)
 	if s.condition != nil && hasVersion && s.condition.compiled.Validate(endpoint) == nil {
 		f.byRule = min(s.rule.Messages, maxInFlightLimit)
-		f.sends = min(s.rule.Sends, maxInFlightLimit)
 	}
 	return f
 }
