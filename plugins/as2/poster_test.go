@@ -10,9 +10,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/plugins/http/client"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
@@ -59,7 +59,7 @@ func (c *flakyClient) Post(context.Context, http.Header, *io.SectionReader) (*cl
 }
 
 func TestPosterRetriesWithinLimits(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		c, a := &flakyClient{}, newAlerts(slog.New(slog.DiscardHandler))
 		p := newPoster("ACME", c, a)
 		defer p.close()
