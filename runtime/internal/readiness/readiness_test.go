@@ -97,7 +97,7 @@ func TestEachCauseRaisesOneAlert(t *testing.T) {
 		}, "a:quorum a:host w:quorum", "node b is being removed"},
 		"successor drained": {"ABW", func(c *cluster) {
 			c.Status.Nodes[1].State, c.Placement.Nodes[1].Draining = "draining", true
-		}, "a:host", "node b is draining"},
+		}, "a:host", "node b is drained"},
 		"adapter missing": {"ABW", func(c *cluster) {
 			c.addHost("mail", "a")
 			c.Placement.Nodes[1].Adapters = smb
