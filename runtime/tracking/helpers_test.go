@@ -194,6 +194,8 @@ func kinds(r Record) string {
 // onDiskBytes returns the size of the directory's files.
 func (w *world) onDiskBytes() int64 {
 	w.t.Helper()
+	w.mu.Lock() // indexing continues after a flush, and deletes segments to make room
+	defer w.mu.Unlock()
 	var sum int64
 	err := filepath.WalkDir(w.cfg.Dir, func(_ string, d os.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
