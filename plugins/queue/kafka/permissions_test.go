@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/testkit/guide"
 	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
 // userFor returns a user with the guide's ACLs for the tasks.
@@ -53,4 +54,21 @@ func TestKafkaWithTheGuidesACLs(t *testing.T) {
 	queuetest.CheckBacklog(t, location)
 	queuetest.RoundTrip(t, port, location)
 	queuetest.CheckResume(t, as("splitter", map[string]any{"split": map[string]any{}}), location)
+}
+
+func TestKafkaPortThatCannotReadGetsAWarning(t *testing.T) {
+	t.Parallel()
+	write := kfake.ACL{Resource: kmsg.ACLResourceTypeTopic, Name: "orders", Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: kmsg.ACLOperationWrite, Allow: true}
+	cluster := kfake.MustCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"), kfake.EnableSASL(), kfake.EnableACLs(),
+		userFor(t, "sender", "Send"), kfake.User("PLAIN", "writer", "secret", write))
+	t.Cleanup(cluster.Close)
+	k := &queuetest.Kafka{Cluster: cluster}
+	for user, want := range map[string]bool{"sender": false, "writer": true} {
+		properties := k.Properties(map[string]any{"user": user, "password": "secret", "sasl_mechanism": "PLAIN", "timeout": "20s"})
+		found := adaptertest.Examine(t, queuetest.Adapter(), false, properties)
+		warned := strings.Contains(strings.Join(found.GetWarnings(), " "), "grant Read")
+		if warned != want || queuetest.ProblemOf(found) != "" {
+			t.Errorf("%s: got %v", user, found)
+		}
+	}
 }

@@ -84,6 +84,18 @@ func (s *Search) Locate(ctx context.Context, id string, made time.Time) (_ sdk.A
 	return w.answer, w.place, w.err
 }
 
+// IsForbidden reports whether the broker says that the user may not read the topic.
+func (s *Search) IsForbidden(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, s.broker.cfg.Servers.Timeout)
+	defer cancel()
+	c, err := s.broker.client(ctx, s.topic)
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	return errors.Is(checkReadPermission(ctx, c, s.topic), kerr.TopicAuthorizationFailed)
+}
+
 // find answers all queries with one scan.
 func (s *Search) find(ctx context.Context, all []*query) {
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)

@@ -26,6 +26,9 @@ type SourceConfig struct {
 	Fixed bool
 	// UnlimitedRedelivery means that a reconnect costs the held messages nothing.
 	UnlimitedRedelivery bool
+	// Cumulative means that an acknowledgment waits for those of all earlier messages. Messages are then
+	// offered in order, because later ones could otherwise take every slot and wait there.
+	Cumulative bool
 	// RetryDelay is the delay before a message is retried.
 	RetryDelay time.Duration
 	// Timeout limits each connection attempt and each acknowledgment.
@@ -184,7 +187,8 @@ func (ses *session) receive(ctx context.Context, deliver sdk.Deliver) error {
 		}
 		nextCh := make(chan struct{})
 		allowNext := sync.OnceFunc(func() { close(nextCh) })
-		if d.item.Record != "" && !ses.s.env.Ordered { // the next message may be a newer version
+		offersInOrder := ses.s.cfg.Cumulative || d.item.Record != "" // the next message may be a newer version
+		if offersInOrder && !ses.s.env.Ordered {
 			d.offered = allowNext
 		}
 		job := func() {
@@ -195,7 +199,7 @@ func (ses *session) receive(ctx context.Context, deliver sdk.Deliver) error {
 		if !pool.Take(job) {
 			go pool.Work(working, job)
 		}
-		if d.item.Record == "" && !ses.s.env.Ordered {
+		if !offersInOrder && !ses.s.env.Ordered {
 			continue
 		}
 		select {

@@ -78,7 +78,9 @@ func (k kafkaDriver) openSource(ctx context.Context, p receiveProperties, env sd
 	cfg.Group, cfg.FromStart, cfg.Alone, cfg.Partitions = p.Consumer, p.Create, !p.Partitions.IsZero(), p.Partitions.numbers
 	cfg.Batch = p.Batch.config()
 	cfg.Compression = "none" // for dead letters; every broker accepts it
-	return mq.NewSource(kafka.New(cfg), p.sourceConfig(env), env), nil
+	source := p.sourceConfig(env)
+	source.Cumulative = true
+	return mq.NewSource(kafka.New(cfg), source, env), nil
 }
 
 // openSink implements driver.
@@ -125,4 +127,15 @@ func (s *topicSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, err
 	}
 	s.Report(m, place)
 	return arrival, err
+}
+
+// Examine implements sdk.Examiner.
+func (s *topicSink) Examine(ctx context.Context, x *sdk.Examination) error {
+	if err := s.Sink.Examine(ctx, x); err != nil {
+		return err
+	}
+	if s.search.IsForbidden(ctx) {
+		x.Warn("the user may not read the topic, so a crash can duplicate every message in flight; grant Read on the topic, or lower max_in_flight")
+	}
+	return nil
 }
