@@ -40,7 +40,7 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 			p.MaxInFlight = gatheringInFlight
 		case p.Rate != "" || len(p.Steps) > 0:
 		case p.defaultInFlight:
-			p.MaxInFlight = max(generalInFlight, declared.always)
+			p.MaxInFlight = max(generalInFlight, declared.always, declared.sends)
 			capacity[name] = declared
 		default:
 			capacity[name] = declared.setTo(p.MaxInFlight)
@@ -64,6 +64,7 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 		if most > l.MaxInFlight && d.followsInFlightRules(l, ports) {
 			l.minInFlight = l.MaxInFlight
 			l.MaxInFlight = most
+			l.widens = declared.widens
 		}
 		out.ReceiveLocations[name] = l
 	}
@@ -73,6 +74,9 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 
 // MinInFlight returns the limit that applies instead of MaxInFlight while deliveries are slow, or 0.
 func (l ReceiveLocation) MinInFlight() int { return l.minInFlight }
+
+// PacesOffers reports whether the adapter is configured with MinInFlight, and is granted the rest as it runs.
+func (l ReceiveLocation) PacesOffers() bool { return l.widens }
 
 // mayRaiseInFlight reports whether more messages in flight are harmless. They would multiply the
 // memory of steps, and keep work from the other nodes of a

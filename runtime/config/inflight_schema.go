@@ -15,8 +15,9 @@ import (
 type inFlight struct {
 	// always applies with every version of the defaults.
 	always int
-	// byRule comes from an [inflight.Rule].
-	byRule int
+	// The rest comes from an [inflight.Rule].
+	byRule, sends int
+	widens        bool
 }
 
 func (f inFlight) most() int { return max(f.always, f.byRule) }
@@ -81,6 +82,8 @@ func (s inFlightSchema) at(endpoint map[string]any, version string) (f inFlight)
 	hasVersion := slices.Index(defaults.Versions, version) >= slices.Index(defaults.Versions, s.rule.Defaults)
 	if s.condition != nil && hasVersion && s.condition.compiled.Validate(endpoint) == nil {
 		f.byRule = min(s.rule.Messages, maxInFlightLimit)
+		f.widens = s.rule.Widens
+		f.sends = min(s.rule.Sends, maxInFlightLimit)
 	}
 	return f
 }

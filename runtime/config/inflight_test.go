@@ -114,7 +114,7 @@ func TestInFlightRulesFollowTheVersionOfTheDefaults(t *testing.T) {
 			{"defaults": "0.7", "if": {"properties": {"batch": false}}, ` + more + `}}`)
 	}
 	facts := Facts{Adapters: map[string]AdapterFacts{
-		"q":  {ReceiveSchema: rule(`"messages": 256`), SendSchema: rule(`"messages": 256`)},
+		"q":  {ReceiveSchema: rule(`"messages": 256`), SendSchema: rule(`"messages": 256, "sends": 256`)},
 		"db": {SendSchema: rule(`"messages": 128`)},
 	}}
 	const latest, plain = `defaults: "0.7"`, "adapter: q, endpoint: {}"
@@ -124,13 +124,13 @@ func TestInFlightRulesFollowTheVersionOfTheDefaults(t *testing.T) {
 	}{
 		{"no version", "", plain, plain, [2]int{16, 16}},
 		{"an earlier version", `defaults: "0.6"`, plain, plain, [2]int{16, 16}},
-		{"its version", latest, plain, plain, [2]int{256, 16}},
+		{"its version", latest, plain, plain, [2]int{256, 256}},
 		{"a port with few connections", latest, plain, "adapter: db, endpoint: {}", [2]int{128, 16}},
-		{"the condition fails", latest, "adapter: q, endpoint: {batch: 5}", plain, [2]int{16, 16}},
+		{"the condition fails", latest, "adapter: q, endpoint: {batch: 5}", plain, [2]int{16, 256}},
 		{"a port that cannot probe", latest, plain, "adapter: q, endpoint: {blind: true}", [2]int{16, 16}},
 		{"set on the port", latest, plain, plain + ", max_in_flight: 32", [2]int{32, 32}},
-		{"at least once", latest, plain + ", delivery: at-least-once", plain, [2]int{16, 16}},
-		{"doubt suspends", latest, plain, plain + ", in_doubt: suspend", [2]int{16, 16}},
+		{"at least once", latest, plain + ", delivery: at-least-once", plain, [2]int{16, 256}},
+		{"doubt suspends", latest, plain, plain + ", in_doubt: suspend", [2]int{16, 256}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			file := fmt.Appendf(nil, "%s\nreceive_locations: {in: {%s, to: [out]}}\nsend_ports: {out: {%s}}\n", c.line, c.location, c.port)

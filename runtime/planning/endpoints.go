@@ -57,6 +57,9 @@ func locationEndpoint(name string, l config.ReceiveLocation, of *exchange.Locati
 		Name: name, Receive: true, Properties: l.Endpoint, Source: l.Source, PollEvery: time.Duration(l.Schedule.Every), MaxInFlight: of.MaxInFlight,
 		Ordered: l.Ordered, Paused: of.Paused, HoldsClaims: of.HoldsClaims,
 	}
+	if l.PacesOffers() {
+		e.MaxInFlight = l.MinInFlight()
+	}
 	if l.Schedule.Cron != "" {
 		e.PollEvery = 0 // the exchange triggers the polls
 	}

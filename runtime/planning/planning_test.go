@@ -140,6 +140,19 @@ func TestPlanUsesTheDefaultsOfTheNodesAdapters(t *testing.T) {
 	}
 }
 
+func TestSourceThatWidensStartsWithTheGeneralLimit(t *testing.T) {
+	for widens, want := range map[string]int{"false": 256, "true": 16} {
+		schema := []byte(`{"x-fairlead-in-flight-rule": {"defaults": "0.7", "messages": 256, "widens": ` + widens + `}}`)
+		g := place{
+			source: `defaults: "0.7"` + source, state: &pb.State{Holders: map[string]string{"in": "edi"}},
+			schemas: map[string]config.AdapterFacts{"file": {ReceiveSchema: schema, SendSchema: schema}},
+		}.plan(t, "edi")
+		if e := g.Hosts[0].Endpoints["file"][0]; e.Name != "in" || e.MaxInFlight != want {
+			t.Errorf("widens %s: max_in_flight of %s = %d, want %d", widens, e.Name, e.MaxInFlight, want)
+		}
+	}
+}
+
 func TestDescriptionRestartsNothing(t *testing.T) {
 	p := place{source: source, state: &pb.State{Holders: map[string]string{"in": "edi"}}}
 	before := p.plan(t, "edi")

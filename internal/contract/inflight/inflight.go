@@ -7,8 +7,7 @@ import "github.com/invopop/jsonschema"
 const Keyword = "x-fairlead-in-flight-rule"
 
 // Rule says how many messages an endpoint can have in flight without more connections. A port
-// must be able to find out after a crash which of them have arrived. A location must be polled,
-// because the runtime cannot slow down a broker's offers.
+// must be able to find out after a crash which of them have arrived.
 type Rule struct {
 	// Defaults is the first version of the defaults to which the rule applies.
 	Defaults string `json:"defaults"`
@@ -16,6 +15,12 @@ type Rule struct {
 	If map[string]any `json:"if,omitempty"`
 	// Messages is the default of a location, or the most that a port allows its locations.
 	Messages int `json:"messages"`
+	// Widens must be set for a location that is not polled. Its source has to support the protocol's
+	// Widen message, which is the runtime's only way to fit the offers to a slow port.
+	Widens bool `json:"widens,omitempty"`
+	// Sends is a port's own default. Leave it out if further sends would wait for a connection: they
+	// then wait in the runtime, where they cannot time out.
+	Sends int `json:"sends,omitempty"`
 }
 
 // Declare adds the rule to an endpoint's schema.

@@ -73,7 +73,16 @@ func (m *Machine) hasCapacity() bool {
 	if !m.removing.isFull() {
 		idle += len(m.removing.sizes)
 	}
-	return len(m.flights.byKey)+len(m.Sharing.locking)-idle < m.pace.limit(&m.cfg)
+	return len(m.flights.byKey)+len(m.Sharing.locking)-idle < m.inFlightLimit()
+}
+
+// inFlightLimit does not pace a broker's offers, which their window has done already. An offer that
+// was held back here could block the acknowledgments of later ones.
+func (m *Machine) inFlightLimit() int {
+	if m.Source.pushed {
+		return m.cfg.MaxInFlight
+	}
+	return m.pace.limit(&m.cfg)
 }
 
 // begin starts a candidate's delivery if it needs one now, and reports whether it did.

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 func TestItemsInFlightFollowTheRateOfDeliveries(t *testing.T) {
@@ -28,6 +31,45 @@ func TestItemsInFlightFollowTheRateOfDeliveries(t *testing.T) {
 		}
 		if len(s.running) != phase.want {
 			t.Errorf("with a delivery every %v, %d items are in flight, want %d", phase.each, len(s.running), phase.want)
+		}
+	}
+}
+
+func TestOffersFollowTheRateOfDeliveries(t *testing.T) {
+	s := newSimulation(t, false)
+	s.cfg.MinInFlight = 4
+	s.cfg.MaxInFlight = 32
+	var offered, outstanding, extra int
+	fillWindow := func() {
+		requests, _ := s.Schedule()
+		for _, r := range requests {
+			if w := r.GetWiden(); w != nil {
+				extra = int(w.GetExtra())
+			}
+		}
+		for ; outstanding < s.cfg.MinInFlight+extra; outstanding++ {
+			offered++
+			key := fmt.Sprintf("a/out/%d", offered)
+			s.source = append(s.source, key)
+			s.offered(&adapterpb.Offer{Item: &adapterpb.Item{Key: key}, Widens: true})
+		}
+	}
+	for _, phase := range []struct {
+		each time.Duration
+		want int
+	}{{time.Second, 4}, {time.Millisecond, 32}, {time.Minute, 4}} {
+		for range 100 {
+			fillWindow()
+			s.now = s.now.Add(phase.each) // the pace may fall after the source has used its window
+			s.perform()
+			if len(s.running) != outstanding {
+				t.Fatalf("%d of %d offers have started", len(s.running), outstanding)
+			}
+			s.finish(s.running[0], items.Outcome{Delivered: true})
+			outstanding--
+		}
+		if got := s.cfg.MinInFlight + extra; got != phase.want {
+			t.Errorf("with a delivery every %v, the source may make %d offers, want %d", phase.each, got, phase.want)
 		}
 	}
 }

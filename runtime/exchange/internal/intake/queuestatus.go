@@ -103,7 +103,7 @@ func (m *Machine) isBlocked() bool {
 	case m.Source.pushed && !m.cfg.StoresFirst:
 		return m.window.isFull()
 	}
-	return idle >= maxIdle*m.cfg.MaxInFlight+m.pace.limit(&m.cfg) && m.lanes.mayHaveNext()
+	return idle >= maxIdle*m.cfg.MaxInFlight+m.inFlightLimit() && m.lanes.mayHaveNext()
 }
 
 // blockedReason explains why no port gets its turn, or returns "".

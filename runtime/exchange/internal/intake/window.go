@@ -1,6 +1,8 @@
 package intake
 
 import (
+	"cmp"
+
 	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -30,6 +32,7 @@ type offerWindow struct {
 	sharing *sharing
 	queues  *queues
 	fates   *fateTable
+	pace    *pace
 
 	widens   bool // the handler supports Widen
 	limited  bool // its redeliveries are not free
@@ -72,12 +75,17 @@ func (w *offerWindow) waitingOffers() int {
 	return len(w.queues.yielded) + w.records.offers + len(w.sharing.blocked)
 }
 
-// extraOffers returns how many offers the source may have outstanding beyond max_in_flight.
+// baseOffers returns the limit with which the source was configured.
+func (w *offerWindow) baseOffers() int { return cmp.Or(w.cfg.MinInFlight, w.cfg.MaxInFlight) }
+
+// extraOffers returns how many offers the source may have outstanding beyond baseOffers.
 func (w *offerWindow) extraOffers() int {
 	if !w.widens || w.queues.yieldedBytes+w.records.offerBytes >= maxIdleBytes {
 		return 0
 	}
-	return max(0, min(w.waitingOffers()-w.unsafeToRedeliver(), maxWindow-w.cfg.MaxInFlight))
+	base := w.baseOffers()
+	paced := w.pace.limit(w.cfg) - base
+	return max(0, min(paced+w.waitingOffers()-w.unsafeToRedeliver(), maxWindow-base))
 }
 
 // unsafeToRedeliver counts the waiting messages that have no ID and go to several ports or in several
@@ -116,5 +124,5 @@ func (w *offerWindow) isFull() bool {
 	allIdle := idle > 0 && idle == len(w.flights.byKey)
 	atSourceLimit := w.full && allIdle
 	atLimit := w.widens && w.waitingOffers() >= max(nearlyFull, w.cfg.MaxInFlight)
-	return atSourceLimit || atLimit || w.waitingOffers() >= w.cfg.MaxInFlight+w.extraOffers()
+	return atSourceLimit || atLimit || w.waitingOffers() >= w.baseOffers()+w.extraOffers()
 }

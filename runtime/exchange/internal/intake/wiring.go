@@ -61,7 +61,7 @@ func (m *Machine) connect(from Inherited) {
 	m.Listing = &listing{
 		cfg: cfg, source: m.Source, backlog: m.Backlog, fates: m.Fates, flights: m.flights, ahead: m.ahead,
 	}
-	m.window = &offerWindow{cfg: cfg, fates: m.Fates, holds: m.Holds, flights: m.flights, sharing: m.Sharing, queues: m.Queues, records: m.records}
+	m.window = &offerWindow{cfg: cfg, pace: &m.pace, fates: m.Fates, holds: m.Holds, flights: m.flights, sharing: m.Sharing, queues: m.Queues, records: m.records}
 	m.Parking = &parking{
 		cfg: cfg, emit: emit, lanes: m.lanes, fates: m.Fates, holds: m.Holds, ahead: m.ahead,
 		queues: m.Queues,
