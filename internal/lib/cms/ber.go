@@ -9,6 +9,7 @@ import (
 
 const (
 	tagEnd      = 0x00
+	tagInteger  = 0x02
 	tagOctets   = 0x04
 	tagNull     = 0x05
 	tagOID      = 0x06
@@ -128,8 +129,6 @@ func (s *scanner) header() (tag byte, length int64, err error) {
 	switch {
 	case err != nil:
 		return 0, 0, err
-	case tag&longTag == longTag:
-		return 0, 0, ErrMalformed
 	case first < longLength:
 		length = int64(first)
 	case first == longLength && tag&constructed != 0:
@@ -144,7 +143,7 @@ func (s *scanner) header() (tag byte, length int64, err error) {
 		}
 		length = length<<8 | int64(digit)
 	}
-	if length > s.data.Size()-s.offset || tag == tagEnd && length != 0 {
+	if length > s.data.Size()-s.offset {
 		return 0, 0, ErrMalformed
 	}
 	return tag, length, nil
@@ -167,6 +166,9 @@ func (s *scanner) element(depth int) (element, error) {
 	tag, length, err := s.header()
 	if err != nil {
 		return element{}, err
+	}
+	if tag&longTag == longTag || tag == tagEnd && length != 0 {
+		return element{}, ErrMalformed
 	}
 	var children []element
 	if tag&constructed == 0 {

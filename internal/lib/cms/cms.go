@@ -61,9 +61,6 @@ func Parse(data *io.SectionReader) (*Message, error) {
 	if m.Kind == "" {
 		return nil, unsupported("content type", contentType)
 	}
-	if m.Kind == Signed && !m.IsDetached() && !m.body.child(2).find(tagField0).exists() {
-		return nil, ErrMalformed // it would read as empty content
-	}
 	return m, nil
 }
 

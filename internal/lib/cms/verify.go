@@ -26,9 +26,6 @@ type Signature struct {
 // Content returns the unverified content of a signed message. It is empty if the signature is detached.
 func (m *Message) Content() io.Reader { return m.body.child(2).find(tagField0).open() }
 
-// IsDetached reports whether a signed message has only signatures or certificates, and no content.
-func (m *Message) IsDetached() bool { return len(m.body.child(2).children) == 1 }
-
 // Certificates returns the certificates that a signed message carries, as in a .p7b file.
 func (m *Message) Certificates() (all []*x509.Certificate, _ error) {
 	for _, e := range m.body.find(tagField0).children {

@@ -48,6 +48,29 @@ func TestContentSignedByOpenSSLIsUnpacked(t *testing.T) {
 	mailtest.Contains(t, err, "encrypted")
 }
 
+func TestSignedContentIsUnpackedDespiteDamageAroundIt(t *testing.T) {
+	whole := mailtest.Signed("order")
+	end := strings.Index(whole, "order") + len("order\x00\x00")
+	for name, data := range map[string]string{
+		"truncated":          whole[:end],
+		"damaged signature":  whole[:end] + "\xff\xff\xff",
+		"damaged algorithms": strings.Replace(whole, "\x31\x00", "\x31\x02\xff\xff", 1),
+		"wrong outer length": "\x30\x01" + whole[2:],
+		"many chunks":        strings.Replace(whole, "\x24\x80", "\x24\x80"+strings.Repeat("\x24\x00", 300_000), 1),
+	} {
+		if m, err := unpack("a.xml.p7m", data); err != nil {
+			t.Errorf("%s: %v", name, err)
+		} else if got, _ := io.ReadAll(m.Open(0)); string(got) != "order" {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+	for n := 1; n < end; n++ {
+		if _, err := unpack("a.xml.p7m", whole[:n]); err == nil {
+			t.Errorf("unpacked the first %d bytes, which end before the content does", n)
+		}
+	}
+}
+
 func TestTNEFAttributesNeedNoType(t *testing.T) {
 	untyped := strings.Replace(mailtest.TNEF(mailtest.TNEFFile("a.pdf", "PDF")), "\x0f\x80\x06\x00", "\x0f\x80\x00\x00", 1)
 	if m, err := unpack("winmail.dat", untyped); err != nil || len(m.Parts) != 1 || m.Parts[0].Size != 3 {

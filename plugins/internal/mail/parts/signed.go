@@ -13,16 +13,16 @@ import (
 // readSigned returns the content of opaque S/MIME: the file itself for a name such as
 // invoice.xml.p7m, and otherwise the parts of a MIME entity. The signature is not verified.
 func readSigned(name string, data *io.SectionReader, scratch Scratch) (*Mail, error) {
-	m, err := cms.Parse(data)
+	signed, err := cms.ExtractSigned(data)
 	switch {
+	case errors.Is(err, cms.ErrNotSigned):
+		return nil, err
 	case err != nil:
 		return nil, fmt.Errorf("invalid S/MIME content: %w", err)
-	case m.Kind != cms.Signed:
-		return nil, errors.New("the S/MIME content is encrypted or compressed")
-	case m.IsDetached():
-		return nil, nil
+	case signed == nil:
+		return nil, nil // only certificates or a detached signature
 	}
-	content, err := scratch(m.Content())
+	content, err := scratch(signed)
 	if err != nil {
 		return nil, fmt.Errorf("read S/MIME content: %w", err)
 	}
