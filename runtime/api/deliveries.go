@@ -90,7 +90,7 @@ func deliveryRow(d *apitypes.Delivery) []string {
 	return []string{
 		csvTime(&d.At), d.Port.Status(), d.Port.Port, m.Location, m.Name, m.ID, csvTime(m.Received), received,
 		r.Address, r.Name, size, r.Body().SHA256, strings.Join(attachments, " "), r.Answer, r.Evidence, repeat, r.Node, deployment,
-		d.Port.Batch, d.Port.BatchMessage, deliveryDetail(d), m.SenderReceipt,
+		d.Port.Batch, d.Port.BatchMessage, withLastError(deliveryDetail(d), d), m.SenderReceipt,
 	}
 }
 
@@ -108,6 +108,21 @@ func deliveryDetail(d *apitypes.Delivery) string {
 		return "correction of message " + m.Replaces
 	}
 	return ""
+}
+
+// withLastError adds the last error of a port that has not confirmed the message. It may be the only
+// record of the destination's answer.
+func withLastError(detail string, d *apitypes.Delivery) string {
+	var last string
+	for _, a := range d.Message.Attempts {
+		if a.Port == d.Port.Port {
+			last = a.Error
+		}
+	}
+	if d.Port.Outcome == apitypes.OutcomeDelivered || strings.Contains(detail, last) {
+		return detail
+	}
+	return strings.TrimPrefix(detail+"; last error: "+last, "; ")
 }
 
 // DeliveryExport returns the matching deliveries as CSV.
