@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -85,6 +86,7 @@ type Env struct {
 	listeners   *atomic.Pointer[[]DeployedListener]
 	reportError func(err error)
 	reportFull  func(full bool)
+	emit        func(*adapterpb.FromAdapter)
 	metrics     *metricSet
 	checkpoints *endpoint // nil outside a running receive location
 }

@@ -160,7 +160,7 @@ func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	e := newEndpoint(o.scope, s.log, ec)
 	e.debug = c.GetDebug()
 	o.endpoint = e
-	env := Env{Endpoint: ec.GetName(), Host: c.GetHost(), Node: c.GetNode(), Log: e.log, metrics: &o.scope.metrics,
+	env := Env{Endpoint: ec.GetName(), Host: c.GetHost(), Node: c.GetNode(), Log: e.log, metrics: &o.scope.metrics, emit: e.emit,
 		HoldsClaims: ec.GetHoldsClaims(), SupportsRecords: c.GetRecords(),
 		Cluster: c.GetCluster(), Epoch: c.GetEpoch(), FormerNames: ec.GetFormerNames(), GrantedDirectories: ec.GetGrantedDirectories(),
 		Ordered: ec.GetReceive() && ec.GetOrdered(), MaxInFlight: int(max(1, ec.GetMaxInFlight())), note: e.note, warn: e.warn, reportError: e.reportError, reportFull: e.reportFull}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/fairlead-io/fairlead/internal/contract/answers"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -163,6 +164,16 @@ type Answer struct {
 
 // Close releases the body of a large response.
 func (a Answer) Close() { a.Response.close() }
+
+// ReportAcknowledged records that a listener has sent a receipt, such as an AS2 MDN, for the message
+// in [Answer].MessageID. The message's page and the export of deliveries show the latest one, up to
+// 512 bytes. Call it only after the receipt was sent. It does nothing if messageID is empty.
+func (e Env) ReportAcknowledged(messageID, receipt string) {
+	if e.emit != nil && messageID != "" {
+		m := &adapterpb.Acknowledged{Location: e.Endpoint, MessageId: sanitize(messageID), Receipt: answers.Limit(sanitize(receipt))}
+		e.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Acknowledged{Acknowledged: m}})
+	}
+}
 
 const (
 	defaultRequestTimeout = time.Minute

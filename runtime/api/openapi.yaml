@@ -5314,7 +5314,7 @@ components:
           description: '`from` and `subject` are the properties ADAPTER.from and ADAPTER.subject of a message that has a sender, such as an email.'
         sender_receipt:
           type: string
-          description: '`sender_receipt` is the property ADAPTER.sender_receipt. It describes the receipt that the sender requested, such as an AS2 MDN, and does not show that one was sent.'
+          description: '`sender_receipt` describes the latest receipt that the sender is known to have been sent, such as an AS2 MDN.'
         state:
           type: string
           description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`.'
@@ -6591,7 +6591,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is `received`, `taken-again`, `asked`, `split`, `routed`, `sent`, `responded`, `replied`, `dropped`, `failed`, `counted`, `processed`, `suspended`, `resumed`, `discarded`, `replaced`, `finished`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`.'
+          description: '`kind` is `received`, `taken-again`, `asked`, `split`, `routed`, `sent`, `responded`, `replied`, `dropped`, `failed`, `counted`, `processed`, `suspended`, `resumed`, `discarded`, `replaced`, `finished`, `settled`, `acknowledged`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`.'
         node:
           type: string
           description: '`node` is the node that performed the step.'

@@ -109,6 +109,8 @@ func locationOf(m *adapterpb.FromAdapter) string {
 		return k.Checkpoint.GetLocation()
 	case *adapterpb.FromAdapter_SenderLeft:
 		return k.SenderLeft.GetLocation()
+	case *adapterpb.FromAdapter_Acknowledged:
+		return k.Acknowledged.GetLocation()
 	case *adapterpb.FromAdapter_SourceFull:
 		return k.SourceFull.GetLocation()
 	case *adapterpb.FromAdapter_Backlog:

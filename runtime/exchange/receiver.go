@@ -52,6 +52,10 @@ func (r *receiver) handle(link Link, msg *adapterpb.FromAdapter) {
 	if r.handler.Reply(link, msg) {
 		return
 	}
+	if a := msg.GetAcknowledged(); a != nil {
+		r.delivery.Observers.RecordAcknowledged(a)
+		return
+	}
 	m := r.intake.lock()
 	defer r.intake.unlock()
 	switch {

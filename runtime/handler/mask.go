@@ -37,6 +37,8 @@ func maskMessage(m *adapterpb.FromAdapter) {
 		maskError(k.PositionSet.GetError())
 	case *adapterpb.FromAdapter_Checkpoint:
 		k.Checkpoint.Position = mask.Data(k.Checkpoint.GetPosition())
+	case *adapterpb.FromAdapter_Acknowledged:
+		k.Acknowledged.Receipt = maskAnswer(k.Acknowledged.GetReceipt())
 	case *adapterpb.FromAdapter_Probed:
 		maskError(k.Probed.GetError())
 		k.Probed.Written = mask.Text(k.Probed.GetWritten())

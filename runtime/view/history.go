@@ -80,6 +80,7 @@ func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged 
 	local.Wait()
 	merged.nodes[v.cfg.Node] = v.coverageHere()
 	merged.Page = tracking.MergePages(append(pages, here)...)
+	merged.Records = slices.DeleteFunc(merged.Records, isOnlyAcknowledged)
 	renames := v.renames()
 	for i := range merged.Records {
 		merged.Records[i].Location = currentLocation(&merged.Records[i], renames)

@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/lib/search"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -218,10 +219,10 @@ func (x *items) fromHistory(r *tracking.Record) api.Message {
 	return api.Message{ID: r.Message, Location: r.Location, Key: r.Key, State: stateOf(r), Since: lastChange(r), Notices: x.noticesOf(r.Message)}
 }
 
-// lastChange returns the time of a message's last step. Resending does not change the original.
+// lastChange returns the time of a message's last step. Resending or acknowledging it changes nothing.
 func lastChange(r *tracking.Record) time.Time {
 	for _, st := range slices.Backward(r.Steps) {
-		if !isResendStep(st.Kind) {
+		if !isResendStep(st.Kind) && st.Kind != apitypes.StepAcknowledged {
 			return st.At.UTC()
 		}
 	}

@@ -47,6 +47,7 @@ func (x *items) addOutcomes(ctx context.Context, messages []api.Message, records
 		}
 	}
 	x.followResults(ctx, messages, records)
+	x.addSenderReceipts(ctx, messages, records)
 }
 
 // currentName returns the name that a removed port has now, or "".

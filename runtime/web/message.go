@@ -111,6 +111,7 @@ func (r *request) offerReplace(v *messageView) {
 var stepTitles = map[string]string{
 	apitypes.StepSettled: "Finished at the source", apitypes.StepCounted: "Step ran", apitypes.StepProcessed: "Properties set",
 	apitypes.StepAsked: "Checked for an earlier send", apitypes.StepTakenAgain: "Picked up again", apitypes.StepResponded: "Response",
+	apitypes.StepAcknowledged: "Receipt sent",
 }
 
 var stepPrepositions = map[string]string{apitypes.StepRouted: "to", apitypes.StepSent: "to", apitypes.StepResponded: "from"}

@@ -2174,6 +2174,7 @@ type FromAdapter struct {
 	//	*FromAdapter_SenderLeft
 	//	*FromAdapter_Backlog
 	//	*FromAdapter_RequestsFinished
+	//	*FromAdapter_Acknowledged
 	Kind          isFromAdapter_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2423,6 +2424,15 @@ func (x *FromAdapter) GetRequestsFinished() *RequestsFinished {
 	return nil
 }
 
+func (x *FromAdapter) GetAcknowledged() *Acknowledged {
+	if x != nil {
+		if x, ok := x.Kind.(*FromAdapter_Acknowledged); ok {
+			return x.Acknowledged
+		}
+	}
+	return nil
+}
+
 type isFromAdapter_Kind interface {
 	isFromAdapter_Kind()
 }
@@ -2519,6 +2529,10 @@ type FromAdapter_RequestsFinished struct {
 	RequestsFinished *RequestsFinished `protobuf:"bytes,32,opt,name=requests_finished,json=requestsFinished,proto3,oneof"`
 }
 
+type FromAdapter_Acknowledged struct {
+	Acknowledged *Acknowledged `protobuf:"bytes,33,opt,name=acknowledged,proto3,oneof"`
+}
+
 func (*FromAdapter_Ready) isFromAdapter_Kind() {}
 
 func (*FromAdapter_Listing) isFromAdapter_Kind() {}
@@ -2564,6 +2578,8 @@ func (*FromAdapter_SenderLeft) isFromAdapter_Kind() {}
 func (*FromAdapter_Backlog) isFromAdapter_Kind() {}
 
 func (*FromAdapter_RequestsFinished) isFromAdapter_Kind() {}
+
+func (*FromAdapter_Acknowledged) isFromAdapter_Kind() {}
 
 // Configure lists the endpoints that this handler starts with. It is sent first, once.
 type Configure struct {
@@ -7078,6 +7094,70 @@ func (x *Error) GetCode() string {
 	return ""
 }
 
+// Acknowledged reports that the sender of a request was sent a receipt, such as an AS2 MDN. The runtime
+// adds it to the message's history. Older runtimes ignore it.
+type Acknowledged struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	// From Answer.message_id.
+	MessageId string `protobuf:"bytes,2,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
+	// For display, and cut off at 512 bytes.
+	Receipt       string `protobuf:"bytes,3,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Acknowledged) Reset() {
+	*x = Acknowledged{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Acknowledged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Acknowledged) ProtoMessage() {}
+
+func (x *Acknowledged) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Acknowledged.ProtoReflect.Descriptor instead.
+func (*Acknowledged) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{79}
+}
+
+func (x *Acknowledged) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *Acknowledged) GetMessageId() string {
+	if x != nil {
+		return x.MessageId
+	}
+	return ""
+}
+
+func (x *Acknowledged) GetReceipt() string {
+	if x != nil {
+		return x.Receipt
+	}
+	return ""
+}
+
 type CheckResponse_Problem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the property, empty for the endpoint as a whole.
@@ -7089,7 +7169,7 @@ type CheckResponse_Problem struct {
 
 func (x *CheckResponse_Problem) Reset() {
 	*x = CheckResponse_Problem{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7101,7 +7181,7 @@ func (x *CheckResponse_Problem) String() string {
 func (*CheckResponse_Problem) ProtoMessage() {}
 
 func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7145,7 +7225,7 @@ type Examination_Step struct {
 
 func (x *Examination_Step) Reset() {
 	*x = Examination_Step{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7157,7 +7237,7 @@ func (x *Examination_Step) String() string {
 func (*Examination_Step) ProtoMessage() {}
 
 func (x *Examination_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7207,7 +7287,7 @@ type Examination_Item struct {
 
 func (x *Examination_Item) Reset() {
 	*x = Examination_Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[83]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7219,7 +7299,7 @@ func (x *Examination_Item) String() string {
 func (*Examination_Item) ProtoMessage() {}
 
 func (x *Examination_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[83]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7267,7 +7347,7 @@ type Examination_Rejected struct {
 
 func (x *Examination_Rejected) Reset() {
 	*x = Examination_Rejected{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7279,7 +7359,7 @@ func (x *Examination_Rejected) String() string {
 func (*Examination_Rejected) ProtoMessage() {}
 
 func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7338,7 +7418,7 @@ type LeftOut_Group struct {
 
 func (x *LeftOut_Group) Reset() {
 	*x = LeftOut_Group{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[88]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7350,7 +7430,7 @@ func (x *LeftOut_Group) String() string {
 func (*LeftOut_Group) ProtoMessage() {}
 
 func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[88]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7575,7 +7655,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x0eToAdapterFrame\x12:\n" +
 	"\bmessages\x18\x01 \x03(\v2\x1e.fairlead.adapter.v1.ToAdapterR\bmessages\"P\n" +
 	"\x10FromAdapterFrame\x12<\n" +
-	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\x8e\v\n" +
+	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\xd7\v\n" +
 	"\vFromAdapter\x122\n" +
 	"\x05ready\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ReadyH\x00R\x05ready\x128\n" +
 	"\alisting\x18\x02 \x01(\v2\x1c.fairlead.adapter.v1.ListingH\x00R\alisting\x122\n" +
@@ -7605,7 +7685,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\vsender_left\x18\x1e \x01(\v2\x1f.fairlead.adapter.v1.SenderLeftH\x00R\n" +
 	"senderLeft\x128\n" +
 	"\abacklog\x18\x1f \x01(\v2\x1c.fairlead.adapter.v1.BacklogH\x00R\abacklog\x12T\n" +
-	"\x11requests_finished\x18  \x01(\v2%.fairlead.adapter.v1.RequestsFinishedH\x00R\x10requestsFinishedB\x06\n" +
+	"\x11requests_finished\x18  \x01(\v2%.fairlead.adapter.v1.RequestsFinishedH\x00R\x10requestsFinished\x12G\n" +
+	"\facknowledged\x18! \x01(\v2!.fairlead.adapter.v1.AcknowledgedH\x00R\facknowledgedB\x06\n" +
 	"\x04kind\"\xe2\x02\n" +
 	"\tConfigure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
@@ -8012,7 +8093,12 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\n" +
 	"CHECK_NONE\x10\x00\x12\x10\n" +
 	"\fCHECK_PASSED\x10\x01\x12\x10\n" +
-	"\fCHECK_FAILED\x10\x02*\x91\x01\n" +
+	"\fCHECK_FAILED\x10\x02\"c\n" +
+	"\fAcknowledged\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x1d\n" +
+	"\n" +
+	"message_id\x18\x02 \x01(\tR\tmessageId\x12\x18\n" +
+	"\areceipt\x18\x03 \x01(\tR\areceipt*\x91\x01\n" +
 	"\aVerdict\x12\x17\n" +
 	"\x13VERDICT_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11VERDICT_DELIVERED\x10\x01\x12\x15\n" +
@@ -8051,7 +8137,7 @@ func file_sdk_proto_adapter_proto_rawDescGZIP() []byte {
 }
 
 var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
+var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
 var file_sdk_proto_adapter_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: fairlead.adapter.v1.Verdict
 	(Arrival)(0),                  // 1: fairlead.adapter.v1.Arrival
@@ -8139,39 +8225,40 @@ var file_sdk_proto_adapter_proto_goTypes = []any{
 	(*Pong)(nil),                  // 83: fairlead.adapter.v1.Pong
 	(*Metric)(nil),                // 84: fairlead.adapter.v1.Metric
 	(*Error)(nil),                 // 85: fairlead.adapter.v1.Error
-	nil,                           // 86: fairlead.adapter.v1.StepConfig.FilesEntry
-	nil,                           // 87: fairlead.adapter.v1.StepResult.ContextEntry
-	(*CheckResponse_Problem)(nil), // 88: fairlead.adapter.v1.CheckResponse.Problem
-	(*Examination_Step)(nil),      // 89: fairlead.adapter.v1.Examination.Step
-	(*Examination_Item)(nil),      // 90: fairlead.adapter.v1.Examination.Item
-	(*Examination_Rejected)(nil),  // 91: fairlead.adapter.v1.Examination.Rejected
-	nil,                           // 92: fairlead.adapter.v1.Item.ContextEntry
-	nil,                           // 93: fairlead.adapter.v1.Response.ContextEntry
-	nil,                           // 94: fairlead.adapter.v1.Response.SummaryEntry
-	(*LeftOut_Group)(nil),         // 95: fairlead.adapter.v1.LeftOut.Group
-	nil,                           // 96: fairlead.adapter.v1.Content.ContextEntry
-	nil,                           // 97: fairlead.adapter.v1.Reading.ContextEntry
-	nil,                           // 98: fairlead.adapter.v1.Message.ContextEntry
+	(*Acknowledged)(nil),          // 86: fairlead.adapter.v1.Acknowledged
+	nil,                           // 87: fairlead.adapter.v1.StepConfig.FilesEntry
+	nil,                           // 88: fairlead.adapter.v1.StepResult.ContextEntry
+	(*CheckResponse_Problem)(nil), // 89: fairlead.adapter.v1.CheckResponse.Problem
+	(*Examination_Step)(nil),      // 90: fairlead.adapter.v1.Examination.Step
+	(*Examination_Item)(nil),      // 91: fairlead.adapter.v1.Examination.Item
+	(*Examination_Rejected)(nil),  // 92: fairlead.adapter.v1.Examination.Rejected
+	nil,                           // 93: fairlead.adapter.v1.Item.ContextEntry
+	nil,                           // 94: fairlead.adapter.v1.Response.ContextEntry
+	nil,                           // 95: fairlead.adapter.v1.Response.SummaryEntry
+	(*LeftOut_Group)(nil),         // 96: fairlead.adapter.v1.LeftOut.Group
+	nil,                           // 97: fairlead.adapter.v1.Content.ContextEntry
+	nil,                           // 98: fairlead.adapter.v1.Reading.ContextEntry
+	nil,                           // 99: fairlead.adapter.v1.Message.ContextEntry
 }
 var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	19,  // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
 	19,  // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
 	9,   // 2: fairlead.adapter.v1.Description.steps:type_name -> fairlead.adapter.v1.StepDescription
-	86,  // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
+	87,  // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
 	85,  // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
 	67,  // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
 	62,  // 6: fairlead.adapter.v1.ProcessRequest.request:type_name -> fairlead.adapter.v1.Part
 	16,  // 7: fairlead.adapter.v1.ProcessResponse.results:type_name -> fairlead.adapter.v1.StepResult
 	2,   // 8: fairlead.adapter.v1.StepResult.kind:type_name -> fairlead.adapter.v1.StepResult.Kind
 	62,  // 9: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
-	87,  // 10: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
+	88,  // 10: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
 	17,  // 11: fairlead.adapter.v1.StepResult.format:type_name -> fairlead.adapter.v1.Format
 	18,  // 12: fairlead.adapter.v1.StepResult.records:type_name -> fairlead.adapter.v1.RecordCounts
-	88,  // 13: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
+	89,  // 13: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
 	31,  // 14: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	89,  // 15: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
-	90,  // 16: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
-	91,  // 17: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
+	90,  // 15: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
+	91,  // 16: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
+	92,  // 17: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
 	28,  // 18: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
 	39,  // 19: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
 	40,  // 20: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
@@ -8220,78 +8307,79 @@ var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	46,  // 63: fairlead.adapter.v1.FromAdapter.sender_left:type_name -> fairlead.adapter.v1.SenderLeft
 	54,  // 64: fairlead.adapter.v1.FromAdapter.backlog:type_name -> fairlead.adapter.v1.Backlog
 	36,  // 65: fairlead.adapter.v1.FromAdapter.requests_finished:type_name -> fairlead.adapter.v1.RequestsFinished
-	31,  // 66: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
-	29,  // 67: fairlead.adapter.v1.Configure.listeners:type_name -> fairlead.adapter.v1.Listeners
-	30,  // 68: fairlead.adapter.v1.Listeners.deployed:type_name -> fairlead.adapter.v1.Listener
-	79,  // 69: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
-	31,  // 70: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	32,  // 71: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
-	85,  // 72: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
-	92,  // 73: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
-	45,  // 74: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
-	93,  // 75: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
-	62,  // 76: fairlead.adapter.v1.Response.spooled:type_name -> fairlead.adapter.v1.Part
-	94,  // 77: fairlead.adapter.v1.Response.summary:type_name -> fairlead.adapter.v1.Response.SummaryEntry
-	44,  // 78: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
-	44,  // 79: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
-	85,  // 80: fairlead.adapter.v1.Checkpointed.error:type_name -> fairlead.adapter.v1.Error
-	85,  // 81: fairlead.adapter.v1.PositionSet.error:type_name -> fairlead.adapter.v1.Error
-	95,  // 82: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
-	44,  // 83: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
-	59,  // 84: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	96,  // 85: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
-	62,  // 86: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
-	60,  // 87: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
-	97,  // 88: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
-	62,  // 89: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
-	17,  // 90: fairlead.adapter.v1.Part.format:type_name -> fairlead.adapter.v1.Format
-	85,  // 91: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
-	0,   // 92: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
-	65,  // 93: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
-	47,  // 94: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
-	85,  // 95: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	98,  // 96: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
-	62,  // 97: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
-	72,  // 98: fairlead.adapter.v1.Message.staging:type_name -> fairlead.adapter.v1.Staging
-	67,  // 99: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
-	67,  // 100: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
-	3,   // 101: fairlead.adapter.v1.Mark.action:type_name -> fairlead.adapter.v1.Mark.Action
-	1,   // 102: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
-	85,  // 103: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
-	85,  // 104: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
-	60,  // 105: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
-	47,  // 106: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
-	67,  // 107: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
-	1,   // 108: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	85,  // 109: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
-	4,   // 110: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	85,  // 111: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	84,  // 112: fairlead.adapter.v1.Pong.metrics:type_name -> fairlead.adapter.v1.Metric
-	5,   // 113: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	6,   // 114: fairlead.adapter.v1.Error.check:type_name -> fairlead.adapter.v1.Error.Check
-	7,   // 115: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	20,  // 116: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	22,  // 117: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	24,  // 118: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	25,  // 119: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	10,  // 120: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
-	10,  // 121: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
-	12,  // 122: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
-	14,  // 123: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
-	8,   // 124: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	21,  // 125: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	23,  // 126: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	27,  // 127: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	26,  // 128: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	21,  // 129: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
-	11,  // 130: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
-	13,  // 131: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
-	15,  // 132: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
-	124, // [124:133] is the sub-list for method output_type
-	115, // [115:124] is the sub-list for method input_type
-	115, // [115:115] is the sub-list for extension type_name
-	115, // [115:115] is the sub-list for extension extendee
-	0,   // [0:115] is the sub-list for field type_name
+	86,  // 66: fairlead.adapter.v1.FromAdapter.acknowledged:type_name -> fairlead.adapter.v1.Acknowledged
+	31,  // 67: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
+	29,  // 68: fairlead.adapter.v1.Configure.listeners:type_name -> fairlead.adapter.v1.Listeners
+	30,  // 69: fairlead.adapter.v1.Listeners.deployed:type_name -> fairlead.adapter.v1.Listener
+	79,  // 70: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
+	31,  // 71: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
+	32,  // 72: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
+	85,  // 73: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
+	93,  // 74: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
+	45,  // 75: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
+	94,  // 76: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
+	62,  // 77: fairlead.adapter.v1.Response.spooled:type_name -> fairlead.adapter.v1.Part
+	95,  // 78: fairlead.adapter.v1.Response.summary:type_name -> fairlead.adapter.v1.Response.SummaryEntry
+	44,  // 79: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
+	44,  // 80: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
+	85,  // 81: fairlead.adapter.v1.Checkpointed.error:type_name -> fairlead.adapter.v1.Error
+	85,  // 82: fairlead.adapter.v1.PositionSet.error:type_name -> fairlead.adapter.v1.Error
+	96,  // 83: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	44,  // 84: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
+	59,  // 85: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
+	97,  // 86: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	62,  // 87: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
+	60,  // 88: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
+	98,  // 89: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	62,  // 90: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
+	17,  // 91: fairlead.adapter.v1.Part.format:type_name -> fairlead.adapter.v1.Format
+	85,  // 92: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	0,   // 93: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
+	65,  // 94: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
+	47,  // 95: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
+	85,  // 96: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	99,  // 97: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	62,  // 98: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
+	72,  // 99: fairlead.adapter.v1.Message.staging:type_name -> fairlead.adapter.v1.Staging
+	67,  // 100: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
+	67,  // 101: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
+	3,   // 102: fairlead.adapter.v1.Mark.action:type_name -> fairlead.adapter.v1.Mark.Action
+	1,   // 103: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
+	85,  // 104: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	85,  // 105: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	60,  // 106: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
+	47,  // 107: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
+	67,  // 108: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
+	1,   // 109: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
+	85,  // 110: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	4,   // 111: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
+	85,  // 112: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	84,  // 113: fairlead.adapter.v1.Pong.metrics:type_name -> fairlead.adapter.v1.Metric
+	5,   // 114: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	6,   // 115: fairlead.adapter.v1.Error.check:type_name -> fairlead.adapter.v1.Error.Check
+	7,   // 116: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	20,  // 117: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	22,  // 118: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	24,  // 119: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	25,  // 120: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	10,  // 121: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
+	10,  // 122: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
+	12,  // 123: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
+	14,  // 124: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
+	8,   // 125: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	21,  // 126: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	23,  // 127: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	27,  // 128: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	26,  // 129: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	21,  // 130: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
+	11,  // 131: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
+	13,  // 132: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
+	15,  // 133: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
+	125, // [125:134] is the sub-list for method output_type
+	116, // [116:125] is the sub-list for method input_type
+	116, // [116:116] is the sub-list for extension type_name
+	116, // [116:116] is the sub-list for extension extendee
+	0,   // [0:116] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }
@@ -8348,6 +8436,7 @@ func file_sdk_proto_adapter_proto_init() {
 		(*FromAdapter_SenderLeft)(nil),
 		(*FromAdapter_Backlog)(nil),
 		(*FromAdapter_RequestsFinished)(nil),
+		(*FromAdapter_Acknowledged)(nil),
 	}
 	file_sdk_proto_adapter_proto_msgTypes[55].OneofWrappers = []any{
 		(*Part_Inline)(nil),
@@ -8359,7 +8448,7 @@ func file_sdk_proto_adapter_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sdk_proto_adapter_proto_rawDesc), len(file_sdk_proto_adapter_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   92,
+			NumMessages:   93,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -25,6 +25,8 @@ const (
 	StepFinished  = "finished"  // an item that stays at its source needs no further delivery, or Text counts finished parts
 	StepSettled   = "settled"   // the source confirmed that the item is settled
 	StepResent    = "resent"    // an operator sent the content again; Text has the new message's ID
+	// StepAcknowledged means that the sender was sent the receipt in Text.
+	StepAcknowledged = "acknowledged"
 	// StepResendStarted precedes StepResent. If it stands alone, the copy in Text may or may not have been sent.
 	StepResendStarted = "resend-started"
 )
@@ -33,7 +35,7 @@ const (
 type Step struct {
 	At time.Time `json:"at"`
 	// Kind is StepReceived, StepTakenAgain, StepAsked, StepSplit, StepRouted, StepSent, StepResponded, StepReplied, StepDropped, StepFailed,
-	// StepCounted, StepProcessed, StepSuspended, StepResumed, StepDiscarded, StepReplaced, StepFinished, StepSettled, or one of NoticeKinds.
+	// StepCounted, StepProcessed, StepSuspended, StepResumed, StepDiscarded, StepReplaced, StepFinished, StepSettled, StepAcknowledged, or one of NoticeKinds.
 	Kind string `json:"kind"`
 	// Node is the node that performed the step.
 	Node string `json:"node"`

@@ -25,8 +25,7 @@ type Message struct {
 	// sender, such as an email.
 	From    string `json:"from,omitempty"`
 	Subject string `json:"subject,omitempty"`
-	// SenderReceipt is the property ADAPTER.sender_receipt. It describes the receipt that the sender
-	// requested, such as an AS2 MDN, and does not show that one was sent.
+	// SenderReceipt describes the latest receipt that the sender is known to have been sent, such as an AS2 MDN.
 	SenderReceipt string `json:"sender_receipt,omitempty"`
 	// State is one of MessageStates.
 	State string `json:"state"`
@@ -115,12 +114,11 @@ func (m *Message) Summarize() {
 	m.Context, m.ReceivedContext, m.History = nil, nil, nil
 }
 
-// Identify sets From, Subject and SenderReceipt from the context, if the message has a sender.
+// Identify sets From and Subject from the context, if the message has a sender.
 func (m *Message) Identify() {
 	if from, ok := itemcontext.Find(m.Context, "from"); ok {
 		m.From = from
 		m.Subject, _ = itemcontext.Find(m.Context, "subject")
-		m.SenderReceipt, _ = itemcontext.Find(m.Context, "sender_receipt")
 	}
 }
 

@@ -27,6 +27,16 @@ class Abort(_message.Message):
     receipt: str
     def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., receipt: _Optional[str] = ...) -> None: ...
 
+class Acknowledged(_message.Message):
+    __slots__ = ["location", "message_id", "receipt"]
+    LOCATION_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    location: str
+    message_id: str
+    receipt: str
+    def __init__(self, location: _Optional[str] = ..., message_id: _Optional[str] = ..., receipt: _Optional[str] = ...) -> None: ...
+
 class Answer(_message.Message):
     __slots__ = ["fingerprint", "message_id", "partial", "response", "serial"]
     FINGERPRINT_FIELD_NUMBER: _ClassVar[int]
@@ -379,7 +389,8 @@ class Format(_message.Message):
     def __init__(self, type: _Optional[str] = ..., encoding: _Optional[str] = ..., assumed: bool = ..., delimiter: _Optional[str] = ..., quoting: _Optional[str] = ..., skip_lines: _Optional[int] = ..., header: bool = ..., columns: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class FromAdapter(_message.Message):
-    __slots__ = ["backlog", "checkpoint", "closed", "content", "drained", "endpoint_state", "left_out", "listing", "offer", "opened", "pong", "position_set", "probed", "read_failed", "reading", "ready", "recalled", "requests_finished", "resolved", "sender_left", "sent", "settled", "source_full"]
+    __slots__ = ["acknowledged", "backlog", "checkpoint", "closed", "content", "drained", "endpoint_state", "left_out", "listing", "offer", "opened", "pong", "position_set", "probed", "read_failed", "reading", "ready", "recalled", "requests_finished", "resolved", "sender_left", "sent", "settled", "source_full"]
+    ACKNOWLEDGED_FIELD_NUMBER: _ClassVar[int]
     BACKLOG_FIELD_NUMBER: _ClassVar[int]
     CHECKPOINT_FIELD_NUMBER: _ClassVar[int]
     CLOSED_FIELD_NUMBER: _ClassVar[int]
@@ -403,6 +414,7 @@ class FromAdapter(_message.Message):
     SENT_FIELD_NUMBER: _ClassVar[int]
     SETTLED_FIELD_NUMBER: _ClassVar[int]
     SOURCE_FULL_FIELD_NUMBER: _ClassVar[int]
+    acknowledged: Acknowledged
     backlog: Backlog
     checkpoint: Checkpoint
     closed: Closed
@@ -426,7 +438,7 @@ class FromAdapter(_message.Message):
     sent: Sent
     settled: Settled
     source_full: SourceFull
-    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[Closed, _Mapping]] = ..., checkpoint: _Optional[_Union[Checkpoint, _Mapping]] = ..., position_set: _Optional[_Union[PositionSet, _Mapping]] = ..., source_full: _Optional[_Union[SourceFull, _Mapping]] = ..., sender_left: _Optional[_Union[SenderLeft, _Mapping]] = ..., backlog: _Optional[_Union[Backlog, _Mapping]] = ..., requests_finished: _Optional[_Union[RequestsFinished, _Mapping]] = ...) -> None: ...
+    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[Closed, _Mapping]] = ..., checkpoint: _Optional[_Union[Checkpoint, _Mapping]] = ..., position_set: _Optional[_Union[PositionSet, _Mapping]] = ..., source_full: _Optional[_Union[SourceFull, _Mapping]] = ..., sender_left: _Optional[_Union[SenderLeft, _Mapping]] = ..., backlog: _Optional[_Union[Backlog, _Mapping]] = ..., requests_finished: _Optional[_Union[RequestsFinished, _Mapping]] = ..., acknowledged: _Optional[_Union[Acknowledged, _Mapping]] = ...) -> None: ...
 
 class FromAdapterFrame(_message.Message):
     __slots__ = ["messages"]

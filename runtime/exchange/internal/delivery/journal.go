@@ -24,7 +24,7 @@ type Event struct {
 	At                           time.Time
 	Message, Location, Key, Name string
 	// Kind is one of received, taken-again, counted, processed, split, routed (once per port), asked (a probe), sent,
-	// responded, replied, discarded (a refused request), dropped, failed, suspended, resumed, finished or settled. The kinds possible-duplicate, delivery-inferred and
+	// responded, replied, acknowledged, discarded (a refused request), dropped, failed, suspended, resumed, finished or settled. The kinds possible-duplicate, delivery-inferred and
 	// file-replaced are recorded even for locations that keep no history.
 	Kind    string
 	Port    string

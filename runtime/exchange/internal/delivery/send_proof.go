@@ -100,6 +100,13 @@ func (j *journal) recordReceived(m *Message, text string) {
 	}
 }
 
+// RecordAcknowledged adds the receipt that a message's sender was given to the history.
+func (o *Observers) RecordAcknowledged(a *adapterpb.Acknowledged) {
+	if j := (&journal{to: o, id: a.GetMessageId()}); j.hasHistory() {
+		j.emit(Event{At: time.Now(), Message: j.id, Location: o.Location, Kind: apitypes.StepAcknowledged, Text: a.GetReceipt()})
+	}
+}
+
 // recordDecision adds an event with a decision to the history, and counts it for the item of a part.
 func (j *journal) recordDecision(e Event, d tracking.Decision) {
 	e.Decision = &d
