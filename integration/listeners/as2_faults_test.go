@@ -48,7 +48,7 @@ func TestAS2PartnerHasSwitchedToItsNextCertificate(t *testing.T) {
 		check(t, os.Rename(r.path(name), r.path("out/"+name)))
 		r.awaitMDNs(t, "answer", "signed by CN=PEER", i+1)
 	}
-	r.awaitMDNs(t, "answer", ".1@fairlead", 1) // only the first message needs a second request
+	r.awaitMDNs(t, "answer", ".1@fairlead", 1) // only the first message needs a new ID
 	awaitExactly(t, filepath.Join(r.peer.Data, "in"), map[string]string{"p-first": "first", "p-second": "second"})
 }
 
@@ -77,18 +77,64 @@ func TestAS2UnverifiedMDNIsInDoubtAndNeverResent(t *testing.T) {
 	check(t, os.WriteFile(r.path("out/order"), []byte("order"), 0o600))
 	r.deploy(t, app(""))
 	r.cli.AwaitOutput("order", "message", "list", "--state", "suspended")
-	r.cli.AwaitOutput("duplicate", "status")
 	r.cli.AwaitOutput("port: diverting outcome: unknown", "message", "list", "-o", "yaml")
 
 	r.deploy(t, app("mdn: unsigned"))
 	r.cli.Run("message", "resume", "--all", "--location", "outbox", "--yes")
-	r.awaitMDNs(t, "answer", "MDN for", 2)
+	id := r.awaitMDNs(t, "answer", "MDN for", 2)
 	if got, backup := posts.Load(), delivered(t, r.path("in")); got != 3 || len(backup) > 0 {
 		t.Errorf("got %d requests from 3 ports, and %v at the backup despite in_doubt: suspend", got, backup)
 	}
+	r.cli.AwaitOutput("duplicate", "status")
+	out := r.cli.Run("message", "show", id, "-o", "json")
+	if !strings.Contains(out, "to backup port spare") || strings.Contains(out, "sending the message again") || strings.Contains(out, `"repeat"`) {
+		t.Errorf("only the backup must be reported as a possible duplicate: %s", out)
+	}
 }
 
-func TestAS2PendingMDNSurvivesADeployment(t *testing.T) {
+func TestAS2DiscardedMessageKeepsItsWrongMDN(t *testing.T) {
+	r := startAS2(t, "", 1)
+	r.mockPeer(t, func(w http.ResponseWriter, request *http.Request) {
+		w.Header().Set("Content-Type", "multipart/report; boundary=b")
+		fmt.Fprintf(w, "--b\r\nContent-Type: message/disposition-notification\r\n\r\nOriginal-Message-ID: %s\r\n"+
+			"Disposition: automatic-action; processed\r\nReceived-Content-MIC: d3Jvbmc=, sha256\r\n\r\n--b--\r\n", request.Header.Get("Message-ID"))
+	})
+	check(t, os.WriteFile(r.path("out/order"), []byte("order"), 0o600))
+	port := fmt.Sprintf(as2Port, "p", "mdn: unsigned, archive_directory: DIR") + "    retry: {attempts: 1, interval: 1s}\n    in_doubt: suspend"
+	r.deploy(t, as2Location+fmt.Sprintf(as2Outbox, "p")+as2Inbox+port)
+	r.cli.AwaitOutput("order", "message", "list", "--state", "suspended")
+	r.cli.Run("message", "discard", "--all", "--location", "outbox", "--yes")
+	r.awaitMDNs(t, "detail", "d3Jvbmc=", 1)
+	if names, _ := filepath.Glob(r.path("*/*-unconfirmed.tar")); len(names) != 1 || !strings.Contains(string(fileBytes(t, names[0])), "d3Jvbmc=") {
+		t.Errorf("the archives %q lack the MDN", names)
+	}
+}
+
+// postPlain sends an unprotected message that asks for an MDN, at mdn_url if the partner has one.
+func (r *as2Rig) postPlain(t *testing.T, from, id, content string) {
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+r.address, strings.NewReader(content))
+	check(t, err)
+	request.Close = true
+	request.Header = http.Header{
+		"AS2-From": {from}, "AS2-To": {"FAIRLEAD"}, "Message-ID": {id},
+		"Disposition-Notification-To": {"x"}, "Receipt-Delivery-Option": {r.peer.Info["mdn_url"]},
+	}
+	response, err := http.DefaultClient.Do(request)
+	check(t, err)
+	response.Body.Close()
+}
+
+func TestAS2ProofShowsTheMDNOfPartsAndRefusals(t *testing.T) {
+	r := startAS2(t, "", 1)
+	location := strings.Replace(as2Location, `mdn_url: "MDN_URL"`, "allow_unsigned: true, allow_unencrypted: true", 1)
+	r.deploy(t, location+"    steps: [{step: split, with: {format: json}}]"+as2Inbox)
+	r.postPlain(t, "async", "<good>", "[1, 2]")
+	r.postPlain(t, "async", "<bad>", "[")
+	r.awaitMDNs(t, "sender_receipt", "MDN for <good>: processed;", 2)
+	r.awaitMDNs(t, "sender_receipt", "MDN for <bad>: processed/error", 1)
+}
+
+func TestAS2PendingMDNSurvivesDeploymentsAndARestart(t *testing.T) {
 	r := startAS2(t, "", 1)
 	var up atomic.Bool
 	r.mockPeer(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -108,21 +154,23 @@ func TestAS2PendingMDNSurvivesADeployment(t *testing.T) {
 		return len(names)
 	}
 	r.deploy(t, app("stays", "leaves"))
-	for _, from := range []string{"stays", "leaves"} {
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+r.address, strings.NewReader("order"))
-		check(t, err)
-		request.Header = http.Header{"AS2-From": {from}, "AS2-To": {"FAIRLEAD"}, "Message-ID": {"<1>"}, "Receipt-Delivery-Option": {r.peer.Info["mdn_url"]}}
-		response, err := http.DefaultClient.Do(request)
-		check(t, err)
-		response.Body.Close()
-	}
+	r.postPlain(t, "stays", "<1>", "order")
+	r.postPlain(t, "leaves", "<1>", "order")
 	r.deploy(t, app("stays"))
 	r.deploy(t, app("stays", "joins"))
+	r.postPlain(t, "joins", "<1>", "order")
+	r.Stop(t, r.Nodes[0])
+	check(t, r.Nodes[0].Start())
+	r.AwaitReady(t, r.Nodes[0])
 	r.cli.AwaitOutput("gave up posting", "status")
 	r.cli.AwaitOutput("cannot post an MDN to stays", "status")
-	if got := archived("unconfirmed"); got != 2 {
-		t.Errorf("got %d unconfirmed archives, want 2", got)
+	if got := archived("unconfirmed"); got != 3 {
+		t.Errorf("got %d unconfirmed archives, want 3", got)
+	}
+	if out := r.cli.Run("message", "export"); strings.Contains(out, "MDN for") {
+		t.Errorf("the export shows an MDN that was not sent: %s", out)
 	}
 	up.Store(true)
-	await.Until(t, "the MDN is posted", func() bool { return archived("received") == 1 })
+	await.Until(t, "the MDNs are posted", func() bool { return archived("received") == 2 })
+	r.awaitMDNs(t, "sender_receipt", "MDN for <1>: processed;", 2)
 }

@@ -70,7 +70,7 @@ type as2Rig struct {
 func startAS2(t *testing.T, peer string, nodes int, options ...testcluster.Option) *as2Rig {
 	t.Parallel()
 	r := &as2Rig{dir: t.TempDir(), address: adaptertest.FreeAddress(t), peer: &servers.Server{}}
-	r.Cluster = testcluster.Start(t, nodes, append(options, testcluster.Adapters(t, "as2", "file", "queue"))...)
+	r.Cluster = testcluster.Start(t, nodes, append(options, testcluster.Adapters(t, "as2", "file", "queue", "steps"))...)
 	r.cli = r.CLI(t, r.Nodes[0])
 	check(t, errors.Join(os.Mkdir(r.path("in"), 0o700), os.Mkdir(r.path("out"), 0o700)))
 	r.cli.Run("certificate", "create", r.path("FAIRLEAD"))
@@ -151,11 +151,11 @@ func exchangeWith(t *testing.T, peer string, moreModes ...string) {
 	awaitExactly(t, filepath.Join(r.peer.Data, "sent"), inbound)
 	awaitExactly(t, filepath.Join(r.peer.Data, "in"), outbound)
 	r.awaitMDNs(t, "answer", "signed by CN=PEER", len(outbound))
-	r.awaitMDNs(t, "sender_receipt", "MDN requested", len(inbound))
+	r.awaitMDNs(t, "sender_receipt", "signed by CN=FAIRLEAD", len(inbound))
 }
 
-// awaitMDNs checks a column of the auditor's file, and the details of one of its messages.
-func (r *as2Rig) awaitMDNs(t *testing.T, column, text string, want int) {
+// awaitMDNs checks a column of the auditor's file, and the details of one of its messages, whose ID it returns.
+func (r *as2Rig) awaitMDNs(t *testing.T, column, text string, want int) string {
 	t.Helper()
 	var ids []string
 	await.Success(t, await.Limit, func() error {
@@ -175,6 +175,7 @@ func (r *as2Rig) awaitMDNs(t *testing.T, column, text string, want int) {
 		return nil
 	})
 	r.cli.AwaitOutput(text, "message", "show", ids[0])
+	return ids[0]
 }
 
 func TestAS2ValidationChecksPartnersThatHaveReferences(t *testing.T) {

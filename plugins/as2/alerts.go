@@ -18,6 +18,7 @@ const (
 	logBurst       = 20
 )
 
+// alertKind is stored in checkpoints, so its values must not change.
 type alertKind int
 
 const (
@@ -25,17 +26,18 @@ const (
 	delayedMDN
 	lostMDN
 	failedArchive
+	unsavedMDN
 )
 
 type alertKey struct {
-	kind alertKind
-	// partner is a configured name or "", which limits the number of alerts.
-	partner string
+	Kind alertKind
+	// Partner is a configured name or "", which limits the number of alerts.
+	Partner string
 }
 
 type alert struct {
-	text    string
-	expires time.Time
+	Text    string
+	Expires time.Time
 }
 
 // alerts holds the latest problems of each partner. Anyone who can reach the port can cause some of
@@ -53,7 +55,7 @@ func newAlerts(log *slog.Logger) *alerts {
 }
 
 func (a *alerts) raise(key alertKey, lifetime time.Duration, text string) {
-	if key.kind == lostMDN || a.logLimit.Allow() {
+	if key.Kind == lostMDN || a.logLimit.Allow() {
 		a.log.Warn("AS2 exchange failed", "error", text)
 	}
 	a.mu.Lock()
@@ -67,24 +69,28 @@ func (a *alerts) clear(key alertKey) {
 	delete(a.active, key)
 }
 
-// inherit takes over the alerts that a change of the configuration cannot resolve.
-func (a *alerts) inherit(from *alerts) {
-	from.mu.Lock()
-	old := maps.Clone(from.active)
-	from.mu.Unlock()
-	maps.DeleteFunc(old, func(key alertKey, _ alert) bool { return key.kind == refusedMessage })
+// lasting returns the alerts that neither a restart nor a deployment resolves.
+func (a *alerts) lasting() map[alertKey]alert {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	maps.Copy(a.active, old)
+	all := maps.Clone(a.active)
+	maps.DeleteFunc(all, func(key alertKey, _ alert) bool { return key.Kind != lostMDN && key.Kind != failedArchive })
+	return all
+}
+
+func (a *alerts) restore(saved map[alertKey]alert) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	maps.Copy(a.active, saved)
 }
 
 func (a *alerts) text() string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	maps.DeleteFunc(a.active, func(_ alertKey, old alert) bool { return time.Now().After(old.expires) })
+	maps.DeleteFunc(a.active, func(_ alertKey, old alert) bool { return time.Now().After(old.Expires) })
 	var texts []string
 	for _, active := range a.active {
-		texts = append(texts, active.text)
+		texts = append(texts, active.Text)
 	}
 	slices.Sort(texts)
 	if more := len(texts) - maxAlertsShown; more > 0 {

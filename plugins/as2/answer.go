@@ -17,19 +17,43 @@ import (
 
 const tryLater = "The message cannot be confirmed now. Send it again later, with the same Message-ID."
 
+// outgoingMDN is an MDN on its way to a partner. Checkpoints store it by its field names.
+type outgoingMDN struct {
+	Partner, OriginalID string
+	Header              http.Header
+	Body                []byte
+	// The other fields are for recordSent.
+	MessageID, Summary string
+	Archived           unconfirmedProof
+}
+
+// recordSent adds an MDN to the proof of its message.
+func (s *source) recordSent(m *outgoingMDN) {
+	m.Archived.confirm(s.alerts)
+	s.Env.ReportAcknowledged(m.MessageID, m.Summary)
+}
+
 // answer sends an MDN in the way that the request has asked for.
 func (s *source) answer(w http.ResponseWriter, in *incoming, receipt packedMDN) {
-	switch {
-	case !in.wantsMDN:
+	if !in.wantsMDN {
 		receipt.archived.confirm(s.alerts)
 		write(w, http.StatusOK, smime.Text(""))
+		return
+	}
+	body, _ := io.ReadAll(smime.Open(receipt.body)) // it is in memory
+	m := &outgoingMDN{
+		Partner: in.from, OriginalID: in.id, Header: receipt.header, Body: body,
+		MessageID: in.messageID, Summary: receipt.summary, Archived: receipt.archived,
+	}
+	switch {
 	case in.mdnURL == "":
 		maps.Copy(w.Header(), receipt.header)
 		connected := in.request.Context().Err() == nil // a write to a closed connection can succeed
 		if write(w, http.StatusOK, receipt.body) && connected {
-			receipt.archived.confirm(s.alerts)
+			s.recordSent(m)
 		}
-	case in.partner.poster.enqueue(in.id, receipt):
+	case in.partner.poster.enqueue(m, in.end):
+		in.end = nil
 		write(w, http.StatusOK, smime.Text(""))
 	default:
 		askToResend(w, in)
@@ -70,10 +94,10 @@ func (s *source) fail(w http.ResponseWriter, in *incoming, err error) {
 }
 
 func (s *source) reportRefusal(in *incoming, err error) {
-	key := alertKey{kind: refusedMessage}
+	key := alertKey{Kind: refusedMessage}
 	lifetime := time.Hour
 	if _, known := s.partners[in.from]; known { // strangers share one alert
-		key.partner = in.from
+		key.Partner = in.from
 		lifetime = alertLifetime
 	}
 	host, _, _ := net.SplitHostPort(in.request.RemoteAddr)

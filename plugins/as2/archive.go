@@ -22,7 +22,7 @@ import (
 const (
 	sentSuffix        = "-sent.tar"
 	receivedSuffix    = "-received.tar"
-	unconfirmedSuffix = "-unconfirmed.tar" // our MDN is not known to have been sent
+	unconfirmedSuffix = "-unconfirmed.tar" // our MDN may be unsent, or the partner's has failed verification
 	originalSuffix    = "-original.tar"    // no MDN, although the message may have been delivered
 )
 
@@ -122,7 +122,7 @@ func (p unconfirmedProof) confirm(a *alerts) {
 	}
 	err := os.Rename(string(p)+unconfirmedSuffix, string(p)+receivedSuffix)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a repeat may have confirmed it
-		a.raise(alertKey{kind: failedArchive}, alertLifetime, "an MDN was sent, but is archived as unconfirmed: "+archiveError(err).Error())
+		a.raise(alertKey{Kind: failedArchive}, alertLifetime, "an MDN was sent, but is archived as unconfirmed: "+archiveError(err).Error())
 	}
 }
 

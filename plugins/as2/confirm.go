@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,7 +22,8 @@ type confirmation struct {
 	evidence smime.Evidence
 }
 
-// confirm checks that a 2xx response proves the delivery of a message.
+// confirm checks that a 2xx response proves the delivery of a message. With an *unverifiedError, it
+// also returns the MDN.
 func (s *sink) confirm(out *outgoing, reply *client.Reply, scratch *smime.Scratch) (confirmation, error) {
 	if s.props.MDN == none {
 		return confirmation{address: reply.Address, summary: fmt.Sprintf("status %d for %s; no MDN was requested", reply.Status, out.id)}, nil
@@ -40,13 +42,28 @@ func (s *sink) confirm(out *outgoing, reply *client.Reply, scratch *smime.Scratc
 		return confirmation{}, s.refusal(receipt)
 	case !receipt.isPositive():
 		return confirmation{}, fmt.Errorf("%s returned an MDN for %q instead of %s, but the message may have arrived; ask the partner to check its AS2 server", partner, s.client.Excerpt(receipt.originalID), out.id)
+	case out.refused && receipt.isOnlyDuplicate():
+		return confirmation{}, errIDUsedUp
 	}
+	c := confirmation{reply.Address, s.describe(receipt, opened.Signer), cmp.Or(opened.Evidence, smime.Evidence{Content: entity.Whole})}
 	if err := cmp.Or(s.checkID(out, receipt), s.checkSigner(opened, signatureErr), s.checkMIC(out, receipt)); err != nil {
-		return confirmation{}, s.unverifiedError(out, reply, err)
+		return c, s.unverifiedError(out, reply, c.summary, err)
 	}
-	summary := describeMDN(opened.Signer, out.id, receipt.mic) + "; " + s.client.Excerpt(receipt.disposition)
-	return confirmation{reply.Address, summary, cmp.Or(opened.Evidence, smime.Evidence{Content: entity.Whole})}, nil
+	return c, nil
 }
+
+// describe summarizes a partner's MDN, whose fields may hold any text.
+func (s *sink) describe(m mdn, signer *x509.Certificate) string {
+	for _, field := range []*string{&m.originalID, &m.disposition, &m.mic.digest, &m.mic.algorithm} {
+		*field = s.client.Excerpt(*field)
+	}
+	return m.describe(signer)
+}
+
+// errIDUsedUp means that the partner ignores a Message-ID that it has refused, as django-pyas2 does.
+var errIDUsedUp = errors.New("the partner does not accept this Message-ID again")
+
+func (m mdn) isOnlyDuplicate() bool { return m.mic.digest == "" && m.code() == "duplicate-document" }
 
 // refuses needs no signature, because a partner cannot sign for a sender that it does not know.
 func (m mdn) refuses(id string) bool {
@@ -81,14 +98,15 @@ func (s *sink) checkMIC(out *outgoing, receipt mdn) error {
 	// Several products omit the MIC unless both the message and the MDN are signed.
 	required := s.props.MDN == mdnSigned && s.props.Sign != none
 	switch {
-	case receipt.mic.digest == "" && receipt.code() == "duplicate-document":
-		return errors.New("its MDN only reports a known Message-ID, which some products also do after refusing the message")
+	case receipt.isOnlyDuplicate():
+		return errors.New("its MDN only reports a known Message-ID, which some products also do after refusing the message; " +
+			"after a certificate change, the partner may have it with .1 before the @")
 	case receipt.mic.digest == "" && required:
 		return errors.New("its MDN has no digest (MIC), and proves nothing about the content")
 	case receipt.mic.digest == "", slices.ContainsFunc(out.digestible, receipt.mic.covers):
 		return nil
 	}
-	return fmt.Errorf("the digest (MIC) in its MDN, %q, differs from that of the message; the partner must keep line endings unchanged, and use the algorithm in sign", s.client.Excerpt(receipt.mic.String()))
+	return errors.New("the digest (MIC) in its MDN differs from that of the message; the partner must keep line endings unchanged, and use the algorithm in sign")
 }
 
 // explainFailure returns the error for a failed request. Some partners send a negative MDN with status 4xx.
@@ -99,7 +117,7 @@ func (s *sink) explainFailure(out *outgoing, reply *client.Reply, failure error,
 	receipt, err := parseMDN(smime.FromHTTP(reply.Header, smime.Text(reply.Body)), scratch)
 	switch {
 	case err == nil && receipt.isPositive():
-		return s.unverifiedError(out, nil, fmt.Errorf("the HTTP status is %d; ask the partner to check its AS2 server", reply.Status))
+		return s.unverifiedError(out, nil, s.describe(receipt, nil), fmt.Errorf("the HTTP status is %d; ask the partner to check its AS2 server", reply.Status))
 	case !sdk.IsPermanent(failure):
 		return failure
 	case err == nil && receipt.refuses(out.id):

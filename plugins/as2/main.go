@@ -4,7 +4,7 @@
 // Command fairlead-adapter-as2 exchanges documents with trading partners over AS2 (RFC 4130).
 //
 // A receipt is called an MDN, and the digest in it a MIC. The runtime remembers Message-IDs and decides
-// when to resend, so the adapter has no state that must survive a failover.
+// when to resend, so the adapter stores only the asynchronous MDNs that it could not post.
 package main
 
 import (
@@ -23,7 +23,6 @@ const (
 	subjectProperty = "as2.subject"
 	nameProperty    = "as2.name"
 	signerProperty  = "as2.signer"
-	receiptProperty = "as2.sender_receipt"
 )
 
 func adapter() sdk.Adapter {
@@ -33,7 +32,7 @@ func adapter() sdk.Adapter {
 		Summary: "Exchanges signed and encrypted documents with trading partners over AS2.",
 		Receive: newReceiver(),
 		Send:    newSender(),
-		Context: []string{fromProperty, toProperty, idProperty, subjectProperty, nameProperty, signerProperty, receiptProperty},
+		Context: []string{fromProperty, toProperty, idProperty, subjectProperty, nameProperty, signerProperty},
 	}
 }
 

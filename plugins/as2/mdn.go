@@ -50,6 +50,7 @@ type packedMDN struct {
 	header   http.Header
 	body     *io.SectionReader
 	evidence smime.Evidence
+	summary  string
 	// archived is the proof to confirm once the MDN is sent.
 	archived unconfirmedProof
 }
@@ -76,7 +77,7 @@ func (m mdn) pack(request envelope, signer *cms.Identity) (packedMDN, error) {
 	}
 	header := newHeader(request.to, request.from, messageID(rand.Text()), entity)
 	header.Set("Subject", "Message Disposition Notification")
-	return packedMDN{header: header, body: entity.Body, evidence: evidence}, nil
+	return packedMDN{header: header, body: entity.Body, evidence: evidence, summary: m.describe(evidence.Signer)}, nil
 }
 
 func textPart(contentType, text string) *io.SectionReader {
@@ -134,14 +135,14 @@ func (m *mdn) setFields(fields parts.Header) {
 	m.mic = parseMIC(fields.Get("Received-Content-Mic"))
 }
 
-// describeMDN summarizes an MDN for the history. signer is nil if it is unsigned.
-func describeMDN(signer *x509.Certificate, originalID string, digest mic) string {
-	text := "MDN for " + originalID
-	if digest.digest != "" {
-		text += "; MIC " + digest.String()
+// describe summarizes the MDN for the history. signer is nil without a verified signature.
+func (m mdn) describe(signer *x509.Certificate) string {
+	text := fmt.Sprintf("MDN for %.150s: %.80s", m.originalID, m.disposition)
+	if m.mic.digest != "" {
+		text += fmt.Sprintf("; MIC %.100s", m.mic)
 	}
 	if signer == nil {
-		return text + "; not signed"
+		return text + "; no verified signature"
 	}
 	return fmt.Sprintf("%s; signed by %.100s, serial number %X", text, signer.Subject, signer.SerialNumber.Bytes())
 }

@@ -43,11 +43,14 @@ type attempt struct {
 	now        time.Time
 	messageID  string
 	recipients []*x509.Certificate
+	// refused means that the partner has refused this Message-ID, and cannot have the document.
+	refused bool
 }
 
 // outgoing is a message that is ready to send.
 type outgoing struct {
 	id       string
+	refused  bool // as in attempt
 	header   http.Header
 	body     *io.SectionReader
 	evidence smime.Evidence
@@ -62,7 +65,7 @@ func (s *sink) pack(m *sdk.Message, a attempt, scratch *smime.Scratch) (*outgoin
 		return nil, fmt.Errorf("read the message: %w", err)
 	}
 	entity := smime.NewEntity(a.contentType, mime.FormatMediaType("attachment", map[string]string{"filename": a.name}), content)
-	out := &outgoing{id: a.messageID, evidence: smime.Evidence{Content: entity.Whole}}
+	out := &outgoing{id: a.messageID, refused: a.refused, evidence: smime.Evidence{Content: entity.Whole}}
 	out.digestible = []*io.SectionReader{entity.Whole}
 	algorithm := defaultAlgorithm
 	if s.props.Sign != none {

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	"github.com/fairlead-io/fairlead/plugins/as2/internal/smime"
 	"github.com/fairlead-io/fairlead/plugins/http/client"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -22,8 +23,8 @@ const (
 	// each attempt, so the last one comes after about an hour.
 	firstPostDelay  = time.Second
 	maxPostAttempts = 12
-	// lastPostTime is how long the pending MDNs may take when the location closes.
-	lastPostTime = 3 * time.Second
+	// saveDelay keeps an MDN whose first attempt succeeds out of the ledger.
+	saveDelay = 2 * firstPostDelay
 )
 
 // mdnClient is the connection to a partner's mdn_url.
@@ -33,99 +34,96 @@ type mdnClient interface {
 	io.Closer
 }
 
-// pendingMDN is an asynchronous MDN that has not been posted yet.
-type pendingMDN struct {
-	packedMDN
-	partner, originalID string
-}
-
 // abandon raises the alert for an MDN that will never be posted.
-func (m pendingMDN) abandon(a *alerts, cause error) {
+func (m *outgoingMDN) abandon(a *alerts, cause error) {
 	const format = "gave up posting the MDN for message %.100q to %s: %v; check mdn_url, and ask the partner to resend with the same Message-ID"
-	a.clear(alertKey{delayedMDN, m.partner})
-	a.raise(alertKey{lostMDN, m.partner}, alertLifetime, fmt.Sprintf(format, m.originalID, m.partner, cause))
+	a.clear(alertKey{delayedMDN, m.Partner})
+	a.raise(alertKey{lostMDN, m.Partner}, alertLifetime, fmt.Sprintf(format, m.OriginalID, m.Partner, cause))
 }
 
-// poster sends the asynchronous MDNs of one partner. They are only in memory: a partner that misses
-// one sends its message again, and gets a new MDN.
+// poster sends the asynchronous MDNs of one partner.
 type poster struct {
-	partner string
 	client  mdnClient
+	store   *mdnStore
 	alerts  *alerts
+	sent    func(*outgoingMDN)
 	pending *semaphore.Weighted
 	posting *semaphore.Weighted
 
-	// retrying ends when close is called, and running lastPostTime later.
-	retrying, running         context.Context
-	stopRetrying, stopRunning context.CancelFunc
+	running context.Context
+	stop    context.CancelFunc
 
-	mu       sync.Mutex // also orders enqueue and close
-	unposted []pendingMDN
-	tasks    sync.WaitGroup
+	mu    sync.Mutex // orders enqueue and close
+	tasks sync.WaitGroup
 }
 
-func newPoster(partner string, c mdnClient, a *alerts) *poster {
-	p := &poster{partner: partner, client: c, alerts: a, pending: semaphore.NewWeighted(maxPendingMDNs), posting: semaphore.NewWeighted(maxPosting)}
-	p.running, p.stopRunning = context.WithCancel(context.Background())
-	p.retrying, p.stopRetrying = context.WithCancel(p.running)
+func newPoster(c mdnClient, store *mdnStore, a *alerts, sent func(*outgoingMDN)) *poster {
+	p := &poster{client: c, store: store, alerts: a, sent: sent, pending: semaphore.NewWeighted(maxPendingMDNs), posting: semaphore.NewWeighted(maxPosting)}
+	p.running, p.stop = context.WithCancel(context.Background())
 	return p
 }
 
-// enqueue returns false if the poster is full or closed.
-func (p *poster) enqueue(originalID string, receipt packedMDN) bool {
+// enqueue returns false if the poster is full or closed. Otherwise it calls safe once the MDN is posted
+// or saved, so that the location can stop.
+func (p *poster) enqueue(m *outgoingMDN, safe func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.retrying.Err() != nil || !p.pending.TryAcquire(1) {
+	if p.running.Err() != nil || !p.pending.TryAcquire(1) {
 		return false
 	}
+	delivering, finish := context.WithCancel(p.running)
+	p.tasks.Go(func() {
+		defer finish()
+		p.deliver(m)
+	})
 	p.tasks.Go(func() {
 		defer p.pending.Release(1)
-		p.deliver(pendingMDN{receipt, p.partner, originalID})
+		if pause.For(delivering, saveDelay) {
+			p.store.add(m)
+			p.store.save(p.running)
+		}
+		safe()
+		<-delivering.Done()
+		if p.running.Err() == nil {
+			p.store.remove(m)
+			p.store.save(p.running)
+		}
 	})
 	return true
 }
 
-func (p *poster) deliver(m pendingMDN) {
-	delayed := alertKey{delayedMDN, p.partner}
-	for attempt := 1; ; attempt++ {
-		closing := !pause.For(p.retrying, firstPostDelay<<(attempt-1))
-		switch err := p.post(m.packedMDN); {
+func (p *poster) deliver(m *outgoingMDN) {
+	delayed := alertKey{delayedMDN, m.Partner}
+	for attempt := 1; pause.For(p.running, firstPostDelay<<(attempt-1)); attempt++ {
+		switch err := p.post(m); {
 		case err == nil:
 			p.alerts.clear(delayed)
-			m.archived.confirm(p.alerts)
-			return
-		case closing:
-			p.alerts.log.Warn("MDN not posted; it is lost unless this process reopens the location", "partner", p.partner, "message_id", m.originalID, "error", err)
-			p.mu.Lock()
-			p.unposted = append(p.unposted, m)
-			p.mu.Unlock()
+			p.sent(m)
 			return
 		case attempt == maxPostAttempts:
 			m.abandon(p.alerts, err)
 			return
 		default:
-			p.alerts.raise(delayed, alertLifetime, fmt.Sprintf("cannot post an MDN to %s, retrying automatically: %v; check mdn_url", p.partner, err))
+			p.alerts.raise(delayed, alertLifetime, fmt.Sprintf("cannot post an MDN to %s, retrying automatically: %v; check mdn_url", m.Partner, err))
+			p.store.save(p.running) // in case an earlier save has failed
 		}
 	}
+	p.alerts.log.Warn("location closed before an MDN was posted", "partner", m.Partner, "message_id", m.OriginalID)
 }
 
-func (p *poster) post(receipt packedMDN) error {
+func (p *poster) post(m *outgoingMDN) error {
 	if err := p.posting.Acquire(p.running, 1); err != nil {
 		return err
 	}
 	defer p.posting.Release(1)
-	_, err := p.client.Post(p.running, receipt.header, receipt.body)
+	_, err := p.client.Post(p.running, m.Header.Clone(), smime.Text(m.Body))
 	return err
 }
 
-// close makes a last attempt for each pending MDN, and leaves those that fail in unposted.
 func (p *poster) close() {
 	p.mu.Lock()
-	p.stopRetrying()
+	p.stop()
 	p.mu.Unlock()
-	deadline := time.AfterFunc(lastPostTime, p.stopRunning)
 	p.tasks.Wait()
-	deadline.Stop()
-	p.stopRunning()
 	_ = p.client.Close() // it has only idle connections
 }

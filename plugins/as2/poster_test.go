@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -12,10 +14,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/plugins/http/client"
 	"github.com/fairlead-io/fairlead/sdk"
-	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
 func TestAsynchronousMDNGoesOnlyToTheConfiguredURL(t *testing.T) {
@@ -35,9 +37,7 @@ func TestAsynchronousMDNGoesOnlyToTheConfiguredURL(t *testing.T) {
 	wantError(t, elsewhere.send(document), true, "not configured for you")
 	wantError(t, unverified.send(document), true, "400")
 	must(valid.exchange(document, sdk.Accepted))
-	for _, r := range []*rig{elsewhere, unverified, valid} {
-		r.receiver.Close(adaptertest.Endpoint{Name: "in", Receive: true}) // posts what is pending
-	}
+	await.Until(t, "an MDN is posted", func() bool { return len(posted) > 0 })
 	if n := len(posted); n != 1 || !strings.Contains(<-posted, "; processed\r\n") {
 		t.Errorf("got %d MDNs, want one that is positive", n)
 	}
@@ -61,7 +61,8 @@ func (c *flakyClient) Post(context.Context, http.Header, *io.SectionReader) (*cl
 func TestPosterRetriesWithinLimits(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		c, a := &flakyClient{}, newAlerts(slog.New(slog.DiscardHandler))
-		p := newPoster("ACME", c, a)
+		store := newMDNStore(func(context.Context, []byte) error { return nil }, a)
+		p := newPoster(c, store, a, func(*outgoingMDN) {})
 		defer p.close()
 		alertAfter := func(d time.Duration, want string) {
 			t.Helper()
@@ -70,7 +71,7 @@ func TestPosterRetriesWithinLimits(t *testing.T) {
 				t.Errorf("got the alert %q, want %q", got, want)
 			}
 		}
-		p.enqueue("<1>", packedMDN{})
+		p.enqueue(&outgoingMDN{}, func() {})
 		alertAfter(time.Minute, "retrying")
 		c.up.Store(true)
 		alertAfter(time.Minute, "")
@@ -78,12 +79,30 @@ func TestPosterRetriesWithinLimits(t *testing.T) {
 		c.up.Store(false)
 		c.posts.Store(0)
 		for range 2 * maxPendingMDNs {
-			p.enqueue("<2>", packedMDN{})
+			p.enqueue(&outgoingMDN{}, func() {})
 		}
 		alertAfter(2*time.Hour, "gave up")
 		alertAfter(alertLifetime, "")
+		if left := store.restore(store.encode()); len(left) > 0 {
+			t.Errorf("%d MDNs are still saved", len(left))
+		}
 		if got := c.posts.Load(); got != maxPendingMDNs*maxPostAttempts {
 			t.Errorf("got %d attempts", got)
 		}
 	})
+}
+
+func TestMDNsThatExceedTheCheckpointAreReported(t *testing.T) {
+	a := newAlerts(slog.New(slog.DiscardHandler))
+	store := newMDNStore(nil, a)
+	for range maxPendingMDNs {
+		m := &outgoingMDN{Body: make([]byte, 1000)}
+		rand.Read(m.Body)
+		store.add(m)
+	}
+	data := store.encode()
+	kept := len(newMDNStore(nil, a).restore(data))
+	if len(data) > sdk.MaxCheckpoint || kept < 400 || !strings.HasPrefix(a.text(), fmt.Sprint(maxPendingMDNs-kept, " pending MDNs were lost")) {
+		t.Errorf("kept %d MDNs in %d bytes, with the alert %q", kept, len(data), a.text())
+	}
 }

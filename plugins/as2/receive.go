@@ -30,15 +30,25 @@ type incoming struct {
 	// message is nil until the request is verified.
 	message *smime.Unpacked
 	mic     mic
+	// messageID is the runtime's, if it is known.
+	messageID string
+	// end lets the location stop. It is nil once a poster has taken it over.
+	end func()
 	// mayBeDelivered means that some port has the message, or may still get it.
 	mayBeDelivered bool
 }
 
+func (in *incoming) close() {
+	in.scratch.Close()
+	if in.end != nil {
+		in.end()
+	}
+}
+
 func (s *source) serve(w http.ResponseWriter, r *http.Request) {
 	end, begun := s.Begin()
-	defer end()
-	in := &incoming{envelope: parseEnvelope(r.Header), request: r}
-	defer in.scratch.Close()
+	in := &incoming{envelope: parseEnvelope(r.Header), request: r, end: end}
+	defer in.close()
 	switch {
 	case s.props.VerifiesClients() && !s.HasTrustedCertificate(r):
 		writeStatus(w, http.StatusForbidden, "The TLS client certificate is missing or is not accepted.")
@@ -145,6 +155,7 @@ func (s *source) accept(in *incoming) (receipt packedMDN, err error) {
 	defer proof.close()
 	// The delivery continues if the partner disconnects, so it keeps its content.
 	result := s.Submit(context.WithoutCancel(in.request.Context()), request)
+	in.messageID = result.MessageID
 	in.mayBeDelivered = result.Outcome != sdk.Unavailable || result.Partial
 	// After a timeout the message's ID is unknown. The hash gives all repeats one name.
 	id := cmp.Or(result.MessageID, fmt.Sprintf("%.16x", sha256.Sum256(append([]byte(request.Key), request.Fingerprint...))))
@@ -154,7 +165,8 @@ func (s *source) accept(in *incoming) (receipt packedMDN, err error) {
 	}
 	if result.Outcome == sdk.Undecided || result.Partial {
 		if err := proof.commitOriginal(id); err != nil {
-			s.alerts.raise(alertKey{kind: failedArchive}, alertLifetime, fmt.Sprintf("message %.100q from %s may be delivered without its archive: %v", in.id, in.from, err))
+			s.alerts.raise(alertKey{Kind: failedArchive}, alertLifetime, fmt.Sprintf("message %.100q from %s may be delivered without its archive: %v", in.id, in.from, err))
+			s.store.saveAlerts(context.WithoutCancel(in.request.Context()))
 		}
 	}
 	return receipt, notAccepted(result)
@@ -187,13 +199,9 @@ func (s *source) newRequest(in *incoming) (sdk.Request, error) {
 func (in *incoming) properties() map[string]string {
 	name := in.message.Payload.Header.FileName()
 	name = name[strings.LastIndexAny(name, `/\`)+1:]
-	var signer, summary string
+	var signer string
 	if in.message.Signer != nil {
 		signer = in.message.Signer.Subject.String()
-	}
-	if in.wantsMDN {
-		// Properties are stored before the answer is known, and cannot change afterward.
-		summary = fmt.Sprintf("MDN requested (answer not recorded); Message-ID %s; MIC %s", in.id, in.mic)
 	}
 	return map[string]string{
 		fromProperty:    in.from,
@@ -202,6 +210,5 @@ func (in *incoming) properties() map[string]string {
 		subjectProperty: in.subject,
 		nameProperty:    itemcontext.PathElement(name),
 		signerProperty:  signer,
-		receiptProperty: summary,
 	}
 }

@@ -25,17 +25,20 @@ type sink struct {
 	certificates inventory
 	client       *client.Client
 	unverified   *unverifiedMDNs
-	// firstRecipient is the index of the certificate that the partner is assumed to use.
+	// firstRecipient selects the certificate that the partner is assumed to use, modulo their number.
 	firstRecipient atomic.Int64
 }
 
-var _ sdk.Examiner = (*sink)(nil)
+var (
+	_ sdk.Examiner = (*sink)(nil)
+	_ sdk.Prober   = (*sink)(nil)
+)
 
 func newSender() sdk.Sender {
 	unverified, _ := lru.New[deliveryKey, *unverifiedError](maxUnverified) // the size is valid
 	return sdk.Sends(func(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
 		return openSink(ctx, p, env, unverified)
-	}, sdk.OnePart())
+	}, sdk.OnePart(), sdk.Probes())
 }
 
 func openSink(ctx context.Context, p sendProperties, env sdk.Env, unverified *unverifiedMDNs) (_ sdk.Sink, err error) {
@@ -63,26 +66,48 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 	if err != nil {
 		return sdk.Permanent(err)
 	}
-	recipients := keys.Recipients(s.keys.Trusted, now)
-	first := int(s.firstRecipient.Load())
-	a := attempt{labels: labels, now: now, messageID: messageID(m.DeliveryID())}
-	// Some products try only the first recipient, so each certificate gets a turn there.
-	for turn := 1; ; turn++ {
-		first %= max(len(recipients), 1)
-		a.recipients = slices.Concat(recipients[first:], recipients[:first])
-		err := s.deliver(ctx, m, a)
-		if err == nil && turn > 1 {
-			s.firstRecipient.Store(int64(first))
-		}
-		_, undecryptable := errors.AsType[undecryptableError](err)
-		if !undecryptable || turn >= len(recipients) || m.Redelivered {
-			return err
-		}
-		// The same products ignore a Message-ID that they have refused. A new one is safe, because no
-		// earlier attempt can have arrived.
-		a.messageID = messageID(fmt.Sprintf("%s.%d", m.DeliveryID(), turn))
-		first++
+	err = s.tryRecipients(ctx, m, attempt{labels: labels, now: now, messageID: messageID(m.DeliveryID())})
+	if sdk.IsPermanent(err) && m.Redelivered {
+		return fmt.Errorf("an earlier attempt may have arrived, so ask the partner before you resend; this time, %w", err)
 	}
+	return err
+}
+
+// tryRecipients gives each certificate a turn as the first recipient, because some products try only that.
+func (s *sink) tryRecipients(ctx context.Context, m *sdk.Message, a attempt) (err error) {
+	recipients := keys.Recipients(s.keys.Trusted, a.now)
+	turns := max(len(recipients), 1)
+	start := int(s.firstRecipient.Load())
+	for turn := range turns {
+		first := (start + turn) % turns
+		a.recipients = slices.Concat(recipients[first:], recipients[:first])
+		err = s.deliver(ctx, m, a)
+		if errors.Is(err, errIDUsedUp) {
+			// This cannot cause a duplicate: any retry has the first ID, which this partner ignores.
+			renamed := a
+			renamed.messageID = messageID(fmt.Sprintf("%s.%d", m.DeliveryID(), turn))
+			renamed.refused = false
+			err = s.deliver(ctx, m, renamed)
+		}
+		if _, undecryptable := errors.AsType[undecryptableError](err); !undecryptable {
+			break
+		}
+		s.firstRecipient.CompareAndSwap(int64(start), int64(start+1))
+		a.refused = !m.Redelivered
+	}
+	return err
+}
+
+// Probe implements [sdk.Prober]. AS2 has no way to ask, but rechecking an MDN sends nothing.
+func (s *sink) Probe(_ context.Context, m *sdk.Message) (sdk.Arrival, error) {
+	if _, remembered := s.unverified.Get(s.keyOf(m)); remembered {
+		return sdk.Repeatable, nil
+	}
+	return sdk.Unknown, nil
+}
+
+func (s *sink) keyOf(m *sdk.Message) deliveryKey {
+	return deliveryKey{s.props.URL, s.props.Partner.ID, m.DeliveryID()}
 }
 
 // deliver packs a message, and gets and archives its MDN.
@@ -101,11 +126,11 @@ func (s *sink) deliver(ctx context.Context, m *sdk.Message, a attempt) error {
 	}
 	defer proof.close()
 
-	key := deliveryKey{s.props.URL, s.props.Partner.ID, m.DeliveryID()}
+	key := s.keyOf(m)
 	confirmed, err := s.exchange(ctx, key, out, &scratch)
 	if unverified, ok := errors.AsType[*unverifiedError](err); ok {
 		s.unverified.Add(key, unverified)
-		return errors.Join(err, proof.commitOriginal(m.DeliveryID()))
+		return errors.Join(err, proof.commit(m.DeliveryID()+unconfirmedSuffix, confirmed.evidence))
 	}
 	if err != nil {
 		return err

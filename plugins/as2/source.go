@@ -4,11 +4,10 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"net/http"
-	"sync"
 	"time"
 
-	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/fairlead-io/fairlead/internal/lib/cms"
@@ -33,7 +32,8 @@ type source struct {
 	certificates inventory
 	unpacking    *semaphore.Weighted
 	alerts       *alerts
-	handovers    *handovers // nil if the location is only examined
+	store        *mdnStore
+	resumed      bool // Run has loaded the store
 }
 
 // partner is a partner that may send.
@@ -49,7 +49,6 @@ func newReceiver() sdk.Receiver {
 	ports := &httpserver.Ports{StartPatience: startPatience, DefaultPath: "/*", Refuse: func(w http.ResponseWriter, _ *http.Request, status int) {
 		writeStatus(w, status, "No AS2 location accepts messages at this path now.")
 	}}
-	closed, _ := lru.New[string, handover](maxHandovers) // the size is valid
 	return sdk.Pushed(func(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
 		s, err := newSource(ctx, p, env)
 		if err != nil {
@@ -58,18 +57,13 @@ func newReceiver() sdk.Receiver {
 		if err := s.Open(ctx, ports); err != nil {
 			return nil, err
 		}
-		if !env.Examining {
-			s.handovers = closed
-			for _, name := range append([]string{env.Endpoint}, env.FormerNames...) {
-				s.takeOver(name)
-			}
-		}
 		return s, nil
 	}, sdk.Listens())
 }
 
 func newSource(ctx context.Context, p receiveProperties, env sdk.Env) (_ *source, err error) {
 	s := &source{props: p, partners: map[string]*partner{}, unpacking: semaphore.NewWeighted(maxUnpacking), alerts: newAlerts(env.Log)}
+	s.store = newMDNStore(env.SaveCheckpoint, s.alerts)
 	s.Location = &httpserver.Location{Listen: p.Listen, Path: p.Path, MaxConnections: p.MaxConnections, Env: env, Serve: s.serve}
 	if s.TLS, err = netconf.OpenServer(ctx, p.ServerTLS); err != nil {
 		return nil, err
@@ -100,8 +94,30 @@ func (s *source) newPartner(ctx context.Context, settings sendingPartner) (*part
 	if err != nil {
 		return nil, err
 	}
-	p.poster = newPoster(p.ID, c, s.alerts)
+	if s.Env.Epoch == 0 && !s.Env.Examining {
+		s.Env.WarnAbout("unsaved-mdns", "a restart or deployment loses the asynchronous MDNs that are delayed; set clustered: true on the host")
+	}
+	p.poster = newPoster(c, s.store, s.alerts, s.recordSent)
 	return p, nil
+}
+
+// Run implements [sdk.PushedSource].
+func (s *source) Run(ctx context.Context, deliver sdk.Deliver) error {
+	if !s.resumed && s.Env.Epoch != 0 { // a host that runs on every node has no checkpoints
+		data, err := s.Env.LoadCheckpoint(ctx)
+		if err != nil {
+			return fmt.Errorf("load the pending MDNs: %w", err)
+		}
+		s.resumed = true
+		for _, m := range s.store.restore(data) {
+			if p := s.partners[m.Partner]; p == nil || p.poster == nil || !p.poster.enqueue(m, func() {}) {
+				m.abandon(s.alerts, errors.New("a deployment removed the partner or its mdn_url"))
+				s.store.remove(m)
+			}
+		}
+		s.store.save(ctx)
+	}
+	return s.Location.Run(ctx, deliver)
 }
 
 // Examine implements [sdk.Examiner].
@@ -124,15 +140,10 @@ func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 // Close implements [sdk.PushedSource].
 func (s *source) Close() error {
 	err := s.Location.Close()
-	var closing sync.WaitGroup
 	for _, p := range s.partners {
 		if p.poster != nil {
-			closing.Go(p.poster.close)
+			p.poster.close()
 		}
-	}
-	closing.Wait()
-	if s.handovers != nil {
-		s.handOver()
 	}
 	return err
 }

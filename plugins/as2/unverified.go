@@ -29,10 +29,10 @@ type deliveryKey struct{ url, partner, id string }
 // ports, so that a retry can verify the same MDN after a deployment has corrected the certificates.
 type unverifiedMDNs = lru.Cache[deliveryKey, *unverifiedError]
 
-func (s *sink) unverifiedError(out *outgoing, reply *client.Reply, cause error) error {
-	const format = "%s returned a positive MDN and probably has message %s, but %v. Retries do not resend it; " +
+func (s *sink) unverifiedError(out *outgoing, reply *client.Reply, summary string, cause error) error {
+	const format = "%s probably has message %s (%s), but %v. Retries do not resend it; " +
 		"discard it if the partner has it, or else stop and start the host, and resume it"
-	e := &unverifiedError{text: fmt.Sprintf(format, s.props.Partner.ID, out.id, cause), messageID: out.id}
+	e := &unverifiedError{text: fmt.Sprintf(format, s.props.Partner.ID, out.id, summary, cause), messageID: out.id}
 	if reply != nil && len(reply.Body) <= maxKeptMDNBytes {
 		e.reply = reply
 	}
