@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/filetest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -141,9 +142,9 @@ func TestInteropDirectoryThatComesAndGoes(t *testing.T) {
 func TestInteropSubdirectoryThatVanishes(t *testing.T) {
 	t.Parallel()
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
-		put(t, s.Dir, "below/b.edi", "b")
-		put(t, s.Dir, "deep/er/c.edi", "c")
-		put(t, s.Dir, "a.edi", "a")
+		filetest.Put(t, s.Dir, "below/b.edi", "b")
+		filetest.Put(t, s.Dir, "deep/er/c.edi", "c")
+		filetest.Put(t, s.Dir, "a.edi", "a")
 		src := newSource(t, with(props, "max_depth", 2))
 		before := list(t, src)
 		if len(before) != 3 {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/filetest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -32,7 +33,7 @@ func TestInteropTruncatedListingDrains(t *testing.T) {
 				t.Fatalf("%s: listed %d of %d files: %v", listing, len(items), left, err)
 			}
 			for _, item := range items {
-				mustRead(t, src, item, "x")
+				filetest.WantContent(t, src, item, "x")
 				if err := src.Settle(testContext(t), item); err != nil {
 					t.Fatalf("%s: settle: %v", listing, err)
 				}

@@ -263,12 +263,7 @@ func testEnv() sdk.Env {
 
 func newSource(t testing.TB, props map[string]any) sdk.PolledSource {
 	t.Helper()
-	return newSourceUnder(t, testEnv(), props)
-}
-
-func newSourceUnder(t testing.TB, env sdk.Env, props map[string]any) sdk.PolledSource {
-	t.Helper()
-	s, err := openSource(t.Context(), decode[receiveProperties](t, props), env)
+	s, err := openSource(t.Context(), decode[receiveProperties](t, props), testEnv())
 	if err != nil {
 		t.Fatalf("open source: %v", err)
 	}
