@@ -37,6 +37,7 @@ type fixture struct {
 	source    fakeSource
 	port      fakePorts
 	scheduler fakeScheduler
+	freePorts []string // if set, the item starts before its turn
 
 	delivery   *Delivery
 	cancel     context.CancelFunc
@@ -91,7 +92,7 @@ func (f *fixture) spawn(task func()) {
 func (f *fixture) start() {
 	fate := f.ledger.current()
 	job := items.Job{
-		Candidate: items.Candidate{Item: &adapterpb.Item{Key: itemKey}},
+		Candidate: items.Candidate{Item: &adapterpb.Item{Key: itemKey}, BeforeTurn: f.freePorts != nil, FreePorts: f.freePorts},
 		Action:    items.ActionFor(fate, false, false), Fate: fate, InDoubt: fate != nil, Backlog: true,
 	}
 	ctx, cancel := context.WithCancel(f.t.Context())

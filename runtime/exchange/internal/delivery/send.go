@@ -23,6 +23,8 @@ type branch struct {
 	m       *Message
 	stream  *stream // nil if the content is complete
 	inDoubt bool
+	// behind means that the branch has stopped at a port that an earlier version may still need.
+	behind bool
 	// afterWait, if not nil, is for the branch's sends; see portSend.
 	afterWait func(context.Context, *portSend) error
 	// leftovers are at the ports that gave up. Until it is delivered, the message may return to them.
@@ -74,7 +76,8 @@ func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
 		return nil
 	}
 	d.fate.markInDoubt()
-	err := cmp.Or(sendError(errs), errEnded)
+	behind := slices.ContainsFunc(branches, func(b branch) bool { return b.behind })
+	err := sendError(errs, behind)
 	if s, ok := errors.AsType[*suspension](err); ok {
 		return d.suspendUnsent(ctx, s.why())
 	}
@@ -96,15 +99,18 @@ func (d *Delivery) recordPartial(ctx context.Context) error {
 	return nil
 }
 
-// sendError returns the first error that is not a suspension. If there is none, every failed
-// port has given up, and it returns their suspensions joined.
-func sendError(errs []error) error {
+// sendError returns the reason why a message has not reached all its ports. An interrupted send comes
+// first. The message is suspended only once every port has had its turn.
+func sendError(errs []error, behind bool) error {
 	for _, err := range errs {
 		if _, gaveUp := errors.AsType[*suspension](err); err != nil && !gaveUp {
 			return err
 		}
 	}
-	return errors.Join(errs...)
+	if behind {
+		return errBehind
+	}
+	return cmp.Or(errors.Join(errs...), errEnded)
 }
 
 // fanOut is the state shared by the sends of one message to its ports. Safe for concurrent use.
@@ -182,10 +188,11 @@ func (f *fanOut) capabilitiesIfReady(ctx context.Context, name string) ports.Cap
 }
 
 // deliver sends the message through a branch's port and commits its arrival. If the port gives up, the
-// message goes to the backup port or the failed_to port.
+// message goes to the backup port or the failed_to port. It also returns nil if the branch is behind.
 func (f *fanOut) deliver(ctx context.Context, b *branch) error {
 	if f.isBehindAt(b.port) {
-		return errBehind
+		b.behind = true
+		return nil
 	}
 	if err := f.awaitSending(ctx, b.port); err != nil {
 		return err
@@ -287,7 +294,8 @@ func (f *fanOut) reroute(ctx context.Context, b *branch, s *portSend, err error)
 	b.port = next.GetTo()
 	b.inDoubt = false // only that port's own recorded progress can imply doubt
 	if sends && f.isBehindAt(b.port) {
-		return false, errBehind
+		b.behind = true
+		return false, nil
 	}
 	return sends, nil
 }

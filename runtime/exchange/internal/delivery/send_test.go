@@ -47,6 +47,37 @@ func TestABranchResumesWhileAnotherIsSending(t *testing.T) {
 	})
 }
 
+func TestOutcomeBeforeTurnDoesNotDependOnPortOrder(t *testing.T) {
+	for name, c := range map[string]struct {
+		next   func(*fixture)
+		behind bool
+	}{
+		"sent":      {func(f *fixture) { f.scheduler.resume("free") }, true},
+		"parked":    {func(f *fixture) { f.delivery.Park() }, true},
+		"suspended": {func(f *fixture) { f.delivery.Suspend("by an operator") }, true},
+		"drained":   {func(f *fixture) { f.delivery.Drain() }, false},
+	} {
+		for _, to := range []string{"free needed", "needed free"} {
+			t.Run(name+"/"+to, func(t *testing.T) {
+				scenario(t, to, policies{"free": {}, "needed": {}}, func(f *fixture) {
+					f.freePorts = []string{"free"}
+					f.port.on("send free", busy)
+					f.start()
+					trace := f.advance()
+					c.next(f)
+					trace += f.advance()
+					if strings.Contains(trace, "send needed") {
+						f.t.Errorf("the item overtook an earlier version: %s", trace)
+					}
+					if got := f.expectEnd(pb.Fate_INTENDED).Behind; got != c.behind {
+						f.t.Errorf("Behind is %v, want %v", got, c.behind)
+					}
+				})
+			})
+		}
+	}
+}
+
 func TestAHaltEndsAWaitWithoutAnotherAttempt(t *testing.T) {
 	for name, c := range map[string]struct {
 		halt  func(*fixture)
