@@ -89,14 +89,15 @@ compile-demo:
 # The failover test runs these programs. The short tests build what they need themselves.
 TEST_PROGRAMS := bin/fairlead bin/adapters/fairlead-adapter-file
 
-# test: the short tests, the compatibility checks and one failover of real processes; needs no root
-# and installs nothing
+# test: the quick tests and one failover of real processes; needs no root and installs nothing
 test: $(TEST_PROGRAMS) $(GOTESTSUM)
+	@$(TESTRUN) quick
+
+# test-short: the same, with the short tests that `make test` leaves to the gate
+test-short: $(TEST_PROGRAMS) $(GOTESTSUM)
 	@$(TESTRUN) short
 
-test-short: test
-
-# test-race: the same, with the short tests under the race detector; needs a C compiler
+# test-race: test-short, with the short tests under the race detector; needs a C compiler
 test-race: $(TEST_PROGRAMS) $(GOTESTSUM)
 	@$(TESTRUN) -race short
 

@@ -12,6 +12,9 @@ var core = []string{"runtime/ledger", "runtime/ownership", "runtime/exchange", "
 // gateTests lists the long tests that the gate runs. A name includes its subtests.
 // The servers that they need are in the Makefile's GATE_SERVERS.
 var gateTests = []test{
+	// No short test falls between the quick pass and the gate.
+	{"internal/testkit/testrun", "TestQuickPassAndGateRunEachShortTestOnce"},
+
 	// Crash points.
 	{"integration/crash", "TestNodeCrashAtAnyStepDeliversOnce/ftp_to_queue"},
 	{"integration/crash", "TestNodeCrashAtAnyStepDeliversOnce/queue_to_file"},
@@ -73,12 +76,14 @@ var gateTests = []test{
 	{"integration/upgrade", "TestUpgradeWithoutANewLedgerVersion/0.6.0"},
 }
 
-// gatePass runs the tests that a change must pass in addition to the short pass.
+// gatePass runs the tests that a change must pass in addition to the quick pass.
 func gatePass(r *runner, all packages) error {
 	inCore := func(p pkg) bool {
 		return slices.ContainsFunc(core, func(tree string) bool { return within(p.dir(), tree) })
 	}
+	_, rest := splitShort(all, slowTests())
 	return errors.Join(
+		r.run(rest),
 		r.run(job{name: "race", dirs: all.filter(inCore).dirs(), race: true, flags: []string{"-short"}}),
 		r.require(job{name: "gate"}, gateTests),
 	)

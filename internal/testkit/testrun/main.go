@@ -1,6 +1,6 @@
 // Command testrun chooses the tests for the Makefile's targets, and runs them with gotestsum.
 //
-//	testrun [flags] short|gate|long|protocol1|affected ...
+//	testrun [flags] quick|short|gate|long|protocol1|affected ...
 //
 // The passes run in order and continue after a failure. The long pass leaves out the tests that an
 // earlier pass completed, so that each test runs once. A failed test is never run again. Package
@@ -64,6 +64,8 @@ func run(o options, passes []string) error {
 	}
 	for _, pass := range passes {
 		switch pass {
+		case "quick":
+			err = quickPass(r, all)
 		case "short":
 			err = shortPass(r, all, o.race)
 		case "gate":
@@ -75,7 +77,7 @@ func run(o options, passes []string) error {
 		case "affected":
 			err = affectedPass(r, all, o.base, o.count)
 		default:
-			err = fmt.Errorf("unknown pass %q; use short, gate, long, protocol1 or affected", pass)
+			err = fmt.Errorf("unknown pass %q; use quick, short, gate, long, protocol1 or affected", pass)
 		}
 		if err != nil {
 			return err

@@ -16,12 +16,26 @@ var slowest = []string{
 	"plugins/queue/kafka", "plugins/queue/internal/natsjs",
 }
 
-// shortPass runs the short tests, the compatibility checks, the week suite's checks of its own tables,
-// and one failover of real processes.
+// shortJob has the short tests, the compatibility checks and the week suite's checks of its own tables.
+func shortJob(all packages) job {
+	selected := all.filter(func(p pkg) bool {
+		return !isIntegration(p.dir()) || p.dir() == "integration/compat" || p.dir() == "integration/week"
+	})
+	return job{name: "short", dirs: selected.dirs(), flags: []string{"-short"}}
+}
+
+// shortPass runs all short tests.
 func shortPass(r *runner, all packages, race bool) error {
+	short := shortJob(all)
+	short.race = race
+	return runWithFailover(r, short)
+}
+
+// runWithFailover runs a job, and then one failover of real processes.
+func runWithFailover(r *runner, j job) error {
 	failover := test{"integration/crash", "TestANewOwnerKnowsWhatWasDone"}
 	return errors.Join(
-		r.run(job{name: "short", dirs: slowestFirst(append(all.unit().dirs(), "integration/compat", "integration/week")), race: race, flags: []string{"-short"}}),
+		r.run(j),
 		r.require(job{name: "failover", round: solo.Alone}, []test{failover}),
 	)
 }

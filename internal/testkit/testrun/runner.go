@@ -43,15 +43,20 @@ func (j job) only(tests []test) job {
 		narrowed = append(narrowed, subtests...)
 	}
 	j.tests = narrowed
-	names := map[string][]string{}
-	for _, t := range j.tests {
-		names[t.dir] = append(names[t.dir], t.name)
-	}
+	names := namesByDir(j.tests)
 	j.dirs, j.filters = slowestFirst(slices.Sorted(maps.Keys(names))), map[string]string{}
 	for dir := range names {
 		j.filters[dir] = "-test.run=" + pattern(names[dir])
 	}
 	return j
+}
+
+func namesByDir(tests []test) map[string][]string {
+	names := map[string][]string{}
+	for _, t := range tests {
+		names[t.dir] = append(names[t.dir], t.name)
+	}
+	return names
 }
 
 // runner runs jobs and collects their results, which it keeps in resultsDir.
