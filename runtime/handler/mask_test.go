@@ -15,10 +15,10 @@ const canary = "canary-4711"
 
 // verbatimFields identify or carry messages, and must reach the runtime unchanged.
 var verbatimFields = []string{
-	"location", "endpoint", "key", "former_key", "record", "unstable_keys", "receipt", "followers", "connection_checkers", "request_finishers", "stagers", "batch_stagers", "ahead_stagers",
+	"location", "endpoint", "key", "former_key", "record", "unstable_keys", "Sent.receipt", "followers", "connection_checkers", "request_finishers", "stagers", "batch_stagers", "ahead_stagers",
 	"Format.type", "Format.encoding", "Format.delimiter", "Format.quoting", "Format.columns",
 	"context", "Part.name", "content_type", "spooled",
-	"Request.feed",
+	"Request.feed", "Acknowledged.message_id",
 }
 
 // plant sets a field, and every string below it, to the canary.
