@@ -28,6 +28,8 @@ var (
 		regexp.MustCompile(`([\w-]+)\\?["']?[\])]?[ \t]*(?:[:|+=!]?=|//=?|:)\s*`),     // password: and .["password"] =
 		regexp.MustCompile(`"([\w.-]+)"(?:\]?\s*;|\s*,\s*"?[Vv]alue"?\s*:|[ \t])\s*`), // arguments, and name-value pairs
 	}
+	// branchResult matches a string that ends a branch of a condition, and so names nothing after it.
+	branchResult = regexp.MustCompile(`^"[\w.-]+"\s+(?:else|elif|end)\b`)
 	// namedLiterals match a value, with the name that decides whether it is a credential, if it needs one.
 	namedLiterals = []*regexp.Regexp{
 		regexp.MustCompile(`"(?P<value>(?:[^"\\\n]|\\.)*)"(?:\s*\|\s*@\w+)?\)?\s+as\s+\$(?P<name>\w+)`),
@@ -74,6 +76,9 @@ func redactMapping(text string) string {
 		for _, at := range pattern.FindAllStringSubmatchIndex(text, -1) {
 			isReference := strings.HasSuffix(text[:at[0]], "${")
 			if isReference || !namesCredential(text[at[2]:at[3]]) || isAttributeValue(text, at[0]) {
+				continue
+			}
+			if branchResult.MatchString(text[at[0]:]) {
 				continue
 			}
 			budget -= m.markExpression(at[1])

@@ -17,6 +17,7 @@ var mappingsWithCredentials = []string{
 	`<xsl:variable name="password" select="'4711'"/>`, `<xsl:param select="'4711'" name="token"/>`, `<xsl:attribute name="apiKey">4711</xsl:attribute>`,
 	`<xs:element name="Password" type="xs:string" fixed="4711"/>`, `{"password": {"const": "4711"}}`,
 	`{{ $password := "4711" }}`, "{{ $token := `4711` }}", `{{ dict "password" "4711" }}`, "password: a 4711", "PASSWORD = x4711$",
+	`if .name == "password" then "4711" else . end`, `{password: (if .a then "pass" else "4711" end)}`, `if .a then "pass" else {token: "4711"} end`,
 }
 
 func TestCredentialsInMappingsAreMasked(t *testing.T) {
@@ -44,6 +45,7 @@ func TestMappingsWithoutCredentialsAreShown(t *testing.T) {
 		`{password: .password, key: "a", code: "b", token: null}`, `.token = $context.t | .unit = "kg"`,
 		`{password: "${secret:erp}", unit: "kg"}`, "Authorization: Bearer ${secret:erp}", "<Password>{{.password}}</Password>",
 		`<xs:element name="Password" type="xs:string"/>`, `<Password><xsl:value-of select="a/b"/></Password>`, "<Token/>text",
+		`if .ok then "pass" else "fail" end`, `if .a then "token" elif .b == "c" then "d" else "auth" end + "e"`,
 	} {
 		if got := redactMapping(mapping); got != mapping {
 			t.Errorf("got %s, want %s", got, mapping)
