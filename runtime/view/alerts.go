@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/planning"
@@ -22,11 +23,13 @@ import (
 func (v *View) alertFacts(ctx context.Context, u ledger.Undecided) alerts.Facts {
 	x := &items{v: v, records: map[string]*recordFacts{}} // notices have their own alerts
 	inDoubt := sync.OnceValue(func() map[string][]string { return x.portsInDoubt(u) })
+	calls := sync.OnceValue(func() map[string]map[string]int { return x.suspendedCalls(u) })
 	facts := alerts.Facts{
-		Zone:         alerts.ZoneFrom(ctx),
-		Suspended:    x.newestFailures(u),
-		Removed:      v.removedNodes(),
-		PortsInDoubt: func(location string) []string { return inDoubt()[location] },
+		Zone:           alerts.ZoneFrom(ctx),
+		Suspended:      x.newestFailures(u),
+		Removed:        v.removedNodes(),
+		PortsInDoubt:   func(location string) []string { return inDoubt()[location] },
+		SuspendedCalls: func(location string) map[string]int { return calls()[location] },
 	}
 	if v.cfg.QueueUsers != nil {
 		facts.QueueUsers = v.cfg.QueueUsers()
@@ -67,6 +70,19 @@ func (x *items) portsInDoubt(u ledger.Undecided) map[string][]string {
 		}
 	}
 	return ports
+}
+
+// suspendedCalls counts, by location and node, the suspended messages that need a node only for a stored response.
+func (x *items) suspendedCalls(u ledger.Undecided) map[string]map[string]int {
+	counts := map[string]map[string]int{}
+	now := time.Now()
+	for i := range u.OldestFirst() {
+		if i.Fate.GetState() == pb.Fate_SUSPENDED && i.Fate.GetKeptOn() == "" {
+			location := x.record(i.Record).name
+			counts[location] = exchange.CountKept(counts[location], i.Fate, now)
+		}
+	}
+	return counts
 }
 
 // removedNodes returns the set of nodes that an operator has removed.

@@ -60,6 +60,8 @@ type Facts struct {
 	QueueUsers func(queue string) []string
 	// PortsInDoubt returns the pending ports of a location's messages in doubt.
 	PortsInDoubt func(location string) []string
+	// SuspendedCalls counts, by node, a location's suspended messages that need the node only for a stored response.
+	SuspendedCalls func(location string) map[string]int
 }
 
 // With returns the alerts for a status and the node's facts.
@@ -73,6 +75,7 @@ func WithSymptoms(s *api.Status, facts Facts) ([]api.Attention, []Symptom) {
 	l := &list{
 		s: s, facts: facts, zone: cmp.Or(facts.Zone, time.Local), alerts: []api.Attention{},
 		outages: map[subject]string{}, impacts: map[string]impact{}, downSince: map[subject]*time.Time{},
+		certificateUsers: map[partnerCertificate][]subject{},
 	}
 	l.descriptions = descriptionsOf(s)
 	l.collect()
@@ -152,6 +155,7 @@ func (l *list) collect() {
 		l.notices(p)
 		l.counters(p)
 	}
+	l.partnerCertificates()
 	l.readiness()
 	l.replicas()
 	l.drills()
@@ -172,7 +176,8 @@ type list struct {
 	impacts   map[string]impact      // by the key of the outage
 	downSince map[subject]*time.Time // of the ports in outages
 
-	descriptions map[subject]string
+	descriptions     map[subject]string
+	certificateUsers map[partnerCertificate][]subject
 }
 
 // subject is the object that an alert is about.

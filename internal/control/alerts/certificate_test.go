@@ -27,3 +27,32 @@ func TestExpiringCARaisesOneAlert(t *testing.T) {
 		t.Errorf("got %+v, want one alert that names rotate-keys", lines)
 	}
 }
+
+func TestPartnerCertificateRaisesOneAlertPerApplication(t *testing.T) {
+	port := func(name, warning, moreCodes string) fault {
+		return func(s *site) {
+			s.SendPorts = append(s.SendPorts, api.PortStatus{Name: name, State: "ready", Warning: warning, WarningCodes: codePartnerCertificate + moreCodes})
+		}
+	}
+	a, b := port("hr.a", "bank", ""), port("hr.b", "bank", "")
+	recorded := func(s *site) { s.facts.Recorded = alertsAfter(b) }
+	for want, faults := range map[string][]fault{
+		"hr.a":        {a, b},
+		"hr.b":        {a, b, recorded},
+		"hr.a shop.a": {a, port("shop.a", "bank", "")},
+		"hr.a hr.c":   {a, port("hr.c", "carrier", "")},
+		"hr.d hr.a":   {a, port("hr.d", "bank", ",other")},
+	} {
+		var names []string
+		for _, raised := range alertsAfter(faults...) {
+			names = append(names, raised.Name)
+		}
+		if got := strings.Join(names, " "); got != want {
+			t.Errorf("got alerts for %q, want %q", got, want)
+		}
+	}
+	one := alertsAfter(a, b)[0]
+	if got := Recovery(one.Type, one.Kind, one.Name, one.Key); !strings.Contains(got, "no longer reports an expiring partner certificate") {
+		t.Errorf("got the recovery %q", got)
+	}
+}

@@ -60,7 +60,7 @@ func (l *list) location(s *api.LocationStatus) {
 			action: "to send a file again, give it a new name or modification time; if it was not put back, check that this account may delete or move items, and that these are the delivered ones before you remove them; for details", command: show,
 		})
 	}
-	l.warning(of, s.Warning)
+	l.warning(of, s.Warning, s.WarningCodes)
 	l.steps(of, s.Steps)
 	if hasFailed(s.Steps) {
 		l.outages[subject{"steps", s.Name}] = of.key(idStepsOutage)
@@ -91,6 +91,7 @@ func (l *list) messages(s *api.LocationStatus) {
 				typ: typeContentStranded, id: "kept on " + node, title: name + " has " + Count(s.KeptOn[node], "undelivered message") + " that cannot fail over",
 				cause:  "the only copy of the content is on the disk of node " + node,
 				action: "keep the host there, and fix the ports or resume or discard the messages", command: "fairlead message list --location " + s.Name,
+				symptomOf: l.attributeToSuspension(s, node),
 			})
 			continue
 		}

@@ -70,7 +70,7 @@ func (l *list) findPortOutages() {
 
 func (l *list) port(p *api.PortStatus) {
 	of := subject{"port", p.Name}
-	l.warning(of, p.Warning)
+	l.warning(of, p.Warning, p.WarningCodes)
 	l.steps(of, p.Steps)
 	if p.Refused > 0 {
 		l.add(of, alert{

@@ -43,6 +43,8 @@ var recoveries = map[string]string{
 	typeItemsUndelivered:    "items are no longer late at {object}",
 	typeMessagesSuspended:   "{object} no longer has suspended messages",
 	typeMessagesInDoubt:     "{object} no longer has messages in doubt",
+	typeEndpointWarning:     "{object} no longer has a warning",
+	typePartnerCertificate:  "{object} no longer reports an expiring partner certificate",
 	typeNodeDraining:        "{object} is no longer drained",
 	typeNodePaused:          "{object} is no longer cordoned",
 }

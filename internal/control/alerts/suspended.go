@@ -15,6 +15,8 @@ const (
 	maxReasonLength = 240
 )
 
+const idSuspended = "suspended"
+
 // Failure describes a suspended message. Its texts must already be masked.
 type Failure struct {
 	Name, Reason string
@@ -23,7 +25,7 @@ type Failure struct {
 
 func (l *list) suspended(s *api.LocationStatus, command string) {
 	a := alert{
-		typ: typeMessagesSuspended, id: "suspended", title: "location " + s.Name + " has " + Count(s.Suspended, "suspended message"),
+		typ: typeMessagesSuspended, id: idSuspended, title: "location " + s.Name + " has " + Count(s.Suspended, "suspended message"),
 		cause:  "suspended messages are not retried",
 		action: "check the reason for each, then resume or discard it", command: command,
 	}
@@ -35,6 +37,17 @@ func (l *list) suspended(s *api.LocationStatus, command string) {
 		}
 	}
 	l.add(subject{"location", s.Name}, a)
+}
+
+// attributeToSuspension returns the key of the location's alert about suspended messages, if a node
+// holds nothing but their responses. The only copy of a message itself remains a critical alert.
+func (l *list) attributeToSuspension(s *api.LocationStatus, node string) []string {
+	if s.Suspended == 0 || l.facts.SuspendedCalls == nil || l.facts.SuspendedCalls(s.Name)[node] < s.KeptOn[node] {
+		return nil
+	}
+	key := subject{"location", s.Name}.key(idSuspended)
+	l.addEffect(key, "only node "+node+" has the stored responses for "+Count(s.KeptOn[node], "message")+" and can resume them", nil)
+	return []string{key}
 }
 
 // describeFailures lists names and reasons. Neighbors with the same reason share it.

@@ -89,6 +89,14 @@ func inDoubtAt(ports ...string) fault {
 	}
 }
 
+// suspendedCall suspends one call, among the given number of messages that only a node has.
+func suspendedCall(node string, kept int) fault {
+	return func(s *site) {
+		s.in.Node, s.in.Suspended, s.in.KeptOn = "a", 1, map[string]int{node: kept}
+		s.facts.SuspendedCalls = func(string) map[string]int { return map[string]int{node: 1} }
+	}
+}
+
 func shutDownRisks(kind string) fault {
 	return func(s *site) {
 		s.Nodes[0].Readiness = &api.Readiness{Risks: []api.Risk{{Kind: kind, Cause: "node b is shut down", StoppedNode: "b", Alert: true}}}
@@ -131,6 +139,9 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 		"a step and a locked file": {[]fault{locationStepFails, late("locked")}, "step-failing[hr] items-undelivered[hr]", ""},
 		"a port's step":            {[]fault{portStepFails, portRetries, blocked}, "step-failing[hr]", "2 items"},
 		"a step and a destination": {[]fault{portStepFails, portDown}, "port-failing[hr] step-failing[hr]", ""},
+		"a failed response step":   {[]fault{suspendedCall("a", 1)}, "messages-suspended[hr]", "only node a has"},
+		"other content on a disk":  {[]fault{suspendedCall("a", 2)}, "content-stranded[hr] messages-suspended[hr]", ""},
+		"a response out of reach":  {[]fault{suspendedCall("b", 1)}, "content-stranded[hr] messages-suspended[hr]", ""},
 		"a held counter":           {[]fault{counterHeld, portRetries, blocked}, "counter-held[hr]", "2 items"},
 		"a suspect node":           {[]fault{nodeIs("suspect"), replicaLost}, "node-suspect[] queue-replica-missing[billing hr]", ""},
 		"a failed queue server":    {[]fault{queueServerFails, replicaLost}, "queue-server-down[] queue-replica-missing[billing hr]", ""},

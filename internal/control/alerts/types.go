@@ -119,6 +119,7 @@ var (
 
 	// Something must be fixed before it causes an outage.
 	typeEndpointWarning      = define("endpoint-warning", Warning, Type{Label: "adapter warning", needsRunning: true})
+	typePartnerCertificate   = define("partner-certificate", Warning, Type{Label: "certificate expiring", needsRunning: true})
 	typeStepWarning          = define("step-warning", Warning, Type{needsRunning: true})
 	typeItemsNotRemoved      = define("items-not-removed", Warning, Type{needsRunning: true})
 	typeNodeDraining         = define("node-draining", Warning, Type{Label: "draining"})
