@@ -124,6 +124,21 @@ func TestWorkbenchRightsAndLimits(t *testing.T) {
 	n.expectFromConsole(deployer, run, runAt("erp", ""), http.StatusOK, "0001-a.json")
 }
 
+func TestWorkbenchRunsOnlyOnGrantedNodes(t *testing.T) {
+	const run = "/v1/workbench/run"
+	n := startNode(t, "node-a", "cluster", "init", "edi", "--profile", testcluster.LongLeaseProfile)
+	shop := n.folder("shop")
+	n.Run("grant", "add", "shop", "directory:"+shop, "node:node-b")
+	token := strings.Fields(n.Run("token", "create", "team", "--applications", "shop:deploy"))[0]
+	r := runAt("erp", "")
+	r.Draft.Source = shopApplication + "base_directory: " + shop + "\nhosts: {main: {clustered: true, possible_owners: [node-b]}}\n"
+	r.Draft.Files = apitypes.StepFiles{"erp.jq": []byte(".")}
+	n.expectFromConsole(token, run, r, http.StatusUnprocessableEntity, "no grant for node:node-a")
+	n.Run("grant", "add", "shop", "node:node-a")
+	r.Draft.Source = strings.ReplaceAll(r.Draft.Source, "node-b", "node-a")
+	n.expectFromConsole(token, run, r, http.StatusOK, "0001-a.json")
+}
+
 func deliversWhileTheWorkbenchIsBusy(n *node, client *api.Client, shop string) {
 	const requests = 5
 	ctx, cancel := context.WithCancel(n.t.Context())

@@ -77,8 +77,17 @@ func compareWithNode(t *testing.T, cli testcluster.CLI, client *api.Client, appl
 
 	stored, err := client.MessageTestCase(t.Context(), id)
 	must(t, err)
-	run, err := client.RunWorkbench(t.Context(), apitypes.WorkbenchRunRequest{Draft: apitypes.WorkbenchDraft{Application: application}, Case: *stored})
+	request := apitypes.WorkbenchRunRequest{Draft: apitypes.WorkbenchDraft{Application: application}, Case: *stored}
+	run, err := client.RunWorkbench(t.Context(), request)
 	must(t, err)
+	if strings.HasPrefix(application, "biztalk-map") {
+		if !run.NeedsPrograms {
+			t.Error("the map's script has run without run_programs")
+		}
+		request.RunPrograms = true
+		run, err = client.RunWorkbench(t.Context(), request)
+		must(t, err)
+	}
 	shown := map[string]string{}
 	for _, stage := range run.Stages {
 		for _, m := range stage.Results.Messages {
@@ -181,4 +190,5 @@ func TestWorkbenchHasTheResponseOfASuspendedCall(t *testing.T) {
 			t.Errorf("the test does not repeat the failure of %+v:\n%s%s", m, saved, report)
 		}
 	}
+	n.awaitSymptom("content-stranded", "location/shop.orders/suspended")
 }

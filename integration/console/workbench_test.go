@@ -2,7 +2,11 @@ package console
 
 import (
 	"archive/zip"
+	"bytes"
+	"encoding/json"
 	"fmt"
+	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -309,7 +313,7 @@ func TestWorkbenchFollowsEditsThatAreCopiedToTheFiles(t *testing.T) {
 	writeShop(t, m.Dir)
 	u.Open(startDev(t, m) + "/workbench")
 	u.fill("#inputs textarea", orderRows(1, 0))
-	u.fill("[data-file]", "{tax: (3 + 4), orders: .}\n")
+	u.fill("[data-file]", "{tax: (3 + 4), orders: .}") // the saved file gets a final newline
 	u.fill("[aria-label$='step 2']", "step: transform\nwith: {program: '40 + 2'}")
 	u.sees(`"orders": 42`)
 
@@ -324,6 +328,90 @@ func TestWorkbenchFollowsEditsThatAreCopiedToTheFiles(t *testing.T) {
 	u.fill("[name=test]", "copied")
 	u.click("Save as test")
 	u.sees("Copy your edits to the files before")
+}
+
+func TestWorkbenchRunsCommandsOnlyOnRequest(t *testing.T) {
+	u := user{chromium.Start(t), t}
+	m := testcluster.NewMachine(t)
+	writeShop(t, m.Dir)
+	log := filepath.Join(m.Dir, "runs.log")
+	writeFile(t, "#!/bin/sh\necho >> '"+log+"'\nexec cat\n", m.Dir, "commands", "post")
+	must(t, os.Chmod(filepath.Join(m.Dir, "commands", "post"), 0o700))
+	writeFile(t, shopApplication+"      - {step: command, with: {run: [post]}}\n", m.Dir, "app.yaml")
+	expect := func(text string, runs int) {
+		t.Helper()
+		u.sees(text)
+		if got, _ := os.ReadFile(log); len(got) != runs {
+			t.Fatalf("the command has run %d times, want %d", len(got), runs)
+		}
+	}
+	url := startDev(t, m)
+	u.Open(url + "/workbench")
+	u.fill("#inputs textarea", orderRows(1, 0))
+	expect("really run it", 0)
+	u.chooseByKeyboard("Run")
+	expect("1 message would be sent", 1)
+	u.fill("[data-file]", "{tax: (3 + 4)}")
+	expect("Choose Run", 1)
+	u.inspect("workbench-command")
+	u.fill("[name=test]", "posted")
+	u.click("Save as test")
+	expect(`"tax": 7`, 2)
+	refusesOtherSites(t, url)
+	expect("Saved the test", 2)
+}
+
+// refusesOtherSites sends fairlead dev the requests that a page of another site could cause.
+func refusesOtherSites(t *testing.T, url string) {
+	request := runAt("erp", "")
+	request.RunPrograms = true
+	body, err := json.Marshal(request)
+	must(t, err)
+	for name, value := range map[string]string{"Origin": "http://other.test", "Sec-Fetch-Site": "same-site", "Host": "other.test", "Content-Type": "text/plain"} {
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url+"/v1/workbench/run", bytes.NewReader(body))
+		must(t, err)
+		r.Header.Set("Content-Type", "application/json")
+		r.Header.Set(name, value)
+		r.Host = r.Header.Get("Host")
+		response, err := httpClient.Do(r)
+		must(t, err)
+		must(t, response.Body.Close())
+		if response.StatusCode != http.StatusForbidden && response.StatusCode != http.StatusUnsupportedMediaType {
+			t.Errorf("%s: %s: got %s, want a refusal", name, value, response.Status)
+		}
+	}
+}
+
+func TestWorkbenchHandsOverEditsToAMergedDeployment(t *testing.T) {
+	u := user{chromium.Start(t), t}
+	n := startNode(t, "node-a", "cluster", "init", "edi", "--profile", testcluster.LongLeaseProfile)
+	writeShop(t, n.folder("shop"))
+	n.folder("shop/in")
+	n.folder("shop/out")
+	n.Run("deploy", "shop/app.yaml", "--set", "counters.invoice.digits=5")
+	u.Open(n.url + "/workbench?application=shop&port=shop.erp")
+	u.click("Sign in")
+	u.fill("[name=token]", strings.Fields(n.Run("token", "create", "admin", "--role", "admin"))[0])
+	u.Run("document.forms[0].submit()")
+	u.Await(`document.querySelector("#entry")?.value === "port erp"`)
+
+	u.Call("Page.setDownloadBehavior", map[string]any{"behavior": "allow", "downloadPath": n.folder("downloads")}, nil)
+	u.fill("#inputs textarea", "1")
+	u.fill("[aria-label$='step 1']", "step: transform\nwith: {program: '40 + 2'}")
+	u.fill("[name=test]", "sum")
+	u.click("Save as test")
+	u.sees("make these edits in your files")
+	u.Await(`((text) => text.includes("40 + 2") && !text.includes("replaces"))(document.querySelector("#saved").innerText)`)
+	u.inspect("workbench-edits")
+	var test *zip.ReadCloser
+	await.Success(t, testcluster.Timeout, func() (err error) {
+		test, err = zip.OpenReader(filepath.Join(n.Dir, "downloads", "sum.zip"))
+		return err
+	})
+	defer test.Close()
+	if diff, err := fs.ReadFile(test, "sum.diff"); !strings.Contains(string(diff), "40 + 2") {
+		t.Errorf("the download lacks the edit: %s, %v", diff, err)
+	}
 }
 
 // BenchmarkWorkbenchEdit measures the time from a keystroke to the frame that shows its result, for 100 KB

@@ -2823,7 +2823,7 @@ paths:
       operationId: runWorkbench
       tags: [Workbench]
       summary: Run the steps and routes of an application or draft on a test case.
-      description: Nothing is sent. Needs the socket or credentials, even on loopback.
+      description: Ports send nothing. Needs the socket or credentials, even on loopback.
       x-required-role: admin
       security:
         - token: [admin]
@@ -7044,6 +7044,9 @@ components:
         warnings:
           items: {type: string}
           type: array
+        needs_programs:
+          type: boolean
+          description: '`needs_programs` means that the run stopped before a program.'
         saved_to:
           type: string
           description: '`saved_to` is the directory of a test that `fairlead dev` has saved. Other nodes return it in `archive`, a ZIP file.'
@@ -7051,6 +7054,13 @@ components:
           type: string
           contentEncoding: base64
           description: '`saved_to` is the directory of a test that `fairlead dev` has saved. Other nodes return it in `archive`, a ZIP file.'
+        replaces:
+          items: {type: string}
+          type: array
+          description: '`replaces` lists the edited files in `archive`. `edits` is a diff of the other edits.'
+        edits:
+          type: string
+          description: '`replaces` lists the edited files in `archive`. `edits` is a diff of the other edits.'
       type: object
       description: WorkbenchRun is the way of a TestCase through an application.
     WorkbenchRunRequest:
@@ -7060,6 +7070,9 @@ components:
         save_as:
           type: string
           description: '`save_as` names a new test that expects the results of this run.'
+        run_programs:
+          type: boolean
+          description: '`run_programs` allows command steps and scripts in maps.'
       additionalProperties: false
       type: object
       description: WorkbenchRunRequest is the body of POST /v1/workbench/run.

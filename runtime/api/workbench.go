@@ -12,7 +12,7 @@ import (
 // maxWorkbenchBody allows for a draft, its files and a test case.
 const maxWorkbenchBody = maxDeployBody + 2*maxFilesBody
 
-// Workbench is a [Backend] that runs an application's steps and routes on a sample, and sends nothing.
+// Workbench is a [Backend] that runs an application's steps and routes on a sample. Its ports send nothing.
 type Workbench interface {
 	OpenWorkbench(ctx context.Context, r apitypes.WorkbenchOpenRequest) (*apitypes.Workbench, error)
 	RunWorkbench(ctx context.Context, r apitypes.WorkbenchRunRequest) (*apitypes.WorkbenchRun, error)
@@ -44,7 +44,7 @@ var openWorkbench = newRoute(routes.Route{
 var runWorkbench = newRoute(routes.Route{
 	Pattern: "POST /v1/workbench/run", ID: "runWorkbench", Role: RoleAdmin, Access: routes.Filtered,
 	Summary: "Run the steps and routes of an application or draft on a test case.",
-	Details: "Nothing is sent. Needs the socket or credentials, even on loopback.",
+	Details: "Ports send nothing. Needs the socket or credentials, even on loopback.",
 	Body:    apitypes.WorkbenchRunRequest{}, Reply: apitypes.WorkbenchRun{},
 }, change(func(r *http.Request, w Workbench) (any, error) {
 	var request apitypes.WorkbenchRunRequest

@@ -106,6 +106,7 @@ func (n *Node) openBackend(context.Context) error {
 		NoNotifications: n.cfg.NoApplicationNotifications,
 	})
 	b.Bench = workbench.New(workbench.Config{
+		Node: n.name, Witness: n.cfg.File.Node.Role == "witness",
 		Deployer: b.Deployer, Deployed: n.deployed, Grants: b.Store, Adapters: n.adapters, Launcher: n.launcher, Resolver: n.resolver(),
 		ScratchDir: filepath.Join(n.cfg.File.Node.DataDir, "spool-workbench"), ApplicationDir: n.cfg.ApplicationDir, Log: n.log,
 	})

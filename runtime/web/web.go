@@ -148,6 +148,8 @@ type view struct {
 	May permissions
 	// CanSignIn is true if an issuer is configured and the user is not signed in.
 	CanSignIn bool
+	// Address is the path and query of this page, to which a sign-in returns.
+	Address string
 	// Application is the selected application, or "". Applications are the filter's options.
 	Application  string
 	Applications []string
@@ -171,6 +173,7 @@ type redirect string
 func (p *pages) serve(w http.ResponseWriter, httpRequest *http.Request, page page) {
 	r, err := p.newRequest(httpRequest)
 	v := view{Status: r.status, Who: api.PrincipalFrom(r.Context()), May: r.may, Navigation: navigation(r, page.section), zone: r.zone}
+	v.Address = httpRequest.URL.RequestURI()
 	v.CanSignIn = p.provider != nil && v.Who == nil
 	if v.Application = r.application(); slices.Contains(filteredPages, r.URL.Path) {
 		v.Applications = r.applicationChoices()

@@ -171,7 +171,11 @@ func (r *Runner) open(ctx context.Context, key stepList) (*steptrial.Trial, erro
 		cfg := r.cfg
 		cfg.Location, cfg.Port = key.location, key.port
 		cfg.Responses = key.responses
-		cfg.Observe = r.trace.addStage(key)
+		observe, err := r.trace.addStage(key)
+		if err != nil {
+			return nil, err
+		}
+		cfg.Observe = observe
 		t, err := steptrial.Open(ctx, cfg)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", key.location+key.port, err)

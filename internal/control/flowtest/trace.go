@@ -3,11 +3,15 @@ package flowtest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"os"
+	"slices"
 
+	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
 	"github.com/fairlead-io/fairlead/internal/control/steptrial"
+	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -21,15 +25,22 @@ const (
 	minTracedContent = 4 << 10
 )
 
-// Trace runs the test in a directory, and returns what each step did. With record, a complete run
-// changes the test to expect its results.
-func Trace(ctx context.Context, cfg steptrial.Config, dir string, record bool) *apitypes.WorkbenchRun {
+// TraceOptions configures a Trace.
+type TraceOptions struct {
+	// Record makes a complete run change the test to expect its results.
+	Record bool
+	// RunPrograms allows command steps and the scripts in maps, which can have side effects.
+	RunPrograms bool
+}
+
+// Trace runs the test in a directory, and returns what each step did.
+func Trace(ctx context.Context, cfg steptrial.Config, dir string, options TraceOptions) *apitypes.WorkbenchRun {
 	r := NewRunner(cfg)
 	defer r.Close()
 	run := &apitypes.WorkbenchRun{}
-	r.trace = &trace{run: run, deployment: cfg.Deployment, stages: map[stepList]*apitypes.WorkbenchStage{}}
+	r.trace = &trace{run: run, runPrograms: options.RunPrograms, deployment: cfg.Deployment, stages: map[stepList]*apitypes.WorkbenchStage{}}
 	_, got, err := r.play(ctx, dir)
-	if err == nil && record {
+	if err == nil && options.Record {
 		err = errors.Join(r.canned.removeUnused(), got.replace(dir))
 	}
 	if missing, ok := errors.AsType[*missingResponseError](err); ok {
@@ -56,12 +67,14 @@ type trace struct {
 	deployment *config.Deployment
 	stages     map[stepList]*apitypes.WorkbenchStage
 	size       int
+
+	runPrograms bool
 }
 
-// addStage returns the steptrial.Config.Observe for a list of steps.
-func (t *trace) addStage(key stepList) func(*steptrial.Output) error {
+// addStage returns the steptrial.Config.Observe for a list of steps, or an error if they must not run.
+func (t *trace) addStage(key stepList) (observe func(*steptrial.Output) error, err error) {
 	if t == nil {
-		return nil
+		return nil, nil
 	}
 	path := []string{"send_ports", key.port, "steps"}
 	steps := t.deployment.SendPorts[key.port].Steps
@@ -75,7 +88,15 @@ func (t *trace) addStage(key stepList) func(*steptrial.Output) error {
 	stage := &apitypes.WorkbenchStage{Path: path, Steps: make([]apitypes.WorkbenchOutputs, len(steps))}
 	t.stages[key] = stage
 	t.run.Stages = append(t.run.Stages, stage)
-	return func(o *steptrial.Output) error { return t.add(&stage.Steps[o.Step-1], o) }
+	if !t.runPrograms && slices.ContainsFunc(steps, t.runsProgram) {
+		t.run.NeedsPrograms = true
+		return nil, fmt.Errorf("a step of %s runs a real program; set run_programs to allow that", path[1])
+	}
+	return func(o *steptrial.Output) error { return t.add(&stage.Steps[o.Step-1], o) }, nil
+}
+
+func (t *trace) runsProgram(s config.Step) bool {
+	return s.Step == "command" || slices.Contains(stepconfig.Needs(s, t.deployment.Files), xmlengine.Scripts)
 }
 
 func (t *trace) markCalled(port string) {

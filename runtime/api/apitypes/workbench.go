@@ -73,6 +73,8 @@ type WorkbenchRunRequest struct {
 	Case  TestCase       `json:"case"`
 	// SaveAs names a new test that expects the results of this run.
 	SaveAs string `json:"save_as,omitempty"`
+	// RunPrograms allows command steps and scripts in maps.
+	RunPrograms bool `json:"run_programs,omitempty"`
 }
 
 // WorkbenchRun is the way of a TestCase through an application.
@@ -83,9 +85,14 @@ type WorkbenchRun struct {
 	Problem       string   `json:"problem,omitempty"`
 	NeedsResponse string   `json:"needs_response,omitempty"`
 	Warnings      []string `json:"warnings,omitempty"`
+	// NeedsPrograms means that the run stopped before a program.
+	NeedsPrograms bool `json:"needs_programs,omitempty"`
 	// SavedTo is the directory of a test that `fairlead dev` has saved. Other nodes return it in Archive, a ZIP file.
 	SavedTo string `json:"saved_to,omitempty"`
 	Archive []byte `json:"archive,omitempty"`
+	// Replaces lists the edited files in Archive. Edits is a diff of the other edits.
+	Replaces []string `json:"replaces,omitempty"`
+	Edits    string   `json:"edits,omitempty"`
 }
 
 // WorkbenchStage is the work of a location, of a port, or of a port's response steps.

@@ -69,6 +69,9 @@ function changesOf(path, before, after) {
   return changes;
 }
 
+// unlessSaved returns the typed text, or the saved one if that is its copy. Editors add or remove a final newline.
+const unlessSaved = (typed, saved) => (typed === undefined || typed.trimEnd() === saved?.trimEnd() ? saved : typed);
+
 // stageView shows the steps at a path of the deployment file. Its extras element is for responses.
 // carried has the edits of the view that this one replaces, if any.
 export function stageView(path, { steps = [], files = {} }, carried = {}) {
@@ -112,8 +115,9 @@ export function stageView(path, { steps = [], files = {} }, carried = {}) {
   const texts = () => rows.map((row) => row.area.value);
   const changes = () => changesOf(path, before, texts());
   const changedFiles = () => rows.flatMap((row) => row.files).filter((file) => file.isEdited());
-  for (const yaml of carried.steps ?? steps) {
-    for (const { name, node } of add(yaml).files) node.value = carried.files?.get(name) ?? node.value;
+  for (const [i, yaml] of (carried.steps ?? steps).entries()) {
+    const row = add(unlessSaved(yaml, before[i]));
+    for (const { name, node } of row.files) node.value = unlessSaved(carried.files?.get(name), node.value);
   }
   draw();
   const last = element("div", { class: "heading row" }, element("h3", {}, isSend(path) ? "Result" : "Routing"), addButton);

@@ -1,7 +1,7 @@
 // The workbench's entry point. After every edit, it sends the edits and the sample to the node, which
 // keeps neither.
 import { call, prose, report } from "./api.js";
-import { apiPath, application, banner, element, leave, plural, task, workspace } from "./editor-dom.js";
+import { apiPath, application, banner, element, leave, plural, show, task, workspace } from "./editor-dom.js";
 import { deployed, downloadAs, draft, edit, isEdited, load, save, saveFiles } from "./editor-draft.js";
 import { responsesView } from "./workbench-responses.js";
 import { fromBase64, propertiesEditor, sampleEditor } from "./workbench-sample.js";
@@ -19,6 +19,7 @@ const entry = find("#entry");
 
 let base; // the application without this page's edits
 let sample; // the test case that was loaded, and its editors
+let requested = {}; // the last run that the user asked for, and its request as JSON
 const stages = new Map(); // by path
 const carried = new Map(); // the edits of stages that are being reloaded, by path
 const responses = new Map(); // by port
@@ -75,6 +76,7 @@ function setSummary(level, text) {
 }
 
 function summarize(run) {
+  if (run.needs_programs) return setSummary("dim", "Choose Run to see the results.");
   if (run.problem) return setSummary("critical", sentence(run.problem) + (run.needs_response ? ". Add one under that port." : ""));
   const count = (state, among) => among.reduce((sum, stage) => sum + (stage.results.counts?.[state] ?? 0), 0);
   const failed = count("failed", run.stages);
@@ -125,7 +127,9 @@ async function runOnce(signal) {
     await withNewest(async () => {
       const body = request();
       if (sample.test.blank && !body.case.inputs[0].content) return showSteps(body.case);
-      const run = await json(apiPath("runWorkbench"), body, signal);
+      let run = await json(apiPath("runWorkbench"), body, signal);
+      find("#programs").hidden = !run.needs_programs;
+      if (run.needs_programs && requested.body === JSON.stringify(body)) run = requested.run;
       await showRun(run);
       summarize(run);
     });
@@ -182,18 +186,40 @@ async function refresh() {
   running = null;
 }
 
+// runOnRequest is the only way to run programs, and does so only while the page warns about them.
+async function runOnRequest(options) {
+  setSummary("dim", "Running…");
+  try {
+    return await withNewest(async () => {
+      const body = request();
+      const run = await json(apiPath("runWorkbench"), { ...body, ...options, run_programs: !find("#programs").hidden });
+      requested = { body: JSON.stringify(body), run };
+      return run;
+    });
+  } finally {
+    refresh();
+  }
+}
+
+function downloadNotice(name, { replaces, edits }) {
+  const title = `Downloaded ${name}.zip. `;
+  const unpack = `Unpack it in the application's directory${replaces ? ", where it replaces " + replaces.join(", ") : ""}. `;
+  if (!edits) return banner("ok", title, unpack);
+  const advice = `The application was not deployed from one YAML file, so make these edits in your files before you run the test. They are also in ${name}.diff.`;
+  return banner("warning", title, unpack, advice, element("pre", {}, edits));
+}
+
 async function saveTest() {
   const name = find("#save").elements.test.value.trim();
-  const run = await withNewest(() => json(apiPath("runWorkbench"), { ...request(), save_as: name }));
-  const edited = base.source || editedStages().length > 0;
-  refresh(); // the stages may have been reloaded
+  find("#saved").replaceChildren();
+  const run = await runOnRequest({ save_as: name });
   if (run.saved_to) {
     listTests((await open()).tests);
-    return report(`Saved the test in ${run.saved_to}.${edited ? " Copy your edits to the files before you run it." : ""}`);
+    const advice = editedStages().length > 0 ? "Copy your edits to the files before you run it." : "";
+    return show(find("#saved"), banner(advice ? "warning" : "ok", `Saved the test in ${run.saved_to}. `, advice));
   }
   downloadAs(name + ".zip", fromBase64(run.archive), "application/zip");
-  const advice = `Unpack it in the application's directory${edited ? ", where it replaces the files that you edited" : ""}`;
-  report([`Downloaded ${name}.zip`, advice, ...(run.warnings ?? []).map(sentence)].join(". ") + ".");
+  show(find("#saved"), downloadNotice(name, run));
 }
 
 async function saveToDraft() {
@@ -246,6 +272,7 @@ function listen() {
     if (test) setSample(test);
     refresh();
   }));
+  find("#run").addEventListener("click", task(runOnRequest));
   find("#save").addEventListener("submit", task(saveTest));
   find("#keep")?.addEventListener("click", task(saveToDraft));
   if (page.mode === "files") addEventListener("focus", refresh); // the user may have saved a file

@@ -14,29 +14,51 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aymanbagabas/go-udiff"
+
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 // yamlFileName finds the base name in a deployment's name, which the console may have marked.
 var yamlFileName = regexp.MustCompile(`^(?:console edit of )?(?:.*[/\\])?(.+\.ya?ml)$`)
 
-// addArchive packs the test in project, and the edited files that it needs to pass.
-func (b *Bench) addArchive(ctx context.Context, run *apitypes.WorkbenchRun, project string, r apitypes.WorkbenchDraft) error {
-	d, err := b.edit(ctx, r)
+// addArchive packs the test in project, and the edited files that it needs to pass. Edits that
+// no file can hold become a diff.
+func (b *Bench) addArchive(ctx context.Context, run *apitypes.WorkbenchRun, project string, r apitypes.WorkbenchRunRequest) error {
+	d, err := b.edit(ctx, r.Draft)
 	if err != nil {
 		return err
 	}
 	edited := apitypes.StepFiles{}
-	maps.Copy(edited, r.Files)
+	maps.Copy(edited, r.Draft.Files)
 	if d.Source != string(d.deployed.GetSource()) {
 		if name := replaceableFile(cmp.Or(d.deployed.GetName(), d.Name)); name != "" {
 			edited[name] = []byte(d.Source)
-		} else {
-			run.Warnings = append(run.Warnings, "the download lacks your edits to the deployment file, because it was not deployed from one YAML file; copy them by hand")
+		} else if run.Edits, err = d.diff(); err != nil {
+			return err
 		}
+	}
+	run.Replaces = slices.Sorted(maps.Keys(edited))
+	if run.Edits != "" {
+		edited[r.SaveAs+".diff"] = []byte(run.Edits)
 	}
 	run.Archive, err = archive(project, edited)
 	return err
+}
+
+// diff compares the deployed and the edited file. Both are formatted alike, because an edit converts JSON and TOML.
+func (d draft) diff() (string, error) {
+	// An overlay may be empty, as the file of a new application is.
+	before, err := config.Merge([]config.Part{{Name: d.deployed.GetName(), Data: d.deployed.GetSource(), Overlay: d.deployed == nil}}, nil)
+	if err != nil {
+		return "", err
+	}
+	after, err := config.Merge([]config.Part{{Name: d.Name, Data: []byte(d.Source)}}, nil)
+	if err != nil {
+		return "", err
+	}
+	return udiff.Unified("deployed", "edited", string(before.Data), string(after.Data)), nil
 }
 
 // replaceableFile returns the user's file that an edit can replace, or "" if it was merged or converted.

@@ -3,6 +3,7 @@ package workbench
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -50,6 +51,19 @@ func (b *Bench) running(application string) (d *config.Deployment) {
 		return &config.Deployment{}
 	}
 	return d
+}
+
+// checkNode returns an error unless the caller could deploy the application to this node. A run uses the
+// node's programs, files, keys and plugins, whichever owners the draft names.
+func (b *Bench) checkNode(ctx context.Context, application string) error {
+	if b.cfg.Witness {
+		return api.Invalid(fmt.Sprintf("node %s is a witness, which runs no steps; use the workbench of a member", b.cfg.Node))
+	}
+	here := &config.Deployment{Hosts: map[string]config.Host{"workbench": {PossibleOwners: []string{b.cfg.Node}}}}
+	if b.cfg.Grants.Authorize(ctx, application, here) != nil {
+		return api.Invalid(fmt.Sprintf("application %s has no grant for node:%s; use the workbench of a node in `fairlead grant list %[1]s`", application, b.cfg.Node))
+	}
+	return nil
 }
 
 // admit returns the edited application, if the caller could deploy it.

@@ -36,6 +36,8 @@ const (
 
 // Config configures a Bench.
 type Config struct {
+	Node     string
+	Witness  bool
 	Deployer *deployments.Deployer
 	Deployed *deployed.Cache
 	Grants   *grants.Store
@@ -74,6 +76,9 @@ func (b *Bench) IsDevelopment() bool { return b.cfg.ApplicationDir != "" }
 
 // RunWorkbench implements api.Workbench.
 func (b *Bench) RunWorkbench(ctx context.Context, r apitypes.WorkbenchRunRequest) (*apitypes.WorkbenchRun, error) {
+	if err := b.checkNode(ctx, r.Draft.Application); err != nil {
+		return nil, err
+	}
 	release, err := b.slot.acquire(ctx)
 	if err != nil {
 		return nil, err
@@ -95,7 +100,7 @@ func (b *Bench) RunWorkbench(ctx context.Context, r apitypes.WorkbenchRunRequest
 	if err := checkEntry(d, r.Case); err != nil {
 		return nil, err
 	}
-	run, err := b.trace(ctx, d, dir, r.SaveAs != "")
+	run, err := b.trace(ctx, d, dir, flowtest.TraceOptions{Record: r.SaveAs != "", RunPrograms: r.RunPrograms})
 	switch {
 	case err != nil || r.SaveAs == "":
 		return run, err
@@ -104,7 +109,7 @@ func (b *Bench) RunWorkbench(ctx context.Context, r apitypes.WorkbenchRunRequest
 	case b.IsDevelopment():
 		run.SavedTo, err = b.save(dir)
 	default:
-		err = b.addArchive(ctx, run, project, r.Draft)
+		err = b.addArchive(ctx, run, project, r)
 	}
 	return run, err
 }
@@ -121,7 +126,7 @@ func checkEntry(d *config.Deployment, c apitypes.TestCase) error {
 	return nil
 }
 
-func (b *Bench) trace(ctx context.Context, d *config.Deployment, dir string, record bool) (*apitypes.WorkbenchRun, error) {
+func (b *Bench) trace(ctx context.Context, d *config.Deployment, dir string, options flowtest.TraceOptions) (*apitypes.WorkbenchRun, error) {
 	ctx, cancel := context.WithTimeout(ctx, runTimeout)
 	defer cancel()
 	binaries := b.cfg.Adapters.WithOnly(d.Adapters)
@@ -132,7 +137,7 @@ func (b *Bench) trace(ctx context.Context, d *config.Deployment, dir string, rec
 	run := flowtest.Trace(ctx, steptrial.Config{
 		Deployment: d, Binaries: binaries.List(), Resolver: b.cfg.Resolver, Log: b.cfg.Log,
 		Runner: b.slot.runnerFor(d.Application, binaries), TempDir: b.cfg.ScratchDir, MaxBytes: maxOutput,
-	}, dir, record)
+	}, dir, options)
 	if ctx.Err() != nil {
 		b.slot.stopProcesses() // a step may ignore the cancellation
 		run.Problem = fmt.Sprintf("the run was stopped after the limit of %v; check for an endless loop, or use a smaller sample", runTimeout)
