@@ -409,8 +409,8 @@ func TestWorkbenchHandsOverEditsToAMergedDeployment(t *testing.T) {
 		return err
 	})
 	defer test.Close()
-	if diff, err := fs.ReadFile(test, "sum.diff"); !strings.Contains(string(diff), "40 + 2") {
-		t.Errorf("the download lacks the edit: %s, %v", diff, err)
+	if diff, err := fs.ReadFile(test, "sum.diff"); !strings.Contains(string(diff), "40 + 2") || strings.Contains(string(diff), "base_directory") {
+		t.Errorf("got %s, %v; want only the edited lines", diff, err)
 	}
 }
 

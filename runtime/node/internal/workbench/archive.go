@@ -58,7 +58,9 @@ func (d draft) diff() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return udiff.Unified("deployed", "edited", string(before.Data), string(after.Data)), nil
+	// The diff has no unchanged lines, which could carry a password from --set into the user's repository.
+	edits := udiff.Lines(string(before.Data), string(after.Data))
+	return udiff.ToUnified("deployed", "edited", string(before.Data), edits, 0)
 }
 
 // replaceableFile returns the user's file that an edit can replace, or "" if it was merged or converted.
