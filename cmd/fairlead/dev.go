@@ -30,7 +30,7 @@ version running. Adapters in ./adapters are reloaded when you rebuild them.
 Other commands in the application's directory connect to this node, unless you have selected another
 node or one is installed on this machine. 'fairlead deploy' connects to it only with its address.
 
-Relative paths start at the application's directory instead of base_directory. Such directories are
+Relative paths start at the application's directory instead of base_directory. Those of file endpoints are
 created, and polled four times a second unless they have a cron schedule.
 
 Endpoints are real: delivered items are removed from their sources. The node's history, secrets,

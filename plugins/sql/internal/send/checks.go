@@ -43,7 +43,7 @@ func (s *sink) ready(ctx context.Context) (*serverLimits, error) {
 	}
 	limits, err := s.checkServer(ctx)
 	if err != nil {
-		if err = s.mark("check the port's setup", err); !sdk.IsDisconnected(err) {
+		if err = s.mark("prepare to write", err); !sdk.IsDisconnected(err) {
 			err = sdk.Disconnected(err)
 		}
 		return nil, err
