@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
@@ -45,11 +46,15 @@ func (s *server) embedded(t *testing.T) *Broker {
 
 // formerOwner requests three messages and returns the inbox that gets them.
 func (s *server) formerOwner(t *testing.T, b *Broker) *nats.Subscription {
-	_, err := s.js.CreateConsumer(t.Context(), "ORDERS", b.consumerConfig())
+	consumer, err := s.js.CreateConsumer(t.Context(), "ORDERS", b.consumerConfig())
 	noError(t, err)
 	inbox, err := s.nc.SubscribeSync(nats.NewInbox())
 	noError(t, err)
 	noError(t, s.nc.PublishRequest("$JS.API.CONSUMER.MSG.NEXT.ORDERS.fairlead", inbox.Subject, []byte("3")))
+	await.Until(t, "the broker to register the pull request", func() bool {
+		info, err := consumer.Info(t.Context())
+		return err == nil && info.NumWaiting+info.NumAckPending > 0
+	})
 	return inbox
 }
 
