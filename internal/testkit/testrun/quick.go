@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// The quick pass leaves to the gate the short tests that are expensive from an empty cache: those that are
-// slow to run, and those of small packages, where few tests share the cost of compiling and linking.
+// The quick pass skips slow tests, and small packages, which cost more to compile and link than to run.
+// The gate runs both.
 
 // minQuickTests is the number of tests that a package needs to be part of the quick pass.
 const minQuickTests = 25

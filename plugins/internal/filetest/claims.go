@@ -63,7 +63,7 @@ func FileChangedBeforeClaimIsDetected(t *testing.T, site Site) {
 	item := site.list(t, s)["a.edi"]
 	Put(t, site.Dir, "a.edi", "longer than it was")
 	if _, err := read(t, s, item); !sdk.IsGone(err) {
-		t.Fatalf("read: %v, want that the listed version is gone", err)
+		t.Fatalf("read: %v, want a Gone error for the listed version", err)
 	}
 	next := site.list(t, s)["a.edi"]
 	WantContent(t, s, next, "longer than it was")
