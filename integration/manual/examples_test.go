@@ -2,6 +2,7 @@ package manual
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -56,22 +57,14 @@ func (e example) isNodeFile() bool {
 	return e.section("cluster") != nil
 }
 
-// supplyOmitted adds the hosts and send ports that a deployment only names, and reports whether it added any.
+// supplyOmitted adds the send ports that a deployment only names, and reports whether it added any.
 func (e example) supplyOmitted() (added bool) {
-	mayOmit := map[string]bool{
-		"hosts":      e["hosts"] == nil,
-		"send_ports": e["send_ports"] == nil || e["receive_locations"] == nil,
+	if e["send_ports"] != nil && e["receive_locations"] != nil {
+		return false
 	}
-	supply := func(key, name string, value example) {
-		if !mayOmit[key] || e.section(key)[name] != nil {
-			return
-		}
-		if e[key] == nil {
-			e[key] = map[string]any{}
-		}
-		e.section(key)[name] = value
-		added = true
-	}
+	ports := map[string]any{}
+	maps.Copy(ports, e.section("send_ports"))
+	e["send_ports"] = ports
 	senders := e.endpoints()
 	routes, _ := e["routes"].([]any)
 	for _, route := range routes {
@@ -81,13 +74,15 @@ func (e example) supplyOmitted() (added bool) {
 	port := example{"adapter": "discard"}
 	for _, sender := range senders {
 		if host, ok := sender["host"].(string); ok {
-			supply("hosts", host, example{"clustered": true})
 			port["host"] = host
 		}
 		for _, key := range []string{"to", "response_to"} {
 			names, _ := sender[key].([]any)
 			for _, name := range names {
-				supply("send_ports", fmt.Sprint(name), port)
+				if ports[fmt.Sprint(name)] == nil {
+					ports[fmt.Sprint(name)] = port
+					added = true
+				}
 			}
 		}
 	}
@@ -95,7 +90,7 @@ func (e example) supplyOmitted() (added bool) {
 }
 
 // configuration returns the block as a file to validate, or "" if it is neither a deployment nor a
-// node file. Unless it must be complete, a deployment may omit its hosts, and show only its locations or only its ports.
+// node file. Unless it must be complete, a deployment may show only its locations or only its ports.
 func (b block) configuration(mustBeComplete bool) (string, error) {
 	code := b.yaml()
 	var document any
