@@ -3,6 +3,7 @@ package main
 import (
 	"archive/tar"
 	"cmp"
+	"context"
 	"crypto/rand"
 	"encoding/pem"
 	"errors"
@@ -141,14 +142,34 @@ func archiveError(err error) error {
 	return fmt.Errorf("cannot write to archive_directory: %w; check that it exists, is writable and has free space", err)
 }
 
-func examineArchive(root string, x *sdk.Examination) error {
-	if root == "" {
-		return nil
-	}
+func checkArchive(root string) error {
 	dir, err := os.OpenRoot(root)
 	if err != nil {
 		return archiveError(err)
 	}
-	x.Step("open archive_directory", root)
 	return dir.Close()
+}
+
+// watchArchive raises an alert while the directory is missing, before a message has to wait for it.
+func watchArchive(ctx context.Context, root string, env sdk.Env) {
+	if root == "" || env.Examining {
+		return
+	}
+	sdk.Watch(ctx, "archive", func() string {
+		if err := checkArchive(root); err != nil {
+			return err.Error()
+		}
+		return ""
+	})
+}
+
+func examineArchive(root string, x *sdk.Examination) error {
+	if root == "" {
+		return nil
+	}
+	if err := checkArchive(root); err != nil {
+		return err
+	}
+	x.Step("open archive_directory", root)
+	return nil
 }

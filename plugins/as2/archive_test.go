@@ -63,3 +63,14 @@ func TestUndecidedMessageKeepsItsOriginalAndClaimsNoMDN(t *testing.T) {
 		t.Error("the archive must have the document and no MDN")
 	}
 }
+
+func TestMissingArchiveAlertsBeforeTheFirstMessage(t *testing.T) {
+	t.Parallel()
+	missing := tree{"archive_directory": filepath.Join(t.TempDir(), "missing")}
+	r := start(t, setup{location: missing, port: missing})
+	for _, warning := range []string{r.receiver.WaitNote("in"), r.sender.WaitNote("out")} {
+		if !strings.Contains(warning, "archive_directory") {
+			t.Errorf("got %q, want a warning about the archive", warning)
+		}
+	}
+}

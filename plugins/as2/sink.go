@@ -53,6 +53,7 @@ func openSink(ctx context.Context, p sendProperties, env sdk.Env, unverified *un
 		return nil, err
 	}
 	s.certificates.watch(ctx)
+	watchArchive(ctx, p.ArchiveDirectory, env)
 	return s, nil
 }
 

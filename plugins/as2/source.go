@@ -77,6 +77,7 @@ func newSource(ctx context.Context, p receiveProperties, env sdk.Env) (_ *source
 		}
 	}
 	s.certificates.watch(ctx)
+	watchArchive(ctx, p.ArchiveDirectory, env)
 	sdk.Watch(ctx, "partners", s.alerts.text)
 	return s, nil
 }
