@@ -10,10 +10,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.activemq.artemis.api.core.ActiveMQException;
+import org.apache.activemq.artemis.api.core.SimpleString;
+import org.apache.activemq.artemis.jms.client.ActiveMQSession;
 
 /** A connection with one transacted session. Destinations are named QUEUE or topic://TOPIC. */
 final class JmsConnection {
   private static final String TOPIC = "topic://";
+  private static final long BROWSE_TIMEOUT_MILLIS = 60_000;
 
   private final Connection connection;
   private final Session session;
@@ -56,14 +60,32 @@ final class JmsConnection {
     }
   }
 
-  synchronized List<JmsMessage> browse(String name) throws JMSException {
+  synchronized List<JmsMessage> browse(String name) throws JMSException, ActiveMQException {
     var messages = new ArrayList<JmsMessage>();
+    long deadline = System.currentTimeMillis() + BROWSE_TIMEOUT_MILLIS;
+    long depth = knownDepth(name);
     try (var browser = session.createBrowser((Queue) destination(name))) {
-      for (var all = browser.getEnumeration(); all.hasMoreElements(); ) {
-        messages.add(describe((Message) all.nextElement()));
-      }
+      var all = browser.getEnumeration();
+      // Artemis also reports the end of the queue whenever flow control pauses the browser.
+      do {
+        if (System.currentTimeMillis() > deadline) {
+          throw new JMSException("browsed only " + messages.size() + " of " + depth + " messages");
+        }
+        while (all.hasMoreElements()) {
+          messages.add(describe((Message) all.nextElement()));
+        }
+      } while (messages.size() < depth);
     }
     return messages;
+  }
+
+  /** Returns the number of messages in an Artemis queue without consumers, and otherwise 0. */
+  private long knownDepth(String name) throws ActiveMQException {
+    if (!(session instanceof ActiveMQSession artemis)) {
+      return 0;
+    }
+    var queue = artemis.getCoreSession().queueQuery(SimpleString.of(name));
+    return queue.getConsumerCount() == 0 ? queue.getMessageCount() : 0;
   }
 
   /** A subscription with a name is durable. */
