@@ -391,3 +391,35 @@ func (s *simulation) answerProbe(port string, m *Message) adapterpb.Arrival {
 	}
 	return adapterpb.Arrival_ARRIVAL_ARRIVED
 }
+
+func TestOverwrittenFilesDoNotBlockAnotherPort(t *testing.T) {
+	spoolDir := t.TempDir()
+	race.Synctest(t, func(t *testing.T) {
+		s := newSimulation(t, 0, spoolDir)
+		s.kind = folderSource
+		s.flow = Location{Name: "in", Ports: []string{"a", "b"}, MaxInFlight: 1, Quiet: true}
+		s.policies = portPolicies{"a": {}, "b": {}}
+		s.down["b"] = true
+		s.startOwner()
+		defer s.stopOwner()
+		// Each file that waits for port b is overwritten, so nothing proves that the source keeps what is read.
+		for i := range 20 {
+			s.change(func() {
+				v := &simVersion{key: fmt.Sprint("v", i), record: fmt.Sprint("r", i/2), serial: i, route: s.flow.Ports, atSource: true, arrived: map[hop]bool{}}
+				for _, earlier := range s.before(v) {
+					earlier.atSource = false
+				}
+				s.versions = append(s.versions, v)
+			})
+			s.pass(simPollInterval)
+		}
+		s.await(s.overdueSend)
+		s.change(func() { s.setDown("b", false) })
+		s.await(s.unfinishedItem)
+		for _, v := range s.versions {
+			if len(v.arrived) == 1 {
+				t.Errorf("%s reached only %v", v.key, v.arrived)
+			}
+		}
+	})
+}

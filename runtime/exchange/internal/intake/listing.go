@@ -107,7 +107,7 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 		return
 	}
 	m.queueListing()
-	m.Parking.listed(s.has)
+	m.Parking.listed(s.has, s.candidates)
 	if l.GetTruncated() { // it says nothing about the items that it lacks
 		m.Expiries.ExpireAgain(m.Removals.trim(s.has, m.cfg.Now())...)
 		return

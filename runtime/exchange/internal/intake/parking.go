@@ -51,17 +51,35 @@ func (p *parkedItem) isCurrent(f *pb.Fate) bool {
 }
 
 // listed learns from a listing whether the source still has the items that were read.
-func (p *parking) listed(has func(key string) bool) {
+func (p *parking) listed(has func(key string) bool, candidates []items.Candidate) {
+	missing := map[items.RecordID][]*loadedItem{}
 	for key, item := range p.queues.yielded {
 		if item.Kind != items.Listed {
 			continue
 		}
 		item.listings++
-		if has(key) && item.listings >= ConfirmingListings { // the first may have begun before the read
+		switch {
+		case !has(key) && item.Record != 0:
+			missing[item.Record] = append(missing[item.Record], item)
+		case has(key) && item.listings >= ConfirmingListings: // the first may have begun before the read
 			p.rereadable = true
 			p.changed = true
 		}
 	}
+	if len(missing) == 0 {
+		return
+	}
+	for _, c := range candidates {
+		for _, item := range missing[items.RecordOf(c)] {
+			item.overwritten = true
+		}
+	}
+}
+
+// canReread reports whether a listed item may give up its content. A stored copy alone is not enough,
+// or an outage would move all items of a read-once source to this node's disk.
+func (p *parking) canReread(item *loadedItem) bool {
+	return p.rereadable || item.overwritten && p.cfg.Store.Has(item.Key())
 }
 
 // parkIdle parks the items whose memory, spool space or senders' connections are needed.
@@ -94,7 +112,7 @@ func (p *parking) shouldPark(item *loadedItem) bool {
 		return false
 	case item.waitsForSteps(): // every parked item would be read again for each of its tries
 		return false
-	case item.Kind == items.Listed && !p.rereadable:
+	case item.Kind == items.Listed && !p.canReread(item):
 		return false
 	case len(p.parked) >= maxParked, p.cfg.Version() < ledger.VersionOfProgress:
 		return false

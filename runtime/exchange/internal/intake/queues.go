@@ -48,6 +48,8 @@ type loadedItem struct {
 	wasIdle  bool
 	bytes    int64 // its share of queues.yieldedBytes
 	listings int   // since it first yielded
+	// overwritten means that the source lists a newer version instead.
+	overwritten bool
 	// parkedAs is set once the delivery has been told to park, to the entries that replace its own.
 	parkedAs []*entry
 }
