@@ -237,3 +237,19 @@ func TestApplicationsHaveTheirOwnBatches(t *testing.T) {
 	s.awaitBatches(1)
 	s.Run("application", "remove", "hr", "--yes")
 }
+
+func TestMembersKeepTheirProofWhenThePortIsRenamed(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	for i, port := range []string{"first", "second", "third"} {
+		s.AwaitSuccess("deploy", s.app(strings.ReplaceAll(plainApp, "first", port)+"    batch: {format: lines, store: first}"))
+		s.put("in/via-"+port, port)
+		s.awaitBatches(i + 1)
+	}
+	s.Run("batch", "close", "third")
+	s.awaitFile("out/all")
+	for _, name := range []string{"via-third", "via-second", "via-first"} {
+		s.awaitMessage("--find", name, "--outcome", "delivered")
+		s.AwaitOutput(name, "message", "export", "--port", "third")
+	}
+}

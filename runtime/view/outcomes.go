@@ -203,7 +203,8 @@ type member struct {
 
 // followBatches gives each port that has added its message to batches the outcome of those.
 func (x *items) followBatches(ctx context.Context, messages []api.Message, known []*outcome.Message, records []tracking.Record) {
-	members := map[string][]member{} // by port
+	members := map[string][]member{} // by the current name of the location that picks up their batches
+	renames := x.v.renames()
 	for i := range messages {
 		for j := range messages[i].Ports {
 			p := &messages[i].Ports[j]
@@ -211,19 +212,28 @@ func (x *items) followBatches(ctx context.Context, messages []api.Message, known
 				continue
 			}
 			if batches := known[i].Batches(p.Port); len(batches) > 0 {
-				members[p.Port] = append(members[p.Port], member{p, batches, records[i].First})
+				location := renames.Follow(p.Port+batchconfig.LocationSuffix, joinedAt(p, &records[i]))
+				members[location] = append(members[location], member{p, batches, records[i].First})
 			} else if port, _ := x.port(p.Port); port.Batch.Store != "" && len(p.Receipts) == 0 {
 				p.Outcome = apitypes.OutcomeUnknown
 				p.Detail = "it was added to a batch, but its history does not say to which"
 			}
 		}
 	}
-	for port, all := range members {
-		carriers := x.carriersOf(ctx, port, all)
+	for location, all := range members {
+		carriers := x.carriersOf(ctx, location, all)
 		for _, m := range all {
 			m.follow(carriers)
 		}
 	}
+}
+
+// joinedAt returns when a port added a message to a batch. A split item has no receipt of its own.
+func joinedAt(p *apitypes.PortOutcome, r *tracking.Record) time.Time {
+	if len(p.Receipts) == 0 {
+		return r.Last
+	}
+	return p.Receipts[len(p.Receipts)-1].At
 }
 
 // follow sets the outcome from the messages that deliver the batches, and names the batch that decides it.
@@ -251,8 +261,8 @@ func (m member) follow(carriers map[string]api.Message) {
 	}
 }
 
-// carriersOf returns the messages that deliver the batches of a port's members, by batch ID.
-func (x *items) carriersOf(ctx context.Context, port string, members []member) map[string]api.Message {
+// carriersOf returns the messages of a location that deliver the members' batches, by batch ID.
+func (x *items) carriersOf(ctx context.Context, location string, members []member) map[string]api.Message {
 	const clockSkew = time.Minute
 	batches := map[string]bool{}
 	since := time.Now()
@@ -265,11 +275,11 @@ func (x *items) carriersOf(ctx context.Context, port string, members []member) m
 		}
 	}
 	page, err := x.v.wholeHistories(ctx, &peerpb.HistoryRequest{
-		Location: port + batchconfig.LocationSuffix, Keys: slices.Collect(maps.Keys(batches)),
+		Location: location, Keys: slices.Collect(maps.Keys(batches)),
 		SinceNs: since.Add(-clockSkew).UnixNano(), Limit: tracking.MaxLimit,
 	})
 	if err != nil {
-		x.v.cfg.Log.Debug("cannot search for the deliveries of batches", "port", port, "error", err)
+		x.v.cfg.Log.Debug("cannot search for the deliveries of batches", "location", location, "error", err)
 	}
 	records := slices.DeleteFunc(page.Records, func(r tracking.Record) bool { return !batches[r.Key] })
 	carriers := map[string]api.Message{}
