@@ -99,8 +99,8 @@ type Facts struct {
 	secrets map[string]uint64
 	ports   ledger.Ports
 	paths   localPaths
-	// deployedAt has the time of each retained deployment, by version.
-	deployedAt map[uint64]time.Time
+	// latest has the newest deployment of each application. Deployments are immutable.
+	latest map[string]*pb.Deployment
 }
 
 // FactsOf reads the facts from the ledger's state.
@@ -109,9 +109,9 @@ func FactsOf(s *pb.State, group string) Facts {
 		event: ledger.LastEvent(s), stopped: map[string]bool{}, holders: map[string]string{},
 		records: map[string]Record{}, secrets: map[string]uint64{}, ports: ledger.PortsOf(s), paths: localPathsOf(s),
 	}
-	f.deployedAt = map[uint64]time.Time{}
+	f.latest = map[string]*pb.Deployment{}
 	for _, d := range s.GetDeployments() {
-		f.deployedAt[d.GetVersion()] = time.UnixMilli(d.GetAtMs())
+		f.latest[ledger.ApplicationOf(d)] = d
 	}
 	for name := range s.GetHosts() {
 		f.stopped[name] = HostStopped(s, name)
@@ -156,8 +156,10 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 	for name, p := range d.SendPorts {
 		policy := portPolicy(name, p, n.Stopped)
 		policy.Destination = destinations[name]
-		policy.Deployment = v.Number
-		policy.DeployedAt = f.deployedAt[v.Number]
+		if own := f.latest[appname.Of(name)]; own != nil {
+			policy.Deployment = own.GetVersion()
+			policy.DeployedAt = time.UnixMilli(own.GetAtMs())
+		}
 		policy.Counters = d.CountersOf(name)
 		policy.ResponseRoute = responseRoute(d, p)
 		policy.ResponseStepsID = v.ResponseStepsID(name)

@@ -30,6 +30,7 @@ type place struct {
 	file    string // the checksum of adapter file
 	ftp     bool   // the node has adapter ftp
 	schemas map[string]config.AdapterFacts
+	later   []*pb.Deployment // of other applications
 }
 
 func (p place) View(look func(*pb.State)) { look(p.state) }
@@ -44,7 +45,7 @@ func (p place) plan(t *testing.T, group string) *Group {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.state.Deployments = []*pb.Deployment{{Version: 7, Parsed: parsed}}
+	p.state.Deployments = append([]*pb.Deployment{{Version: 7, AtMs: 7000, Parsed: parsed}}, p.later...)
 	var g *Group
 	c := deployed.New(p, slog.New(slog.DiscardHandler))
 	c.View(func(s *pb.State) {
@@ -55,7 +56,7 @@ func (p place) plan(t *testing.T, group string) *Group {
 			Stopped: func(string, bool) bool { return false },
 		})
 	})
-	if err != nil || g.Version != 7 {
+	if err != nil || g.Version != 7+uint64(len(p.later)) {
 		t.Fatalf("version %d, %v", g.Version, err)
 	}
 	return g
@@ -163,5 +164,15 @@ func TestDescriptionRestartsNothing(t *testing.T) {
 	}
 	if len(after.PortFingerprints) == 0 || !maps.Equal(after.PortFingerprints, before.PortFingerprints) {
 		t.Errorf("the ports' fingerprints are %v, want %v", after.PortFingerprints, before.PortFingerprints)
+	}
+}
+
+func TestPortNamesTheDeploymentOfItsOwnApplication(t *testing.T) {
+	p := place{
+		source: "send_ports: {out: {adapter: file, endpoint: {directory: /out}}}", state: &pb.State{},
+		later: []*pb.Deployment{{Version: 8, AtMs: 8000, Application: "other", Parsed: []byte("{}")}},
+	}
+	if port := p.plan(t, "main").Ports["out"]; port.Deployment != 7 || port.DeployedAt.UnixMilli() != 7000 {
+		t.Errorf("got deployment %d at %v, want 7", port.Deployment, port.DeployedAt)
 	}
 }
