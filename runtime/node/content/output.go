@@ -39,7 +39,8 @@ func (f *Finder) Output(ctx context.Context, id string, s api.OutputSelector) (*
 	what := "output for"
 	if s.Response {
 		if receipt.Response == nil {
-			return nil, api.NotFound("message %s has no response from port %s; a response is recorded only if it goes to another port or to the sender", m.ID, s.Port)
+			return nil, api.NotFound("message %s has no response from port %s; a response is recorded only if it goes to another port or to the sender; "+
+				"to keep later ones, set track: content on the location, and name a discard port in this port's response_to", m.ID, s.Port)
 		}
 		sums = []apitypes.Checksum{*receipt.Response}
 		what = "response from"
@@ -68,7 +69,7 @@ func (f *Finder) Output(ctx context.Context, id string, s api.OutputSelector) (*
 func receiptOf(m *api.Message, s api.OutputSelector) (*apitypes.DeliveryReceipt, error) {
 	i := slices.IndexFunc(m.Ports, func(p apitypes.PortOutcome) bool { return p.Port == s.Port })
 	if i < 0 || len(m.Ports[i].Receipts) == 0 {
-		return nil, api.NotFound("message %s has no receipt from port %s; `fairlead message show` lists its ports", m.ID, s.Port)
+		return nil, api.NotFound("message %s has no receipt from port %s; `fairlead message show` lists its ports, and their refusals and errors", m.ID, s.Port)
 	}
 	receipts := m.Ports[i].Receipts
 	if s.Receipt > len(receipts) {
