@@ -32,7 +32,7 @@ func (r *run) observe(ctx context.Context, c *api.Client) error {
 		switch r.lastEvent = e.Index; {
 		case e.Kind == api.NoticePossibleDuplicate:
 			r.duplicates = append(r.duplicates, e.Text)
-		case e.Kind == api.NoticeDeliveryInferred && strings.Contains(e.Text, "identical item"):
+		case e.Kind == api.NoticeDeliveryInferred && aboutIdenticalRow.MatchString(e.Text):
 			r.inferred = append(r.inferred, e.Text)
 		case e.Cause == "lease": // machine load alone can cause that
 			r.noteCrash(e.At, nil)
@@ -97,6 +97,9 @@ func (r *run) alertsOf(tb *table) (texts []string) {
 	}
 	return texts
 }
+
+// aboutIdenticalRow matches the notice that a row has counted as an earlier one. A procedure's rows are requests.
+var aboutIdenticalRow = regexp.MustCompile(`an identical (item|request)`)
 
 // aboutGap matches an alert about rows that a cursor has passed.
 var aboutGap = regexp.MustCompile(`rows appeared behind the cursor.*position`)
