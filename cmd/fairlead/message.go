@@ -97,12 +97,7 @@ since, pending, delivered and context.`,
 			}
 			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) ([]api.Message, error) {
-					found, err := c.listMessages(ctx, n, f, coverage)
-					searchesText := f.Search != "" || f.Text != ""
-					if err == nil && len(found) == 0 && searchesText {
-						c.warnf("note: content is not searched; to look for a file by its content, run `fairlead message find FILE`")
-					}
-					return found, err
+					return c.listMessages(ctx, n, f, coverage)
 				},
 				renderMessages)
 		},

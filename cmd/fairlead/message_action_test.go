@@ -230,13 +230,3 @@ func TestResumeAsksAboutAnOvertakenVersionOnlyOnATerminal(t *testing.T) {
 		}
 	}
 }
-
-func TestEmptySearchSaysThatContentIsNotSearched(t *testing.T) {
-	address := serve(t, healthyNode())
-	for flag, want := range map[string]bool{"--search=absent": true, "--find=absent": true, "--location=absent": false} {
-		r := fairlead(t, "message", "list", flag, "--address", address)
-		if r.code != exitOK || strings.Contains(r.err, "content is not searched") != want {
-			t.Errorf("%s: got status %d and %q, want the note: %t", flag, r.code, r.err, want)
-		}
-	}
-}
