@@ -76,7 +76,7 @@ func (p *parking) listed(has func(key string) bool, candidates []items.Candidate
 	}
 }
 
-// canReread reports whether a listed item may give up its content. A stored copy alone is not enough,
+// canReread reports whether a listed item can be parked and read later. A stored copy alone is not enough,
 // or an outage would move all items of a read-once source to this node's disk.
 func (p *parking) canReread(item *loadedItem) bool {
 	return p.rereadable || item.overwritten && p.cfg.Store.Has(item.Key())
