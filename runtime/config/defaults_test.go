@@ -96,7 +96,7 @@ func TestInheritedDefaultsApplyOnlyToTheirApplication(t *testing.T) {
 func TestDifferenceShowsWhatTheDefaultsChange(t *testing.T) {
 	got, err := Difference(parseVersioned(t, ""), parseVersioned(t, defaults.Line), versionedFacts().Adapters)
 	want := []string{
-		"defaults is 0.7, was not set", "receive location in: endpoint.wait is 30, was not set",
+		"defaults is 0.8, was not set", "receive location in: endpoint.wait is 30, was not set",
 		"receive location in: keep is suspended, was not set", "receive location in: settle_after is chain, was not set",
 		"receive location own: settle_after is chain, was not set", "send port out: endpoint.safe is true, was not set",
 		"send port out: implicit_overwrite is refuse, was not set", "send port out: response_keeps is all, was not set",

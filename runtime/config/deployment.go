@@ -16,7 +16,7 @@ import (
 // defaults set. Equal deployments have the same JSON encoding.
 type Deployment struct {
 	Application      string                     `json:"application,omitempty" jsonschema_description:"Name of the application. Deploying it replaces only its own hosts, endpoints and routes, which the cluster names APPLICATION.NAME. Default: default, whose names have no prefix."`
-	Defaults         string                     `json:"defaults,omitempty" jsonschema:"enum=0.4,enum=0.5,enum=0.6,enum=0.7" jsonschema_description:"Version of the default settings. Use the latest in new files. Without this key, an application has the defaults of 0.5, or those of 0.4 if it was upgraded directly from release 0.4.0."`
+	Defaults         string                     `json:"defaults,omitempty" jsonschema:"enum=0.4,enum=0.5,enum=0.6,enum=0.7,enum=0.8" jsonschema_description:"Version of the default settings. Use the latest in new files. Without this key, an application has the defaults of 0.5, or those of 0.4 if it was upgraded directly from release 0.4.0."`
 	Hosts            map[string]Host            `json:"hosts,omitempty" jsonschema_description:"Hosts by name. A host is a set of adapter processes that run, move and restart together."`
 	ReceiveLocations map[string]ReceiveLocation `json:"receive_locations,omitempty" jsonschema_description:"Receive locations by name. Each reads items from one source."`
 	SendPorts        map[string]SendPort        `json:"send_ports,omitempty" jsonschema_description:"Send ports by name. Each sends messages to one destination."`

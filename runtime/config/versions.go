@@ -70,7 +70,7 @@ var keyVersions = []keyVersion{
 	{7, "hosts.*.drill", "holidays"},
 	{7, "hosts.*.failback", "holidays"},
 	{8, "", "defaults"},
-	{8, "defaults", "0.4 0.5 0.6 0.7"},
+	{8, "defaults", "0.4 0.5 0.6 0.7 0.8"},
 	{8, "receive_locations.*", "record_order"},
 	{8, "receive_locations.*.record_order", "keep ignore"},
 	{8, "receive_locations.*.keep", "none"},

@@ -18,7 +18,7 @@ const (
 	// Implied applies to a file without the line.
 	Implied = "0.5"
 	// Latest is the version for new files.
-	Latest = "0.7"
+	Latest = "0.8"
 
 	// Key is the line's key.
 	Key = "defaults"
@@ -33,7 +33,7 @@ const (
 )
 
 // Versions lists the versions, oldest first.
-var Versions = []string{Oldest, Implied, "0.6", Latest}
+var Versions = []string{Oldest, Implied, "0.6", "0.7", Latest}
 
 // Row has the values of one setting by version. A value for a version after [Implied] also applies to
 // later versions, and a value for a version before it also applies to earlier ones.

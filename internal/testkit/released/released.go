@@ -50,7 +50,9 @@ var (
 
 	Sixth = Release{Version: "0.6.0", Commit: "3d17c8a4", adapters: Fourth.adapters}
 
-	All = []Release{First, Second, Third, Fourth, Fifth, Sixth}
+	Seventh = Release{Version: "0.7.0", Commit: "f1ab214e", adapters: Fourth.adapters}
+
+	All = []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh}
 )
 
 // Latest returns the most recent release.

@@ -18,6 +18,7 @@ import (
 // custom adapters and embedded nodes have version numbers of their own.
 var releasesWithout = map[string][]string{
 	"0.7": {"0.5.0-dev", "0.6.0-dev"},
+	"0.8": {"0.5.0-dev", "0.6.0-dev", "0.7.0-dev"},
 }
 
 // checkDefaultsSupport refuses a defaults line that a node or adapter lacks. An old adapter would
