@@ -5,10 +5,8 @@ package smime
 
 import (
 	"bufio"
-	"bytes"
 	"crypto/rand"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"io"
 	"mime/quotedprintable"
@@ -17,8 +15,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 )
-
-const maxHeaderBytes = 32 << 10
 
 // Entity is a MIME header with its body. Use [Open] to read its sections.
 type Entity struct {
@@ -62,24 +58,6 @@ func FromHTTP(header http.Header, body *io.SectionReader) Entity {
 		e.Header = append(e.Header, parts.Field{Name: name, Value: header.Get(name)})
 	}
 	return e
-}
-
-func parseEntity(whole *io.SectionReader) (Entity, error) {
-	r := bufio.NewReader(io.NewSectionReader(whole, 0, maxHeaderBytes))
-	var head []byte
-	for {
-		line, err := r.ReadBytes('\n')
-		if errors.Is(err, io.EOF) {
-			return Entity{}, errors.New("a MIME header has no end")
-		} else if err != nil {
-			return Entity{}, err
-		}
-		if len(bytes.TrimRight(line, "\r\n")) == 0 {
-			body := slice(whole, int64(len(head)+len(line)), whole.Size())
-			return Entity{Header: parts.ParseHeader(head), Body: body, Whole: whole}, nil
-		}
-		head = append(head, line...)
-	}
 }
 
 func (e Entity) transferEncoding() string {

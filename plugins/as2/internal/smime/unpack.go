@@ -72,6 +72,11 @@ func (u *unpacker) unpack(e Entity) error {
 		if e, err = parseEntity(inner); err != nil {
 			return err
 		}
+		if u.Layers[len(u.Layers)-1] == cms.Encrypted {
+			if err := checkPlaintext(e); err != nil {
+				return err
+			}
+		}
 	}
 }
 
