@@ -105,11 +105,6 @@ func (s *Server) content(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		found, err = s.findContent(w, r, q)
 	}
-	if err != nil && r.Header.Get("Sec-Fetch-Dest") == "document" { // a user has followed a link
-		p := s.toProblem(r, err)
-		http.Error(w, p.Detail, p.Status)
-		return
-	}
 	if err != nil {
 		s.fail(w, r, err)
 		return

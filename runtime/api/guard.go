@@ -23,11 +23,11 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 		h.Set("X-Content-Type-Options", "nosniff")
 
 		if err := crossOrigin.Check(r); err != nil {
-			writeProblem(rec, refused("cross-origin requests are not allowed"))
+			s.fail(rec, r, refused("cross-origin requests are not allowed"))
 		} else if admitted, p := s.admit(r); p != nil && p.Status == http.StatusUnauthorized && wantsPage(r) {
 			http.Redirect(rec, r, signInFor(r), http.StatusSeeOther)
 		} else if p != nil {
-			writeProblem(rec, p)
+			s.fail(rec, r, p)
 		} else {
 			r = s.withServer(admitted)
 			s.serveAdmitted(rec, r, next)

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"strconv"
 	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // list turns a nil slice into an empty one, so that it encodes as [] instead of null.
@@ -63,7 +65,16 @@ func tooLarge(limit int64) *Problem {
 
 // fail writes err as a problem. The details of errors other than *Problem go only to the log.
 func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
-	writeProblem(w, s.toProblem(r, err))
+	p := s.toProblem(r, err)
+	if rec, ok := w.(*recorder); ok {
+		rec.problem = p.Detail
+	}
+	if page := s.opts.Pages[routes.ErrorPage]; page != nil && followsLink(r) {
+		failure := routes.Failure{Status: p.Status, Text: p.Error()}
+		page(w, r.WithContext(routes.WithFailure(r.Context(), failure)))
+		return
+	}
+	writeJSON(w, p.Status, "application/problem+json", p)
 }
 
 func (s *Server) toProblem(r *http.Request, err error) *Problem {
@@ -80,11 +91,11 @@ func (s *Server) toProblem(r *http.Request, err error) *Problem {
 	}
 }
 
-func writeProblem(w http.ResponseWriter, p *Problem) {
-	if rec, ok := w.(*recorder); ok {
-		rec.problem = p.Detail
-	}
-	writeJSON(w, p.Status, "application/problem+json", p)
+// followsLink reports whether a browser will display the response. Accept cannot tell, because some
+// HTTP libraries ask for HTML by default. Over plain HTTP, browsers send only the second header.
+func followsLink(r *http.Request) bool {
+	navigates := r.Header.Get("Sec-Fetch-Dest") == "document" || r.Header.Get("Upgrade-Insecure-Requests") == "1"
+	return navigates && r.Method == http.MethodGet
 }
 
 func writeJSON(w http.ResponseWriter, status int, contentType string, v any) {

@@ -45,6 +45,7 @@ func newRouter(s *Server, all []*route) *router {
 		m.served[pattern] = route.Route
 		m.mux.Handle(pattern, h)
 	}
+	delete(m.pages, routes.ErrorPage) // it has no address of its own
 	for pattern, page := range m.pages {
 		method, _, _ := strings.Cut(pattern, " ")
 		m.mux.Handle(pattern, s.timed(method, requestTimeout, page))

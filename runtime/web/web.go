@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 	"github.com/fairlead-io/fairlead/runtime/signin"
 )
 
@@ -122,6 +123,7 @@ func New(b Backend, log *slog.Logger, provider *signin.Provider) (map[string]htt
 	for _, page := range allPages {
 		all[page.pattern] = func(w http.ResponseWriter, r *http.Request) { p.serve(w, r, page) }
 	}
+	all[routes.ErrorPage] = p.showFailure
 	if provider != nil {
 		maps.Copy(all, provider.Pages())
 	}
@@ -160,12 +162,6 @@ type view struct {
 // In returns a path with the selected application.
 func (v view) In(path string) string { return inApplication(path, v.Application) }
 
-// problem is the content of an error page.
-type problem struct {
-	Status int
-	Text   string
-}
-
 // redirect is the content of a page that only leads to another address on this node.
 type redirect string
 
@@ -189,12 +185,22 @@ func (p *pages) serve(w http.ResponseWriter, httpRequest *http.Request, page pag
 		p.write(w, page.template, http.StatusOK, v)
 		return
 	}
-	shown := problem{http.StatusInternalServerError, r.explain(err)}
+	shown := routes.Failure{Status: http.StatusInternalServerError, Text: r.explain(err)}
 	if known := (*api.Problem)(nil); errors.As(err, &known) {
 		shown.Status = known.Status
 	}
 	v.Title, v.Page = http.StatusText(shown.Status), shown
 	p.write(w, "problem", shown.Status, v)
+}
+
+// showFailure renders an error of the API, such as that of a download. The page has no data of the
+// cluster, because the error may be a refused sign-in.
+func (p *pages) showFailure(w http.ResponseWriter, r *http.Request) {
+	failure := routes.FailureFrom(r.Context())
+	if failure.Status == http.StatusUnauthorized {
+		failure.Text = "You are not signed in. Return to the console, sign in, and try again."
+	}
+	p.write(w, "problem", failure.Status, view{Title: http.StatusText(failure.Status), Page: failure, zone: time.UTC})
 }
 
 // explain returns the text that a user may see for an error, and logs the others.
