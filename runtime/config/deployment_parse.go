@@ -151,7 +151,7 @@ func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error)
 }
 
 // MaxStored is the maximum size of a deployment in the ledger, in bytes. It must fit into one
-// RPC to the leader, with room for other fields.
+// RPC to a leader of any version, with room for other fields.
 const MaxStored = 4<<20 - 64<<10
 
 // stored returns the deployment's size in the ledger: the file, the parsed deployment with all

@@ -14,6 +14,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/internal/historypages"
+	"github.com/fairlead-io/fairlead/runtime/internal/historypages/historypagespb"
 	"github.com/fairlead-io/fairlead/runtime/internal/sessions"
 	"github.com/fairlead-io/fairlead/runtime/internal/stored"
 	"github.com/fairlead-io/fairlead/runtime/internal/stored/storedpb"
@@ -177,6 +179,7 @@ func (n *Node) openAPI(context.Context) error {
 	peerpb.RegisterDraftsServer(n.transport.Server(), &draftsServer{n: n})
 	peerpb.RegisterVaultServer(n.transport.Server(), vault.SecretServer{Vault: n.vault})
 	keptdumppb.RegisterKeptContentServer(n.transport.Server(), keptdump.Server{Store: n.kept})
+	historypagespb.RegisterHistoryPagesServer(n.transport.Server(), historypages.Server{History: n.backend})
 	storedpb.RegisterStoredMessagesServer(n.transport.Server(), n.backend.stored)
 	peerpb.RegisterTrafficServer(n.transport.Server(), traffic.Server{Store: n.traffic})
 	peerpb.RegisterAdaptersServer(n.transport.Server(), distribution.Server{Distributor: n.distributor})

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/fairlead-io/fairlead/runtime/internal/historypages"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 	"github.com/fairlead-io/fairlead/runtime/view"
@@ -109,19 +110,7 @@ func (s *peerServer) Content(r *peerpb.ContentRequest, stream peerpb.Peer_Conten
 
 // History implements peerpb.PeerServer.
 func (s *peerServer) History(ctx context.Context, r *peerpb.HistoryRequest) (*peerpb.HistoryReply, error) {
-	records, truncated, err := s.n.backend.HistoryHere(ctx, r)
-	if err != nil {
-		return nil, status.Error(codes.Internal, err.Error())
-	}
-	data, err := json.Marshal(records)
-	if err != nil {
-		return nil, status.Error(codes.Internal, err.Error())
-	}
-	coverage, err := s.n.backend.CoverageHere()
-	if err != nil {
-		return nil, status.Error(codes.Internal, err.Error())
-	}
-	return &peerpb.HistoryReply{Json: data, Truncated: truncated, Coverage: coverage}, nil
+	return historypages.Server{History: s.n.backend}.SingleReply(ctx, r)
 }
 
 // messagesServer runs other nodes' commands for the messages that this node is delivering.

@@ -39,7 +39,10 @@ const (
 	handshakeTimeout = 5 * time.Second
 	maxHandshakes    = 128
 	dialTimeout      = 2 * time.Second
-	maxMessage       = 4 << 20
+	// maxMessage has room for the ledger's largest command and for a status of the size that the API's
+	// client accepts. Data that grows with traffic is sent in small pieces instead. Nodes up to version
+	// 0.7.0 accept 4 MiB.
+	maxMessage = 65 << 20
 )
 
 // Config configures Listen.

@@ -206,7 +206,8 @@ func TestOversizedCallIsRejected(t *testing.T) {
 	if _, err := call(t, a, b, make([]byte, maxMessage+1)); status.Code(err) != codes.ResourceExhausted {
 		t.Errorf("Propose = %v", err)
 	}
-	if _, err := call(t, a, b, make([]byte, maxMessage/4)); err != nil {
+	// A command or a status can exceed gRPC's default of 4 MiB.
+	if _, err := call(t, a, b, make([]byte, 5<<20)); err != nil {
 		t.Errorf("a big call: %v", err)
 	}
 }

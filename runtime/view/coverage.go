@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/internal/peererr"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
@@ -57,7 +58,7 @@ func (v *View) Coverage(ctx context.Context, f api.MessageFilter) (*apitypes.Cov
 	if err != nil {
 		return nil, err
 	}
-	c := v.coverageOf(&f, page.nodes)
+	c := v.coverageOf(&f, &page)
 	return c, v.addChecksumGap(ctx, f, c)
 }
 
@@ -71,16 +72,16 @@ func (v *View) HadNoHistory(ctx context.Context, node string) bool {
 	return newestReplica(page.nodes, node).To.IsZero()
 }
 
-// coverageOf returns what an answer to a filter lacks. nodes has the nodes that have responded, with nil for
-// one that reports no coverage.
-func (v *View) coverageOf(f *api.MessageFilter, nodes map[string]*nodeCoverage) *apitypes.Coverage {
+// coverageOf returns what a page lacks as the answer to a filter.
+func (v *View) coverageOf(f *api.MessageFilter, page *clusterPage) *apitypes.Coverage {
 	if slices.Contains([]string{api.MessageSuspended, api.MessageHeld, api.MessageInDoubt}, f.State) {
 		return &apitypes.Coverage{Complete: true} // the ledger has all of these
 	}
-	return coverageIn(period{f.Since, f.Until}, nodes, v.historyFacts(f))
+	return coverageIn(period{f.Since, f.Until}, page, v.historyFacts(f))
 }
 
-func coverageIn(asked period, nodes map[string]*nodeCoverage, facts historyFacts) *apitypes.Coverage {
+func coverageIn(asked period, page *clusterPage, facts historyFacts) *apitypes.Coverage {
+	nodes := page.nodes
 	c := &apitypes.Coverage{}
 	gap := func(format string, args ...any) { c.Gaps = append(c.Gaps, fmt.Sprintf(format, args...)) }
 	start := startOf(nodes, facts)
@@ -109,13 +110,14 @@ func coverageIn(asked period, nodes map[string]*nodeCoverage, facts historyFacts
 		if _, responded := nodes[name]; responded {
 			continue
 		}
+		failure := peererr.Describe(page.failed[name])
 		switch replica := newestReplica(nodes, name); {
 		case replica.To.IsZero():
-			gap("node %s is not responding, and no other node has its history", name)
+			gap("node %s %s, and no other node has its history", name, failure)
 		case asked.isWithin(replica):
 			continue
 		default:
-			gap("node %s is not responding, and its history is known only from %s to %s", name, formatTime(replica.From), formatTime(replica.To))
+			gap("node %s %s, and its history is known only from %s to %s", name, failure, formatTime(replica.From), formatTime(replica.To))
 		}
 		c.MissingNodes = append(c.MissingNodes, name)
 	}

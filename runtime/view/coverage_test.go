@@ -56,7 +56,7 @@ func TestCoverage(t *testing.T) {
 		"and its name returned":      {nodes: nodes{"a": withReplica}, facts: removed(10, false), asked: period{From: day(8)}},
 		"before that crash":          {nodes: nodes{"a": withReplica}, facts: removed(10, false), asked: period{day(3), day(8)}, complete: true},
 	} {
-		got := coverageIn(test.asked, test.nodes, test.facts)
+		got := coverageIn(test.asked, &clusterPage{nodes: test.nodes}, test.facts)
 		if got.Complete != test.complete || got.Complete != (len(got.Gaps) == 0) || !slices.Equal(got.MissingNodes, test.missing) {
 			t.Errorf("%s: got %+v", name, got)
 		}

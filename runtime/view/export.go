@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/historypages"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
@@ -102,7 +103,7 @@ func (e *export) fromHistory(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for q := queryOf(r); ; {
+	for q := historypages.QueryOf(r); ; {
 		page, err := e.v.wholeHistories(ctx, r)
 		if err = cmp.Or(err, page.unavailable()); err != nil {
 			return err

@@ -5,77 +5,73 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/historypages"
+	"github.com/fairlead-io/fairlead/runtime/internal/peererr"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-// historyTimeout is the timeout for fetching another node's history.
-const historyTimeout = 5 * time.Second
-
-func queryOf(r *peerpb.HistoryRequest) tracking.Query {
-	q := tracking.Query{Message: r.GetMessage(), Location: r.GetLocation(), Limit: int(r.GetLimit()), Text: r.GetText(), Search: r.GetSearch(), ByArrival: r.GetByArrival()}
-	q.IDPrefix, q.WithoutChecksum = r.GetIdPrefix(), r.GetWithoutChecksum()
-	if q.Text == q.IDPrefix { // it is for older nodes, and may be too short for a search
-		q.Text = ""
-	}
-	if ns := r.GetSinceNs(); ns != 0 {
-		q.Since = time.Unix(0, ns)
-	}
-	if ns := r.GetUntilNs(); ns != 0 {
-		q.Until = time.Unix(0, ns)
-	}
-	return q
-}
-
 // clusterPage is the merged result of all live nodes.
 type clusterPage struct {
 	tracking.Page
-	// missing has the errors of the other nodes that did not respond.
-	missing error
-	// nodes has the coverage of the nodes that did. It is nil for an earlier version.
+	// failed has the errors of the other live nodes whose answer is missing.
+	failed map[string]error
+	// nodes has the coverage of the nodes that have answered. It is nil for an earlier version.
 	nodes map[string]*nodeCoverage
 }
 
 // unavailable returns an error if a live node's history is missing from the page.
 func (p *clusterPage) unavailable() error {
-	if p.missing == nil {
+	if len(p.failed) == 0 {
 		return nil
 	}
-	return api.Unavailable("cannot read the history of %v; try again when the node is up, or shown as dead", p.missing)
+	var causes []string
+	remedy := "try again when the node is up, or shown as dead"
+	for node, err := range p.failed {
+		causes = append(causes, "node "+node+" "+peererr.Describe(err))
+		if peererr.Answered(err) {
+			remedy = "fix the cause on that node, or stop it so that its replica is used"
+		}
+	}
+	slices.Sort(causes)
+	return api.Unavailable("cannot read the history: %s; %s", strings.Join(causes, ", and "), remedy)
 }
 
 // histories merges the histories of all live nodes, under the current names of their locations.
 // It fails only if this node's history does.
 func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged clusterPage, err error) {
-	q := queryOf(r)
+	q := historypages.QueryOf(r)
 	var mu sync.Mutex
 	var pages []tracking.Page
 	merged.nodes = map[string]*nodeCoverage{}
+	merged.failed = map[string]error{}
 	var local sync.WaitGroup
 	var here tracking.Page
 	local.Go(func() {
 		records, truncated, failed := v.HistoryHere(ctx, r)
 		here, err = q.Page(records, truncated), failed
 	})
-	remote, cancel := context.WithTimeout(ctx, historyTimeout)
-	defer cancel()
 	v.forEachPeer(func(node string) {
-		answer, err := v.historyOf(remote, node, r)
+		answer, err := v.historyOf(ctx, node, r)
+		var coverage *nodeCoverage
+		if err == nil && answer.Coverage != nil {
+			err = json.Unmarshal(answer.Coverage, &coverage)
+		}
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil {
 			v.cfg.Log.Debug("cannot fetch another node's history", "of", node, "error", err)
-			merged.missing = errors.Join(merged.missing, fmt.Errorf("%s: %w", node, err))
+			merged.failed[node] = err
 			return
 		}
-		pages = append(pages, q.Page(answer.records, answer.truncated))
-		merged.nodes[node] = answer.coverage
+		pages = append(pages, q.Page(answer.Records, answer.Truncated))
+		merged.nodes[node] = coverage
 	})
 	local.Wait()
 	merged.nodes[v.cfg.Node] = v.coverageHere()
@@ -88,36 +84,19 @@ func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged 
 	return merged, err
 }
 
-// historyAnswer is a decoded peerpb.HistoryReply.
-type historyAnswer struct {
-	records   []tracking.Record
-	truncated bool
-	coverage  *nodeCoverage
-}
-
-func (v *View) historyOf(ctx context.Context, node string, r *peerpb.HistoryRequest) (a historyAnswer, err error) {
-	client, err := v.cfg.Peer(node)
-	if err != nil {
-		return a, err
-	}
-	reply, err := client.History(ctx, r)
-	if err != nil {
-		return a, err
-	}
-	if data := reply.GetCoverage(); data != nil {
-		err = json.Unmarshal(data, &a.coverage)
-	} else if len(r.GetMessages()) > 0 { // an earlier version finds only one message at a time
-		for _, id := range r.GetMessages() {
-			one, err := v.historyOf(ctx, node, &peerpb.HistoryRequest{Message: id})
-			if err != nil {
-				return a, err
-			}
-			a.records = append(a.records, one.records...)
+func (v *View) historyOf(ctx context.Context, node string, r *peerpb.HistoryRequest) (a historypages.Answer, err error) {
+	if v.cfg.Dial == nil {
+		client, err := v.cfg.Peer(node)
+		if err != nil {
+			return a, err
 		}
-		return a, nil
+		return historypages.AskSingleReply(ctx, client, r)
 	}
-	a.truncated = reply.GetTruncated()
-	return a, cmp.Or(err, json.Unmarshal(reply.GetJson(), &a.records))
+	conn, err := v.cfg.Dial(node)
+	if err != nil {
+		return a, err
+	}
+	return historypages.Ask(ctx, conn, r)
 }
 
 // wholeHistories is like histories, but each record has all steps of its message. A search returns only
@@ -153,7 +132,7 @@ func (v *View) completePartial(ctx context.Context, records []tracking.Record) {
 			request.Messages = append(request.Messages, r.Message)
 			byID[r.Message] = r
 		}
-		within, cancel := context.WithTimeout(ctx, historyTimeout)
+		within, cancel := context.WithTimeout(ctx, historypages.Timeout)
 		page, err := v.histories(within, request)
 		cancel()
 		for _, whole := range page.Records {
@@ -168,7 +147,7 @@ func (v *View) completePartial(ctx context.Context, records []tracking.Record) {
 			}
 			*r = whole
 		}
-		if err = cmp.Or(err, page.missing); err != nil {
+		if err = cmp.Or(err, page.unavailable()); err != nil {
 			v.cfg.Log.Debug("cannot fetch the whole history of messages", "error", err)
 		}
 		if ctx.Err() != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
+	"github.com/fairlead-io/fairlead/runtime/internal/historypages"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -138,7 +139,7 @@ const historyGrowth = 8
 func (v *View) withHistory(ctx context.Context, matcher *api.MessageMatcher, x *items) (s *selection, seen map[string]bool, err error) {
 	f := &matcher.Filter
 	r := requestOf(f)
-	q := queryOf(r)
+	q := historypages.QueryOf(r)
 	inHistory, err := newHistoryMatcher(*f, v.renames())
 	if err != nil {
 		return nil, nil, err
@@ -151,7 +152,7 @@ func (v *View) withHistory(ctx context.Context, matcher *api.MessageMatcher, x *
 		}
 		noticed := slices.DeleteFunc(x.noticedOnly(page.Records), func(r tracking.Record) bool { return !selectsLocation(f.Location, nil, r.Location) })
 		records := slices.Concat(page.Records, noticed)
-		s, seen = &selection{matcher: matcher, newest: true, more: !page.Horizon.IsZero(), coverage: v.coverageOf(f, page.nodes)}, map[string]bool{}
+		s, seen = &selection{matcher: matcher, newest: true, more: !page.Horizon.IsZero(), coverage: v.coverageOf(f, &page)}, map[string]bool{}
 		certain := 0 // matches that no omitted record can precede
 		for i, m := range x.messagesOf(ctx, f, records) {
 			seen[m.ID] = true
@@ -306,7 +307,7 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	item, known := x.withID(id, records)
 	if !known && len(records) == 0 {
 		lacks := ""
-		if c := v.coverageOf(&api.MessageFilter{Application: strings.Join(api.ApplicationsWith(ctx, appname.View).Names, ",")}, page.nodes); !c.Complete {
+		if c := v.coverageOf(&api.MessageFilter{Application: strings.Join(api.ApplicationsWith(ctx, appname.View).Names, ",")}, &page); !c.Complete {
 			lacks = "; " + c.Summary()
 		}
 		for _, warning := range explainUnlisted(ctx, &api.MessageFilter{}, unlisted) {

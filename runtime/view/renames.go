@@ -7,6 +7,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/historypages"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -82,7 +83,7 @@ func (h historyMatcher) matches(m api.Message, r *tracking.Record) (bool, error)
 // again, but the messages of other locations and applications must not use up the limit.
 func (v *View) localQuery(request *peerpb.HistoryRequest) tracking.Query {
 	renames := v.renames()
-	q := queryOf(request)
+	q := historypages.QueryOf(request)
 	q.FormerNames = renames.FormerNames(q.Location)
 	wanted := q.Location
 	if isFormerName(wanted, renames) {

@@ -100,16 +100,26 @@ const reportTimeout = time.Second
 // Reports fetches the reports of all live nodes concurrently. Nodes that do not respond are
 // omitted.
 func (v *View) Reports(ctx context.Context) map[string]Report {
-	all := map[string]Report{v.cfg.Node: v.cfg.Report()}
+	all, _ := v.reports(ctx)
+	return all
+}
+
+// reports is like Reports, but also returns the errors of the omitted nodes.
+func (v *View) reports(ctx context.Context) (all map[string]Report, failed map[string]error) {
+	all = map[string]Report{v.cfg.Node: v.cfg.Report()}
+	failed = map[string]error{}
 	var mu sync.Mutex
 	v.forEachPeer(func(node string) {
-		if r, ok := v.fetchReport(ctx, node); ok {
-			mu.Lock()
-			defer mu.Unlock()
-			all[node] = r
+		r, err := v.fetchReport(ctx, node)
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			failed[node] = err
+			return
 		}
+		all[node] = r
 	})
-	return all
+	return all, failed
 }
 
 // forEachPeer calls ask concurrently for every other live node, and waits for all calls.
@@ -123,19 +133,19 @@ func (v *View) forEachPeer(ask func(node string)) {
 	asked.Wait()
 }
 
-func (v *View) fetchReport(ctx context.Context, name string) (r Report, ok bool) {
+func (v *View) fetchReport(ctx context.Context, name string) (r Report, err error) {
 	client, err := v.cfg.Peer(name)
 	if err != nil {
-		return r, false
+		return r, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	reply, err := client.Status(ctx, &peerpb.StatusRequest{})
 	if err != nil {
-		return r, false
+		return r, err
 	}
 	err = json.Unmarshal(reply.GetJson(), &r)
-	return r, err == nil
+	return r, err
 }
 
 // AddExchange adds the status of one exchange's locations and ports. listing maps each location

@@ -35,8 +35,8 @@ func (v *View) Resends(ctx context.Context, id string) ([]Resend, error) {
 	if err != nil {
 		return nil, err
 	}
-	if page.missing != nil {
-		return nil, api.Unavailable("cannot check for earlier resends on %v; try again when the node is up, or shown as dead", page.missing)
+	if err := page.unavailable(); err != nil {
+		return nil, api.Unavailable("cannot check for earlier resends: %v", err)
 	}
 	// A failed node loses the end of its history, but the ledger still has the latest events.
 	var steps []tracking.Entry

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/peererr"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -32,7 +33,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 }
 
 func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) {
-	reports := v.reportsAndTotals(ctx)
+	reports, failed := v.reportsAndTotals(ctx)
 	s := &api.Status{
 		Cluster:          api.ClusterStatus{Name: v.cfg.Cluster, Leader: v.cfg.Ledger.Leader(), Rehearsal: v.cfg.Rehearsal},
 		Nodes:            []api.NodeStatus{},
@@ -42,7 +43,10 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 		FormerSources:    []api.FormerSource{},
 	}
 	// Without a majority there is no leader, or no lease.
-	quorum, err := v.cfg.Quorum(func(node string) bool { _, answers := reports[node]; return answers })
+	quorum, err := v.cfg.Quorum(func(node string) bool {
+		_, answers := reports[node]
+		return answers || peererr.Answered(failed[node])
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +87,7 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 		if v.cfg.FindingOwners != nil {
 			facts.FindingOwners = v.cfg.FindingOwners()
 		}
-		s.Nodes = v.nodeStatuses(state, reports, voters)
+		s.Nodes = v.nodeStatuses(state, reports, failed, voters)
 		facts.Stops = stopsOf(state, v.cfg.Deployed.Of(state))
 		facts.Overloaded = overloadedNodes(state, reports, time.Now())
 		s.Cluster.AbsentNodes = absentNodes(state, s.Nodes, time.Now())
@@ -162,7 +166,7 @@ func inRehearsal(s *api.Status) {
 	}
 }
 
-func (v *View) nodeStatuses(state *pb.State, reports map[string]Report, voters []string) []api.NodeStatus {
+func (v *View) nodeStatuses(state *pb.State, reports map[string]Report, failed map[string]error, voters []string) []api.NodeStatus {
 	sessions := planning.NewestSessions(state)
 	owns := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(state.GetGroups())) {
@@ -202,7 +206,9 @@ func (v *View) nodeStatuses(state *pb.State, reports map[string]Report, voters [
 		if m.State == membership.Alive {
 			_, answers := reports[m.Name]
 			st.State, st.Reason = aliveState(session, state.GetNodes()[m.Name], answers, time.Now())
-			if why := reports[m.Name].Unfit; why != "" {
+			if err := failed[m.Name]; peererr.Answered(err) {
+				st.Reason = "its status is unknown, because it " + peererr.Describe(err)
+			} else if why := reports[m.Name].Unfit; why != "" {
 				st.State, st.Reason = "suspect", why
 			} else if why := reports[m.Name].Burden; why != "" && st.State == "alive" {
 				st.State, st.Reason = "quarantined", why

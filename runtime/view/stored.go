@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/internal/historypages"
 	"github.com/fairlead-io/fairlead/runtime/internal/stored"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
@@ -82,7 +83,7 @@ func (v *View) storedOn(ctx context.Context, node string, q stored.Query, emit f
 	defer silence.Stop()
 	return stored.EachOn(ctx, conn, q, func(b stored.Batch) error {
 		silence.Stop()
-		defer silence.Reset(historyTimeout)
+		defer silence.Reset(historypages.Timeout)
 		return emit(b)
 	})
 }

@@ -16,7 +16,7 @@ type Totals interface {
 }
 
 // reportsAndTotals fetches the reports and brings the totals up to date, concurrently.
-func (v *View) reportsAndTotals(ctx context.Context) map[string]Report {
+func (v *View) reportsAndTotals(ctx context.Context) (all map[string]Report, failed map[string]error) {
 	if v.cfg.Totals != nil {
 		ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 		defer cancel()
@@ -24,7 +24,7 @@ func (v *View) reportsAndTotals(ctx context.Context) map[string]Report {
 		defer syncing.Wait()
 		syncing.Go(func() { v.cfg.Totals.Sync(ctx) })
 	}
-	return v.Reports(ctx)
+	return v.reports(ctx)
 }
 
 // setTotals replaces the counts in the reports, which restart with each exchange, with the

@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/internal/peererr"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/placement"
 	"github.com/fairlead-io/fairlead/runtime/planning"
@@ -140,6 +141,8 @@ func (m *member) await(ctx context.Context) []string {
 			return nil // older versions do not report progress
 		case err != nil && ended:
 			return known // the last request was canceled
+		case peererr.Answered(err):
+			missing, waits = []string{fmt.Sprintf("node %s %s; see `fairlead status`", m.name, peererr.Describe(err))}, m.live()
 		case err != nil:
 			missing, waits = []string{fmt.Sprintf("node %s is not responding; it will apply the deployment when it is reachable again", m.name)}, true
 			if !m.live() {

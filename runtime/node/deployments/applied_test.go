@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 )
 
@@ -31,4 +34,13 @@ func TestSlowNodeIsNotReportedAsUnresponsive(t *testing.T) {
 			t.Errorf("with an expired context: got %q", got)
 		}
 	})
+}
+
+func TestNodeThatAnswersWithAnErrorIsQuoted(t *testing.T) {
+	m := member{name: "node-b", live: func() bool { return false }, ask: func(context.Context) ([]string, bool, error) {
+		return nil, false, status.Error(codes.Internal, "invalid UTF-8")
+	}}
+	if got := m.await(t.Context()); len(got) != 1 || !strings.Contains(got[0], "answered with an error (invalid UTF-8)") {
+		t.Errorf("got %q, want the node's error", got)
+	}
 }

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/peererr"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
@@ -123,7 +124,7 @@ func (p *Peers) propose(ctx context.Context, c *pb.Command) (index uint64, err e
 		if errors.Is(context.Cause(ctx), errOtherLeader) {
 			err = errOtherLeader
 		}
-		return 0, fmt.Errorf("the leader did not respond: %w", err)
+		return 0, fmt.Errorf("the leader %s: %w", peererr.Verb(err), err)
 	}
 	return reply.GetIndex(), ledger.Err(reply)
 }

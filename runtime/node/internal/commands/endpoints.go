@@ -6,6 +6,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/peererr"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/planning"
@@ -158,7 +159,7 @@ func (rn *Runner) poll(ctx context.Context, l *api.LocationStatus) error {
 	reply, err := client.Poll(ctx, &peerpb.PollRequest{Location: l.Name})
 	switch {
 	case err != nil:
-		return api.Unavailable("node %s, which runs %s, did not respond: %v", l.Node, l.Name, err)
+		return api.Unavailable("node %s, which runs %s, %s: %v", l.Node, l.Name, peererr.Verb(err), err)
 	case !reply.GetAsked():
 		return api.Conflict("location %s has no running handler on %s; see `fairlead host show %s`", l.Name, l.Node, l.Host)
 	}

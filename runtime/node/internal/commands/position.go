@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/peererr"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
@@ -79,7 +80,7 @@ func (rn *Runner) positionAt(ctx context.Context, node string, r *peerpb.PollReq
 	defer cancel()
 	reply, err := client.Poll(ctx, r)
 	if err != nil {
-		return &peerpb.PollReply{Asked: true, Error: fmt.Sprintf("node %s did not respond: %v", node, err)}
+		return &peerpb.PollReply{Asked: true, Error: fmt.Sprintf("node %s %s: %v", node, peererr.Verb(err), err)}
 	}
 	return reply
 }
