@@ -78,7 +78,10 @@ func (s *Statement) Bind(value func(name string) (Value, error)) (query string, 
 		}
 		number := v.Kind == Integer || v.Kind == Decimal
 		switch b.args[i] = v.Arg(s.driver); {
-		case err != nil, !number:
+		case err != nil:
+		case v.Kind == Null && s.driver == SQLServer:
+			b.null(i)
+		case !number:
 		case s.driver != Postgres:
 			err = b.number(i, v)
 		case afterNumber && s.placeholders[i-1].pairedBy != "": // they would be compared as text

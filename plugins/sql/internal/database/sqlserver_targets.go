@@ -34,6 +34,7 @@ func (db *DB) sqlServerTargets(ctx context.Context, s *Statement, warn func(code
 	alert := ""
 	for i, p := range s.placeholders {
 		targets[i] = types[sqlServerName(i)].target(p.site)
+		targets[i].nullType = types[sqlServerName(i)].nullType()
 		if targets[i].typeName != "" {
 			continue
 		}

@@ -21,6 +21,8 @@ type target struct {
 	rounds bool
 	// dayFirst means that the type is unknown, and the login reads 2026-03-01 as January 3.
 	dayFirst bool
+	// nullType is the result of [deducedType.nullType].
+	nullType string
 }
 
 var (

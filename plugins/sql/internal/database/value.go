@@ -1,6 +1,7 @@
 package database
 
 import (
+	"database/sql"
 	"encoding/base64"
 	"fmt"
 	"strconv"
@@ -59,6 +60,8 @@ func (v Value) Arg(d Driver) any {
 	switch {
 	case v.Kind == NullBinary && d == SQLServer:
 		return []byte(nil) // the driver declares nil as nvarchar, which does not convert to varbinary
+	case v.Kind == Null && d == SQLServer:
+		return sql.NullString{} // nvarchar(4000), the longest text that sql_variant accepts; nil is nvarchar(1)
 	case v.Kind == Null, v.Kind == NullBinary:
 		return nil
 	case v.Kind == Binary:

@@ -118,6 +118,34 @@ func TestSQLServerParameterOfUnknownType(t *testing.T) {
 	}
 }
 
+func TestSQLServerGetsANullThatCutsNothing(t *testing.T) {
+	t.Parallel()
+	const keep = "UPDATE pay SET a = ISNULL(:v, a)"
+	for _, c := range []struct{ statement, deduced, variable string }{
+		{keep, "nvarchar(50)", "nvarchar(max)"},
+		{keep, "varchar(max)", "nvarchar(max)"},
+		{keep, "datetime", "datetime"},
+		{keep, "money", "money"},
+		{"UPDATE pay SET a = isnull(NULLIF(:v, ''), a)", "float", "float"},
+		// These statements must not change.
+		{keep, "int", ""},
+		{keep, "", ""},
+		{"UPDATE pay SET a = :v, b = ISNULL(b, 0)", "sql_variant", ""},
+		{"UPDATE pay SET a = NULLIF(:v, 'n/a')", "float", ""},
+		{"INSERT pay VALUES (:v)", "datetime", ""},
+	} {
+		want := strings.Replace(c.statement, ":v", "@p1", 1)
+		if c.variable != "" {
+			want = "DECLARE @fairlead_null1 " + c.variable + "; " + strings.Replace(c.statement, ":v", "@fairlead_null1", 1)
+		}
+		peer := britishPeer(t, c.deduced)
+		scriptedPort(t, peer, settings{"statement": c.statement, "id_table": "none"}).send(message(`{"v": null}`))
+		if got := peer.Requests("pay")[0]; !strings.Contains(got.SQL, want) || got.Declarations != "@p1 nvarchar(4000)" {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}
+
 // This test runs only under make test-server.
 func TestRealSQLServerKeepsValues(t *testing.T) {
 	db := sqltest.New(t, database.SQLServer)
@@ -129,6 +157,12 @@ func TestRealSQLServerKeepsValues(t *testing.T) {
 		p.send(message(`{"code": "abc", "at": "` + at + `"}`))
 	}
 	wantColumn(t, db, "SELECT DISTINCT at FROM days", "2026-03-01T00:00:00")
+
+	db.Run(t, "CREATE TABLE notes (note nvarchar(max), at datetime, other sql_variant)")
+	db.Run(t, "INSERT INTO notes VALUES (REPLICATE(CAST('a' AS nvarchar(max)), 5000), '2026-03-01T10:00:07', 1)")
+	p = startPort(t, db, "out", settings{"statement": "UPDATE notes SET note = ISNULL(:v, note), at = ISNULL(:v, at), other = :v", "id_table": "none"})
+	p.send(message(`{"v": null}`))
+	wantColumn(t, db, "SELECT at FROM notes WHERE LEN(note) = 5000 AND other IS NULL", "2026-03-01T10:00:07")
 }
 
 func TestSQLServerValueThatCannotBeCheckedRaisesAnAlert(t *testing.T) {
@@ -140,6 +174,10 @@ func TestSQLServerValueThatCannotBeCheckedRaisesAnAlert(t *testing.T) {
 		{"INSERT #pay VALUES (CAST(:v AS datetime2))", "2026-03-01", ""},
 		{"INSERT #pay EXEC dbo.pay :v", "a", "truncation"},
 		{"DECLARE @a nvarchar(max) = :v; EXEC (@a)", "a", ""},
+		{"UPDATE #pay SET a = ISNULL(:v, a)", "NULL", "null:v"},
+		{"UPDATE #pay SET a = ISNULL(CAST(:v AS money), a)", "NULL", ""},
+		{"UPDATE #pay SET a = COALESCE(:v, a)", "NULL", ""},
+		{"UPDATE #pay SET a = :v, b = ISNULL(b, 0)", "NULL", ""},
 	} {
 		db, err := database.Open(t.Context(), sqltest.Decode[database.Connection](t, britishPeer(t, "").Properties(nil)), 1)
 		if err != nil {
@@ -159,7 +197,11 @@ func TestSQLServerValueThatCannotBeCheckedRaisesAnAlert(t *testing.T) {
 		if _, err := db.Describe(t.Context(), s, warn); err != nil {
 			t.Fatal(err)
 		}
-		_, _, err = s.Bind(func(string) (database.Value, error) { return database.Value{Kind: database.Text, Text: c.value}, nil })
+		v := database.Value{Kind: database.Text, Text: c.value}
+		if c.value == "NULL" {
+			v = database.Value{}
+		}
+		_, _, err = s.Bind(func(string) (database.Value, error) { return v, nil })
 		if got != c.want || err != nil {
 			t.Errorf("%+v: got %q (%v)", c, got, err)
 		}
