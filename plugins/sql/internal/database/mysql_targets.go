@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// mySQLTargets finds the targets in the catalog, because the driver does not describe parameters.
-func (db *DB) mySQLTargets(ctx context.Context, s *Statement) ([]target, error) {
+// describeMySQL finds the targets in the catalog, because the driver does not describe parameters.
+func (db *DB) describeMySQL(ctx context.Context, s *Statement, d *description) error {
 	isCall := len(s.Words) > 0 && s.Words[0] == "CALL"
 	query := "SELECT column_name, data_type FROM information_schema.columns WHERE table_schema IN (DATABASE()%s) AND table_name IN (''%[1]s)"
 	if isCall {
@@ -20,7 +20,7 @@ func (db *DB) mySQLTargets(ctx context.Context, s *Statement) ([]target, error) 
 	names := s.identifiers() // any of them may be a schema, table or procedure
 	sets, err := db.Read(ctx, db, fmt.Sprintf(query, strings.Repeat(", ?", len(names))), slices.Concat(names, names), 16<<20)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	byName := map[string]target{}
 	for _, row := range sets[0].Rows {
@@ -42,7 +42,9 @@ func (db *DB) mySQLTargets(ctx context.Context, s *Statement) ([]target, error) 
 		}
 		targets[i].rounds = integerTypes[byName[name].typeName]
 	}
-	return targets, nil
+	d.targets = targets
+	d.columns = byName
+	return db.QueryRowContext(ctx, "SELECT VERSION() LIKE '%MariaDB%'").Scan(&d.isMariaDB)
 }
 
 func (s *Statement) identifiers() (names []any) {
@@ -62,6 +64,8 @@ const textOrNumber = "text or number"
 func commonTarget(a, b target) target {
 	switch {
 	case a == b, a.isText() && b.isText(), integerTypes[a.typeName] && integerTypes[b.typeName]:
+		return a
+	case mySQLTimeTypes[a.typeName] && mySQLTimeTypes[b.typeName]:
 		return a
 	case a.isNumber() && b.isNumber():
 		return target{typeName: "decimal"}

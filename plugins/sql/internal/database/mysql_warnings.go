@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // mySQLConversion is the warning for text that is only partly a number or a time.
 const mySQLConversion = "1292"
+
+// mySQLTruncated is the warning for a value of which a column has stored only the start.
+const mySQLTruncated = "1265"
 
 // mySQLTruncations are the errors for values that do not fit. IGNORE turns them into warnings.
 var mySQLTruncations = wordSet("1264 1265 1366 1406")
@@ -32,18 +34,46 @@ func (db *DB) CheckWarnings(ctx context.Context, tx *sql.Tx, s *Statement, args 
 	if err != nil || len(sets) == 0 {
 		return err
 	}
+	zones := &storedZones{db: db, tx: tx, statement: s, args: args, columns: map[int]string{}}
 	for _, row := range sets[0].Rows {
 		level, code, text := row[0].Text, row[1].Text, row[2].Text
 		switch {
 		case level == "Note": // trailing spaces, or rounded decimals
 		case ignores && mySQLTruncations[code]:
-			return fmt.Errorf("%w to fit its column (warning %s: %s); correct the message", ErrAltered, code, text)
+			err = checkTruncation(ctx, zones, code, text)
 		case code == mySQLConversion:
-			for i, arg := range args {
-				if db.causedWarning(s, i, arg, text) {
-					return fmt.Errorf("parameter :%s: %w to compare it with another type (warning %s); correct the message or the port's types", s.Names[i], ErrAltered, code)
-				}
-			}
+			err = db.checkConversion(s, args, text)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func checkTruncation(ctx context.Context, zones *storedZones, code, warning string) error {
+	if code == mySQLTruncated {
+		_, rest, _ := strings.Cut(warning, "'")
+		column, _, _ := strings.Cut(rest, "'")
+		if explained, err := zones.explain(ctx, strings.ToUpper(column)); explained {
+			return err
+		}
+	}
+	return fmt.Errorf("%w to fit its column (warning %s: %s); correct the message", ErrAltered, code, warning)
+}
+
+func (db *DB) checkConversion(s *Statement, args []any, warning string) error {
+	kind, _, _ := strings.Cut(warning, "'")
+	for i, arg := range args {
+		if !s.causedWarning(i, arg, warning) {
+			continue
+		}
+		z, zoned := s.described.Load().parseZoned(arg)
+		if !zoned || !z.isReadAs(kind) {
+			return fmt.Errorf("parameter :%s: %w to compare it with another type (warning %s); correct the message or the port's types", s.Names[i], ErrAltered, mySQLConversion)
+		}
+		if err := db.checkComparedZone(s, i, z); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -61,7 +91,7 @@ func quotedForm(value string) string {
 
 // causedWarning reports whether the argument of placeholder i caused a conversion warning. The
 // warning identifies its cause only by quoting the converted text.
-func (db *DB) causedWarning(s *Statement, i int, arg any, warning string) bool {
+func (s *Statement) causedWarning(i int, arg any, warning string) bool {
 	p, t := s.placeholders[i], s.target(i)
 	kind, rest, _ := strings.Cut(warning, "'")
 	quoted := quotedForm(rest)
@@ -76,7 +106,7 @@ func (db *DB) causedWarning(s *Statement, i int, arg any, warning string) bool {
 		converted, _ := strconv.ParseFloat(leadingNumber.FindString(quoted), 64) // without digits, it is 0
 		return (mayMatchText || p.argument > 0) && !isCast && converted == float64(arg)
 	case string:
-		if t.isText() && p.argument == 0 || s.testsFor(i, arg) || db.hasRedundantZone(t, arg) {
+		if t.isText() && p.argument == 0 || s.testsFor(i, arg) || utcTime.MatchString(arg) {
 			return false
 		}
 		if p.nested && quoted != "" {
@@ -88,10 +118,3 @@ func (db *DB) causedWarning(s *Statement, i int, arg any, warning string) bool {
 }
 
 var utcTime = regexp.MustCompile(`^\d{4}-\d\d-\d\d[T ][\d:.]+ ?(Z|UTC|GMT|\+00(:?00)?)$`)
-
-// hasRedundantZone reports whether text is a time that keeps its meaning when MariaDB drops its zone.
-func (db *DB) hasRedundantZone(t target, text string) bool {
-	_, err := time.Parse(time.RFC3339Nano, text)
-	isLocal := t.typeName == "date" || !db.Connection.assumesUTC()
-	return utcTime.MatchString(text) || err == nil && isLocal
-}

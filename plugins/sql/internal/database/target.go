@@ -37,7 +37,10 @@ func (t target) isNumber() bool { return integerTypes[t.typeName] || fractionTyp
 // description holds the target of each placeholder.
 type description struct {
 	targets []target
-	warn    func(code, text string)
+	// columns has the columns of a MySQL statement's tables, by their names in upper case.
+	columns   map[string]target
+	isMariaDB bool
+	warn      func(code, text string)
 }
 
 // Describe asks the server for the types that a statement's parameters are converted to, so that
@@ -49,20 +52,20 @@ func (db *DB) Describe(ctx context.Context, s *Statement, warn func(code, text s
 	}
 	ctx, cancel := db.Bound(ctx)
 	defer cancel()
-	var targets []target
+	d := &description{warn: warn}
 	switch s.driver {
 	case MySQL:
-		targets, err = db.mySQLTargets(ctx, s)
+		err = db.describeMySQL(ctx, s, d)
 	case SQLServer:
-		targets, err = db.sqlServerTargets(ctx, s, warn)
+		d.targets, err = db.sqlServerTargets(ctx, s, warn)
 	default:
 		return false, nil
 	}
 	if err != nil {
 		return false, fmt.Errorf("look up the parameters' types: %w", err)
 	}
-	old := s.described.Swap(&description{targets, warn})
-	return old == nil || !slices.Equal(old.targets, targets), nil
+	old := s.described.Swap(d)
+	return old == nil || !slices.Equal(old.targets, d.targets), nil
 }
 
 func (s *Statement) target(i int) target {

@@ -1,0 +1,159 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// MariaDB drops the zone of a time, and MySQL drops a Z, with the same warnings as for a damaged value.
+// This file tells the two apart. It rewrites no value, because a text column must get the original.
+
+// zonedTime is a valid date or time that was written with a zone.
+type zonedTime struct {
+	// local is the text without the zone, and offset is like +01:00.
+	local, offset string
+	hasDate       bool
+}
+
+const utcOffset = "+00:00"
+
+var (
+	zoneSuffix   = regexp.MustCompile(`^(.+?) ?(?:[Zz]|UTC|GMT|([-+]\d\d):?(\d\d)?)$`)
+	localLayouts = []string{time.DateTime, "2006-01-02 15:04", time.DateOnly, time.TimeOnly}
+)
+
+// parseZoned reports whether the server reads arg correctly, apart from its zone. d may be nil.
+func (d *description) parseZoned(arg any) (z zonedTime, ok bool) {
+	text, _ := arg.(string)
+	m := zoneSuffix.FindStringSubmatch(text)
+	if m == nil || d == nil {
+		return z, false
+	}
+	if !d.isMariaDB && text != m[1]+"Z" { // MySQL applies any other zone, or makes the whole time zero
+		return z, false
+	}
+	z.local = strings.Replace(m[1], "T", " ", 1)
+	z.offset = cmp.Or(m[2], "+00") + ":" + cmp.Or(m[3], "00")
+	if z.offset == "-00:00" {
+		z.offset = utcOffset
+	}
+	if z.offset != utcOffset && strings.Count(z.local, ":") < 2 {
+		return z, false // MariaDB would take the offset for the missing parts of the time
+	}
+	for _, layout := range localLayouts {
+		if _, err := time.Parse(layout, z.local); err == nil {
+			z.hasDate = layout != time.TimeOnly
+			return z, true
+		}
+	}
+	return z, false
+}
+
+// isReadAs reports whether a warning names a type that can hold the time, unlike DECIMAL for example.
+func (z zonedTime) isReadAs(warning string) bool {
+	if strings.Contains(warning, "date") {
+		return z.hasDate
+	}
+	return strings.Contains(warning, "time")
+}
+
+func (db *DB) zoneError(name string) error {
+	remedy := "declare the parameter as instant under types"
+	if !db.Connection.assumesUTC() {
+		remedy = "send the time in the zone of options.time_zone"
+	}
+	return fmt.Errorf("parameter :%s: %w by ignoring its time zone; %s", name, ErrAltered, remedy)
+}
+
+// checkComparedZone decides on a comparison in which the time at placeholder i has lost its zone. That
+// is correct for a date, and the server does not report the type of an expression.
+func (db *DB) checkComparedZone(s *Statement, i int, z zonedTime) error {
+	d := s.described.Load()
+	switch typeName := s.target(i).typeName; {
+	case z.offset == utcOffset, typeName == "date", !db.Connection.assumesUTC():
+	case typeName != "":
+		return db.zoneError(s.Names[i])
+	case d.mayHaveTimes():
+		const format = "the server ignores the time zone of parameter :%s; " +
+			"declare it as instant under types, or write DATE(:%[1]s) if only its date matters"
+		d.warn("offset:"+s.Names[i], fmt.Sprintf(format, s.Names[i]))
+	}
+	return nil
+}
+
+// mayHaveTimes is false if the statement's tables have dates, but no times.
+func (d *description) mayHaveTimes() bool {
+	hasDates := false
+	for _, column := range d.columns {
+		if column.typeName == "" || mySQLTimeTypes[column.typeName] {
+			return true
+		}
+		hasDates = hasDates || column.typeName == "date"
+	}
+	return !hasDates
+}
+
+// storedZones matches the truncations of one execution with the times that have lost their zones.
+type storedZones struct {
+	db        *DB
+	tx        *sql.Tx
+	statement *Statement
+	args      []any
+	// columns has the column that each placeholder has been matched with.
+	columns map[int]string
+}
+
+// explain reports whether a column has lost only a zone. If so, it fails unless that zone is redundant.
+func (m *storedZones) explain(ctx context.Context, column string) (bool, error) {
+	d := m.statement.described.Load()
+	if d == nil {
+		return false, nil
+	}
+	typeName := d.columns[column].typeName
+	if typeName != "date" && typeName != "time" && !mySQLTimeTypes[typeName] {
+		return false, nil
+	}
+	for i, arg := range m.args {
+		z, ok := d.parseZoned(arg)
+		if !ok || z.hasDate == (typeName == "time") || !m.mayFill(i, column) {
+			continue
+		}
+		_, checked := m.columns[i]
+		m.columns[i] = column
+		if checked || typeName == "date" {
+			return true, nil
+		}
+		return true, m.checkOffset(ctx, i, z)
+	}
+	return false, nil
+}
+
+// mayFill lets a value explain the warnings of one column only, and under VALUES only one warning.
+func (m *storedZones) mayFill(i int, column string) bool {
+	if earlier, ok := m.columns[i]; ok {
+		return earlier == column && !slices.Contains(m.statement.Words, "VALUES")
+	}
+	p := m.statement.placeholders[i]
+	return p.destination == column || p.destination == "" && p.operand == ""
+}
+
+// checkOffset fails unless a time is in the session's zone.
+func (m *storedZones) checkOffset(ctx context.Context, i int, z zonedTime) error {
+	same := z.offset == utcOffset
+	if !m.db.Connection.assumesUTC() && z.hasDate {
+		const query = "SELECT CONVERT_TZ(t, ?, @@time_zone) <=> t FROM (SELECT CAST(? AS datetime) AS t) given"
+		if err := m.tx.QueryRowContext(ctx, query, z.offset, z.local).Scan(&same); err != nil {
+			return err
+		}
+	}
+	if !same {
+		return m.db.zoneError(m.statement.Names[i])
+	}
+	return nil
+}
