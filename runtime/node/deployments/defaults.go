@@ -40,6 +40,22 @@ func changedDefaults(binaries *adapters.Binaries, before, after *config.Deployme
 	return warnings
 }
 
+// isUnchanged reports whether a parsed file has the settings of a stored deployment. A release can
+// add a setting to an earlier version of the defaults, and the stored deployment already runs with it.
+func isUnchanged(binaries *adapters.Binaries, written *config.Deployment, stored *pb.Deployment) bool {
+	if written.IsAsWritten(stored.GetParsed(), stored.GetName(), stored.GetSource()) {
+		return true
+	}
+	was, err := config.DecodeDeployment(stored.GetParsed())
+	if err != nil || was.Defaults == "" {
+		return false
+	}
+	facts, end := binaries.With(was.Adapters).Facts()
+	defer end()
+	resolved, err := was.WithAdapterDefaults(facts.Adapters).EncodeFor(ledger.MachineVersion)
+	return err == nil && written.IsAsWritten(resolved, stored.GetName(), stored.GetSource())
+}
+
 // withInheritedDefaults returns a deployment with the version of the defaults that it runs with. stored is
 // the deployment itself or its predecessor, and may be nil.
 func (dp *Deployer) withInheritedDefaults(d *config.Deployment, stored *pb.Deployment) *config.Deployment {

@@ -6,6 +6,8 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 )
 
@@ -39,5 +41,27 @@ func TestNewDefaultsWarnOfOldItemsOnce(t *testing.T) {
 	before.Defaults = after.Defaults
 	if got := widenedLocations(before, after); got != nil {
 		t.Errorf("the same defaults: got %q", got)
+	}
+}
+
+func TestSettingThatAReleaseAddsToTheDefaultsIsNoChange(t *testing.T) {
+	parse := func(endpoint string) *config.Deployment {
+		file := "defaults: 0.7\nsend_ports: {out: {adapter: rows, endpoint: " + endpoint + "}}"
+		d, err := config.ParseDeployment("app.yaml", []byte(file), config.Facts{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return d
+	}
+	encoded, err := parse("{}").EncodeFor(ledger.MachineVersion)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const schema = `{"properties": {"strict": {"x-fairlead-defaults": {"0.7": true}}}}`
+	binaries := adapters.Of(handler.Binary{Name: "rows", Send: &handler.Side{Schema: []byte(schema)}})
+	for endpoint, want := range map[string]bool{"{strict: true}": true, "{strict: false}": false} {
+		if got := isUnchanged(binaries, parse(endpoint), &pb.Deployment{Parsed: encoded}); got != want {
+			t.Errorf("%s: got %t, want %t", endpoint, got, want)
+		}
 	}
 }

@@ -81,7 +81,7 @@ func (dp *Deployer) current(application string) (own *pb.Deployment, newest uint
 // prepare describes a change and builds its command, which is nil if nothing changes.
 func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deployment, newest uint64) (*api.DeployReply, *pb.Deploy, error) {
 	reply := &api.DeployReply{Application: ch.written.Application, Version: current.GetVersion(), Warnings: api.List(ch.warnings)}
-	if ch.written.IsAsWritten(current.GetParsed(), current.GetName(), current.GetSource()) && ch.removes == current.GetRemoved() {
+	if isUnchanged(dp.cfg.Adapters, ch.written, current) && ch.removes == current.GetRemoved() {
 		return reply, nil, nil
 	}
 	if err := checkBase(ch.request.Base, current, newest); err != nil {
