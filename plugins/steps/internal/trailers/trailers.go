@@ -5,15 +5,12 @@ package trailers
 import (
 	"fmt"
 	"log/slog"
-	"sync"
-	"time"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/notice"
 )
 
 // Property describes the first wrong trailer that was accepted in a message.
 const Property = "edi.wrong_trailer"
-
-// warnFor is how long a step warns after it has accepted a wrong trailer.
-const warnFor = time.Hour
 
 // Policy handles the wrong trailers of one input. A nil Policy rejects them.
 type Policy struct {
@@ -37,10 +34,7 @@ func (p *Policy) Check(mismatch string) error {
 // Notices reports the wrong trailers that one step has accepted. It is safe for concurrent use.
 type Notices struct {
 	Log *slog.Logger
-
-	mu      sync.Mutex
-	latest  string
-	expires time.Time
+	notice.Latest
 }
 
 // Add reports a message if its policy has accepted a wrong trailer.
@@ -49,18 +43,5 @@ func (n *Notices) Add(messageID string, p *Policy) {
 		return
 	}
 	n.Log.Warn("accepted a wrong trailer", "message", messageID, "reason", p.First)
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.latest = fmt.Sprintf("message %s was accepted although %s; ask the sender whether it is complete", messageID, p.First)
-	n.expires = time.Now().Add(warnFor)
-}
-
-// Warnings implements sdk.StepWarner.
-func (n *Notices) Warnings(now time.Time) []string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if now.After(n.expires) {
-		return nil
-	}
-	return []string{n.latest}
+	n.Raise(fmt.Sprintf("message %s was accepted although %s; ask the sender whether it is complete", messageID, p.First))
 }

@@ -3,7 +3,6 @@ package xlsx
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -26,10 +25,7 @@ type table struct {
 	numbers csvfile.Rows
 	// above and top are the rows on which the header is checked.
 	above, top []sheetRow
-	// zeroFormula locates the first formula whose result is 0. calculated means that another has a
-	// different result.
-	zeroFormula error
-	calculated  bool
+	zeros      zeroFormulas
 }
 
 type sheetRow struct {
@@ -50,7 +46,7 @@ func survey(book *workbook, sheet string, s settings) (*table, error) {
 		for _, c := range cells {
 			if c.filled {
 				used[c.column] = true
-				t.note(row, c)
+				t.noteFormula(row, c)
 			}
 		}
 		if len(t.top) < csvfile.SampleRecords {
@@ -69,19 +65,6 @@ func survey(book *workbook, sheet string, s settings) (*table, error) {
 	return t, err
 }
 
-// note tracks the formulas whose writer may have stored a zero in place of their result.
-func (t *table) note(row int, c cell) {
-	if !c.formula || !t.book.recalculates && !c.streamed {
-		return
-	}
-	placeholder := c.value == "0" && t.book.recalculates || c.value == "0.0" && c.streamed
-	if !placeholder {
-		t.calculated = true
-	} else if t.zeroFormula == nil {
-		t.zeroFormula = atCell(t.sheet, row, c.column, fmt.Errorf("%w; if every result really is 0, set zero_formulas: keep", errUncalculated))
-	}
-}
-
 func (t *table) records() int64 {
 	if t.Header {
 		return max(t.rows-1, 0)
@@ -92,8 +75,6 @@ func (t *table) records() int64 {
 // check returns an error if the settings do not describe the sheet.
 func (t *table) check() error {
 	switch {
-	case t.zeroFormula != nil && !t.calculated && t.ZeroFormulas != "keep":
-		return t.zeroFormula
 	case !t.Header:
 		return nil
 	case t.rows == 0:

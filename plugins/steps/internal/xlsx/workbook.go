@@ -24,9 +24,9 @@ type workbook struct {
 	sheets map[string]string
 	texts  []string // the shared strings
 	styles []numberFormat
-	// recalculates means that the writer asked Excel to calculate all formulas when it opens the file,
-	// or says that it saved the file without calculating.
-	date1904, recalculates bool
+	// recalculates means that the writer asked Excel to calculate all formulas when it opens the file.
+	// manual means that it saved the file without calculating.
+	date1904, recalculates, manual bool
 }
 
 func openWorkbook(c *container) (*workbook, error) {
@@ -103,7 +103,7 @@ func (b *workbook) readSheetList(key string, related relationships) error {
 			b.date1904, err = flag(t, "date1904")
 		case depth == 2 && starts(t, "calcPr"):
 			b.recalculates, err = flag(t, "fullCalcOnLoad")
-			b.recalculates = b.recalculates || attribute(t, "calcMode") == "manual" && attribute(t, "calcOnSave") == "0"
+			b.manual = attribute(t, "calcMode") == "manual" && attribute(t, "calcOnSave") == "0"
 		case depth == 3 && starts(t, "sheet"):
 			name := attribute(t, "name")
 			part := related.byID[attribute(t, "id")]

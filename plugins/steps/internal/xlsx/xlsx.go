@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"path"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/archive"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/notice"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -34,7 +36,7 @@ type settings struct {
 	NumericHeader    bool     `json:"numeric_header,omitempty" defaults:"0.4=true,legacy" jsonschema_description:"Accept numbers and dates in the header below skip_rows. A sheet that lacks its title then loses its first record, unless a later step lists the columns."`
 	AsDisplayed      []string `json:"as_displayed,omitempty" jsonschema_description:"Columns to read as Excel displays them, which may round numbers. Use their names, or their letters with header: false."`
 	ErrorCells       string   `json:"error_cells" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a cell with an error such as #N/A fails the workbook, or is passed on as text, so that a later step can reject only its record."`
-	ZeroFormulas     string   `json:"zero_formulas" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a sheet fails if all its formulas are 0 and come from a library that stores 0 for a formula without a result. Use keep only if the sender calculates them."`
+	ZeroFormulas     string   `json:"zero_formulas,omitempty" defaults:"0.7=fail" jsonschema:"enum=fail,enum=keep" jsonschema_description:"Whether a sheet fails if all its formulas are 0 and come from a library that stores 0 for a formula without a result. Use keep only if the sender calculates them. If it is not set, a sheet from Apache POI's streaming writer, or one saved with manual calculation, passes with an alert."`
 	OnEmpty          string   `json:"on_empty" jsonschema:"enum=fail,enum=drop,default=fail" jsonschema_description:"Whether a workbook without records fails, or is dropped with a reason in its history."`
 	MaxUnpackedBytes int64    `json:"max_unpacked_bytes" jsonschema:"minimum=1,default=268435456" jsonschema_description:"Maximum unpacked size of a workbook in bytes. Its texts are held in memory."`
 }
@@ -68,30 +70,38 @@ func (s settings) ignores(sheet string) bool {
 func Step() sdk.StepType {
 	return sdk.NewStep(sdk.StepInfo{
 		Name: "xlsx", Summary: "Converts a sheet of an Excel workbook to CSV.", Context: []string{sheetProperty, csvfile.RowsProperty},
-	}, func(_ context.Context, s settings, _ sdk.StepEnv) (sdk.Step, error) { return &step{s}, nil })
+	}, openStep)
 }
 
-type step struct{ settings }
+func openStep(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
+	return &step{settings: s, log: env.Log}, nil
+}
+
+type step struct {
+	settings
+	notice.Latest
+	log *slog.Logger
+}
 
 func (s *step) Process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
 	c, err := openContainer(in.Content, s.MaxUnpackedBytes)
 	if err != nil {
 		return err
 	}
-	return memory.Hold(ctx, 2*c.size, func() error { return s.convert(c, in.Name, out) })
+	return memory.Hold(ctx, 2*c.size, func() error { return s.convert(c, in, out) })
 }
 
-func (s *step) convert(c *container, name string, out *sdk.StepOutput) error {
+func (s *step) convert(c *container, in *sdk.StepInput, out *sdk.StepOutput) error {
 	book, err := openWorkbook(c)
 	if err != nil {
 		return err
 	}
-	tables, err := s.selectTables(book, out)
+	tables, err := s.selectTables(book, in.ID, out)
 	switch {
 	case err != nil:
 		return err
 	case len(tables) > 0:
-		return s.write(tables, name, out)
+		return s.write(tables, in.Name, out)
 	case s.OnEmpty != "drop":
 		return errors.New("the workbook has no records to read; check the file and the step's settings")
 	}
@@ -100,7 +110,7 @@ func (s *step) convert(c *container, name string, out *sdk.StepOutput) error {
 }
 
 // selectTables returns the tables that have records, and accounts for the rows of every sheet.
-func (s *step) selectTables(book *workbook, out *sdk.StepOutput) (tables []*table, _ error) {
+func (s *step) selectTables(book *workbook, messageID string, out *sdk.StepOutput) (tables []*table, _ error) {
 	names, chosen := book.names, s.Sheet
 	if chosen != "" && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, chosen) }) {
 		return nil, fmt.Errorf("the workbook has no sheet %q; its sheets include %.40q", chosen, names[:min(len(names), 10)])
@@ -116,6 +126,9 @@ func (s *step) selectTables(book *workbook, out *sdk.StepOutput) (tables []*tabl
 		}
 		if chosen != "" && !strings.EqualFold(name, chosen) && !s.SplitSheets {
 			return nil, fmt.Errorf("sheet %q has data that would be lost by reading only %q; list a sheet in ignore_sheets if it has only notes, or use split_sheets to deliver the records of both", name, chosen)
+		}
+		if err := s.checkZeros(t, messageID); err != nil {
+			return nil, err
 		}
 		if err := t.check(); err != nil {
 			return nil, err

@@ -151,19 +151,19 @@ func TestCells(t *testing.T) {
 	} {
 		check(t, nil, sheets(rows("a,b", "x,"+c)), want)
 	}
-	check(t, nil, book{sheets: []string{rows("a", zero)}, extra: `<calcPr calcMode="manual" calcOnSave="0"/>`}, "error: no calculated result")
 	check(t, nil, book{sheets: []string{rows("a", zero)}, extra: `<calcPr fullCalcOnLoad="1"/>`}, "error: no calculated result")
 }
 
 func TestStreamedZerosAreNotResults(t *testing.T) {
+	strict := with{"zero_formulas": "fail"}
 	formula := func(result string) string { return "<c><f>A1</f><v>" + result + "</v></c>" }
 	streamed := func(result string) string { return "<row>\n" + formula(result) + "</row>\n" }
-	check(t, nil, sheets(rows("a")+streamed("0.0")), "error: no calculated result")
-	check(t, nil, sheets(rows("a", formula("7"))+streamed("0.0")), "error: no calculated result") // below a template
-	check(t, nil, sheets(rows("a", formula("0.0"))).edit("si>", "other>"), "error: no calculated result")
-	check(t, nil, sheets(rows("a")+streamed("0.0")+streamed("1.5")), "a|0|1.5")
-	check(t, nil, sheets(rows("a")+streamed("0")), "a|0")
-	check(t, nil, sheets(rows("a", formula("0.0"))), "a|0")
+	check(t, strict, sheets(rows("a")+streamed("0.0")), "error: no calculated result")
+	check(t, strict, sheets(rows("a", formula("7"))+streamed("0.0")), "error: no calculated result") // below a template
+	check(t, strict, sheets(rows("a", formula("0.0"))).edit("si>", "other>"), "error: no calculated result")
+	check(t, strict, sheets(rows("a")+streamed("0.0")+streamed("1.5")), "a|0|1.5")
+	check(t, strict, sheets(rows("a")+streamed("0")), "a|0")
+	check(t, strict, sheets(rows("a", formula("0.0"))), "a|0")
 	check(t, map[string]any{"zero_formulas": "keep"}, sheets(rows("a")+streamed("0.0")), "a|0")
 }
 
