@@ -17,7 +17,7 @@ func startArtemisFlow(t *testing.T, nodes int, settings ...string) (*servers.Act
 receive_locations:
   in: {host: main, adapter: queue, endpoint: {BROKER, queue: in, dead_letter_queue: in.dead}, to: [out, folder]}
 send_ports:
-  out: {host: main, adapter: queue, endpoint: {BROKER, queue: out}}
+  out: {host: main, adapter: queue, endpoint: {BROKER, queue: out, deduplicate: true}}
   folder: {host: main, adapter: file, endpoint: {FOLDER}}
 `)
 }

@@ -25,12 +25,15 @@ func newDefaultTables(adapters map[string]AdapterFacts) defaultTables {
 	return defaultTables{adapters, map[[3]string]defaults.Table{}}
 }
 
-func (t defaultTables) endpoint(section, adapter string) defaults.Table {
-	schema := t.adapters[adapter].ReceiveSchema
+func (t defaultTables) schema(section, adapter string) []byte {
 	if section == "send_ports" {
-		schema = t.adapters[adapter].SendSchema
+		return t.adapters[adapter].SendSchema
 	}
-	return t.decode([3]string{adapter, section}, schema)
+	return t.adapters[adapter].ReceiveSchema
+}
+
+func (t defaultTables) endpoint(section, adapter string) defaults.Table {
+	return t.decode([3]string{adapter, section}, t.schema(section, adapter))
 }
 
 func (t defaultTables) step(adapter, name string) defaults.Table {
@@ -103,7 +106,11 @@ func (c *deploymentCheck) applyDefaults() {
 			}
 			entry = entry.withDefaults(own, version)
 			if endpoint := entry.child("endpoint"); endpoint != nil {
-				entry.set("endpoint", endpoint.withDefaults(tables.endpoint(section, c.text(section, name, "adapter")), version))
+				adapter := c.text(section, name, "adapter")
+				resolved := endpoint.withDefaults(tables.endpoint(section, adapter), version)
+				hazards := defaults.HazardsOf(tables.schema(section, adapter))
+				c.warnOfHazards(keyPath{section, name, "endpoint"}, hazards, endpoint, resolved, version)
+				entry.set("endpoint", resolved)
 			}
 			for _, key := range stepKeys {
 				if steps := entry.child(key); steps != nil {

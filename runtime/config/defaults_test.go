@@ -150,3 +150,28 @@ func TestWritePauseThatLooksLikeTheDefaultGetsAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestHarmfulDefaultWarnsUnlessTheFileChoosesAValue(t *testing.T) {
+	facts := Facts{Adapters: map[string]AdapterFacts{"box": {SendSchema: []byte(`{
+		"properties": {"fast": {"x-fairlead-defaults": {"0.7": true, "0.8": false}}},
+		"x-fairlead-default-hazards": [{"property": "fast", "problem": "it loses data", "if": {"properties": {"fast": {"const": true}, "safe": false}}}]}`)}}}
+	for _, c := range []struct {
+		version, endpoint string
+		warns             bool
+	}{
+		{"0.7", "{}", true},
+		{"0.7", "{fast: true}", false},
+		{"0.7", "{safe: 1}", false},
+		{"0.6", "{}", false},
+		{"0.8", "{}", false},
+	} {
+		file := "defaults: " + c.version + "\nsend_ports: {out: {adapter: box, endpoint: " + c.endpoint + "}}"
+		d, err := ParseDeployment("a.yaml", []byte(file), facts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := asJSON(t, d.Warnings); strings.Contains(got, "it loses data") != c.warns {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package adapter
 import (
 	"github.com/invopop/jsonschema"
 
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/contract/inflight"
 )
 
@@ -21,7 +22,8 @@ func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
 	inflight.Rule{Defaults: "0.7", If: singleRecords, Messages: kafkaInFlight, Widens: true}.Declare(s)
 }
 
-// JSONSchemaExtend declares the default of max_in_flight.
+// JSONSchemaExtend declares the default of max_in_flight, and the hazard of deduplicate.
 func (sendProperties) JSONSchemaExtend(s *jsonschema.Schema) {
 	inflight.Rule{Defaults: "0.7", If: singleRecords, Messages: kafkaInFlight, Sends: kafkaInFlight}.Declare(s)
+	defaults.DeclareHazards(s, copiedDuplicateID)
 }
