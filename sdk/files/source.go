@@ -127,6 +127,7 @@ type location struct {
 	doneHistory doneHistory
 	facts       factStore
 	rewrites    rewrites
+	replaced    replacedNames
 }
 
 var (
@@ -154,6 +155,7 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
 	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}, alone: map[string]bool{}}
 	s.rewrites = rewrites{warn: func(text string) { env.WarnAbout("file-rewritten", text) }}
+	s.replaced.names = map[string]replacedName{}
 	hasFacts := filter.done != nil || l.Wait(env) > shortWait
 	s.facts = factStore{env: env, enabled: l.Checkpoint && env.Epoch > 0 && hasFacts}
 	s.claims.readsHandovers = filter.done != nil && filter.done.own
@@ -261,6 +263,7 @@ func (s *source) List(ctx context.Context) (items []sdk.Item, err error) {
 	if err == nil || errors.Is(err, sdk.ErrTruncated) {
 		s.syncFacts(ctx, items, started)
 		s.rewrites.observe(items, time.Now())
+		s.shortenWaits(items, time.Now())
 	}
 	return items, err
 }
