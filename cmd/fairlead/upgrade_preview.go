@@ -145,7 +145,7 @@ func previewApplication(file *api.DeploymentFile, from preview.Release, inherite
 	} else if err != nil {
 		return a, err
 	}
-	changes, err := preview.Changes(manual.BehaviorChanges, d, from)
+	changes, err := preview.Changes(manual.BehaviorChanges, d, installed.facts, from)
 	if err != nil {
 		return a, err
 	}

@@ -1,6 +1,7 @@
 package preview
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -11,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -27,9 +29,12 @@ type selector struct {
 	From Release
 	// Location, Port and Step name adapters or steps. "any" stands for all.
 	Location, Port, Step []string
-	// With requires one of these settings, and Without requires that none of them is set.
+	// Defaults requires one of these versions of the defaults.
+	Defaults []string
+	// With requires one of these settings, with another value than the defaults line fills in.
+	// Without requires that none of them is set, whether by the file or by that line.
 	With, Without []string
-	// Where requires that each setting starts with one of its texts.
+	// Where requires that each setting starts with one of its texts, such as "true".
 	Where map[string][]string
 	// Containing requires a text in the value of a setting. Commas separate alternatives.
 	Containing string
@@ -50,12 +55,15 @@ func (s selector) appliesTo(parts []part, from Release) bool {
 func (s selector) selects(p part) bool {
 	names := map[string][]string{location: s.Location, port: s.Port, step: s.Step}[p.kind]
 	isSet := func(key string) bool { return p.value(key) != nil }
+	isChosen := func(key string) bool { return isSet(key) && fmt.Sprint(p.value(key)) != fmt.Sprint(p.filledIn[key]) }
 	switch {
 	case slices.ContainsFunc(s.Or, func(other selector) bool { return other.selects(p) }):
 		return true
 	case !slices.Contains(names, p.name) && !slices.Contains(names, "any"):
 		return false
-	case len(s.With) > 0 && !slices.ContainsFunc(s.With, isSet):
+	case len(s.Defaults) > 0 && !slices.Contains(s.Defaults, p.defaults):
+		return false
+	case len(s.With) > 0 && !slices.ContainsFunc(s.With, isChosen):
 		return false
 	case slices.ContainsFunc(s.Without, isSet):
 		return false
@@ -83,7 +91,7 @@ func (p part) value(key string) any {
 
 // mayStartWith is also true for a reference, such as a secret, whose value only the nodes know.
 func (p part) mayStartWith(key string, starts []string) bool {
-	value, _ := p.value(key).(string)
+	value := fmt.Sprint(p.value(key))
 	hasPrefix := func(start string) bool { return strings.HasPrefix(value, start) }
 	return hasPrefix("${") || slices.ContainsFunc(starts, hasPrefix)
 }
@@ -98,12 +106,15 @@ type Change struct {
 }
 
 // Changes returns the rows of a page that can affect a deployment on the given release.
-func Changes(page string, d *config.Deployment, from Release) (all []Change, err error) {
+func Changes(page string, d *config.Deployment, adapters map[string]config.AdapterFacts, from Release) (all []Change, err error) {
 	rows, err := rowsOf(page)
 	if err != nil {
 		return nil, err
 	}
-	parts := partsOf(d, nil)
+	parts := partsOf(d, adapters)
+	if err := markFilledIn(parts, cmp.Or(d.Defaults, defaults.Implied)); err != nil {
+		return nil, err
+	}
 	if err := removeDefaults(parts); err != nil {
 		return nil, err
 	}
@@ -122,6 +133,20 @@ func Changes(page string, d *config.Deployment, from Release) (all []Change, err
 		}
 	}
 	return all, nil
+}
+
+// markFilledIn tells the parts their version of the defaults, and the values that it stands for.
+func markFilledIn(parts []part, version string) error {
+	own, err := ownTables()
+	if err != nil {
+		return err
+	}
+	for i := range parts {
+		p := &parts[i]
+		p.defaults = version
+		p.filledIn = own[p.kind].Apply(version, defaults.Of(p.schema).Missing(version, nil))
+	}
+	return nil
 }
 
 // removeDefaults removes the keys that have their default value, because parsing fills those in.

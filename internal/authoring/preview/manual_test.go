@@ -45,7 +45,7 @@ func TestManualSelectsTheChangesThatApply(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		changes, err := Changes(fairlead.BehaviorChanges, d, c.from)
+		changes, err := Changes(fairlead.BehaviorChanges, d, nil, c.from)
 		var got []string
 		for _, change := range changes {
 			got = append(got, change.Subject)

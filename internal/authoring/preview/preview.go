@@ -30,6 +30,9 @@ type part struct {
 	schema   []byte
 	// keys are the values of the location or port itself.
 	keys map[string]any
+	// defaults is the version of the defaults, and filledIn has its values. Only selectors use them.
+	defaults string
+	filledIn map[string]any
 }
 
 func partsOf(d *config.Deployment, adapters map[string]config.AdapterFacts) (all []part) {
@@ -50,13 +53,13 @@ func partsOf(d *config.Deployment, adapters map[string]config.AdapterFacts) (all
 		}
 		l := d.ReceiveLocations[name]
 		endpoint := location + " " + name
-		all = append(all, part{location, l.Adapter, endpoint, l.Endpoint, adapters[l.Adapter].ReceiveSchema, keysOf(l)})
+		all = append(all, part{kind: location, name: l.Adapter, endpoint: endpoint, settings: l.Endpoint, schema: adapters[l.Adapter].ReceiveSchema, keys: keysOf(l)})
 		addSteps(endpoint, l.Steps)
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		p := d.SendPorts[name]
 		endpoint := port + " " + cmp.Or(d.BatchPortOf(name, false), name)
-		all = append(all, part{port, p.Adapter, endpoint, p.Endpoint, adapters[p.Adapter].SendSchema, keysOf(p)})
+		all = append(all, part{kind: port, name: p.Adapter, endpoint: endpoint, settings: p.Endpoint, schema: adapters[p.Adapter].SendSchema, keys: keysOf(p)})
 		addSteps(endpoint, p.AllSteps())
 	}
 	return all

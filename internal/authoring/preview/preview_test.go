@@ -38,7 +38,7 @@ func TestChangesNameTheEndpointsThatTheyCanAffect(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := Changes(page, flow, from); err != nil || !reflect.DeepEqual(got, want) {
+		if got, err := Changes(page, flow, nil, from); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("from %s: got %v, %v, want %v", version, got, err, want)
 		}
 	}
@@ -78,5 +78,31 @@ func TestSettingsOfBatchSectionsAreListed(t *testing.T) {
 	want := []Setting{{"batch.own_format", true, []string{"port daily"}}}
 	if got, err := Settings(d, nil, "0.4"); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, %v, want %v", got, err, want)
+	}
+}
+
+func TestValuesOfTheDefaultsLineAreNotChoices(t *testing.T) {
+	schema := []byte(`{"properties": {"wait": {"x-fairlead-defaults": {"0.6": "30s"}}, "fold": {"x-fairlead-defaults": {"0.6": true}}}}`)
+	adapters := map[string]config.AdapterFacts{"ftp": {ReceiveSchema: schema}}
+	d := &config.Deployment{Defaults: "0.6", ReceiveLocations: map[string]config.ReceiveLocation{
+		"filled": {Adapter: "ftp", Endpoint: map[string]any{"wait": "30s", "fold": true}, Keep: "suspended"},
+		"chosen": {Adapter: "ftp", Endpoint: map[string]any{"wait": "45s", "fold": false}, Keep: "cluster"},
+	}}
+	for condition, want := range map[string]string{
+		`with: [wait]`:                    "location chosen",
+		`with: [keep]`:                    "location chosen",
+		`with: [wait], defaults: ["0.6"]`: "location chosen",
+		`with: [wait], defaults: ["0.7"]`: "",
+		`without: [wait]`:                 "",
+		`where: {fold: ["true"]}`:         "location filled",
+	} {
+		changes, err := Changes("| A | B <!-- {in: 0.8, location: [ftp], "+condition+"} --> |", d, adapters, Earliest)
+		got := ""
+		for _, c := range changes {
+			got += strings.Join(c.Endpoints, ", ")
+		}
+		if err != nil || got != want {
+			t.Errorf("%s: got %q, %v, want %q", condition, got, err, want)
+		}
 	}
 }
