@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -241,7 +242,7 @@ func literal(v any) string {
 func describeVersions(row defaults.Row) (text string) {
 	for _, version := range defaults.Versions {
 		if value, ok := row[version]; ok {
-			text += fmt.Sprintf(" With defaults: %q, the default is %v.", version, value)
+			text += fmt.Sprintf(" With defaults: %q, the default is %v.", version, cmp.Or[any](value, "not set"))
 		}
 	}
 	return text

@@ -116,7 +116,11 @@ func (t defaultsTable) page() ([]byte, error) {
 // withVersions adds the values of other versions to a setting's default.
 func withVersions(value string, row defaults.Row) string {
 	for _, version := range slices.Sorted(maps.Keys(row)) {
-		value = fmt.Sprintf("%s; `%v` with defaults %s", cmp.Or(value, "not set"), row[version], version)
+		text := "not set"
+		if row[version] != nil {
+			text = fmt.Sprintf("`%v`", row[version])
+		}
+		value = fmt.Sprintf("%s; %s with defaults %s", cmp.Or(value, "not set"), text, version)
 	}
 	return value
 }

@@ -20,7 +20,6 @@ import (
 	"context"
 	"path"
 	"runtime"
-	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/internal/lib/localpath"
@@ -30,10 +29,6 @@ import (
 
 // version is a variable so that a build can override it with -X main.version.
 var version = product.Version
-
-// defaultWritePause is the max_write_pause that a defaults line stores in a deployment. A closed file
-// skips that wait. Any other value was chosen for a writer, which may close and reopen its file.
-const defaultWritePause = 30 * time.Second
 
 // adapter returns the definition used by main and the conformance tests.
 func adapter() sdk.Adapter {
@@ -60,10 +55,12 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 		ChangeTime: files.LocalChangeTime, Local: true, Checkpoint: true,
 		AlwaysCompare: runtime.GOOS == "windows", // NTFS gives a replacement the old creation time
 	}
+	pause, closedSkips := p.writePause()
+	l.Taking.MaxWritePause = sdk.Duration(pause)
 	f := newFolder(native(directory), l.Wait(env), env)
-	if p.StableForUnset && p.MaxWritePause > 0 {
+	if p.StableForUnset && pause > 0 {
 		f.writers = &writerDetector{}
-		if p.MaxWritePause.D() == defaultWritePause {
+		if closedSkips {
 			l.Guarded = f.writers.covers
 		}
 	}

@@ -19,6 +19,9 @@ type receiveProperties struct {
 	files.PickupOptions
 	Directory string `json:"directory" local:"true" in_flight:"128" jsonschema:"required,minLength=1" jsonschema_description:"Directory to read. Must be an absolute Unix or Windows path that refers to the same directory on every node that can own the host."`
 	Marker    string `json:"marker,omitempty" jsonschema_description:"Name of a file that must exist in directory. If it is missing, the endpoint waits. Use it to guard against an unmounted file system, whose mount point looks like an empty directory."`
+
+	ClosedSkipsPause string `json:"closed_skips_pause,omitempty" defaults:"0.7=at_30s,0.8=if_unset,legacy" jsonschema:"enum=always,enum=at_30s,enum=if_unset" jsonschema_description:"When a local file that its writer has closed skips max_write_pause: always (the same as not set), at_30s (if the pause is exactly 30s) or if_unset (if no pause is set; files whose writer cannot be seen then wait for 30s)."`
+	WritePauseUnset  bool   `json:"-" unset:"max_write_pause"`
 }
 
 // Reads declares which files a location reads.
@@ -90,4 +93,5 @@ func checkMarker(name string) error {
 // JSONSchemaExtend lets the default of max_in_flight follow the rule of the location's port.
 func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
 	inflight.Rule{Defaults: "0.7", Messages: 128}.Declare(s)
+	declareWritePause(s)
 }

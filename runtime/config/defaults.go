@@ -13,16 +13,24 @@ import (
 // The defaults line stands for ordinary settings. Parsing adds them to the file's own, so validation
 // and the stored deployment treat them as written. An application can also inherit a version from the
 // release that first ran it. It was stored without those settings, and gets them from
-// [Deployment.WithAdapterDefaults].
+// [Deployment.WithAdapterDefaults]. The same goes for settings with [defaults.SinceKeyword].
 
 // defaultTables decodes each table of the adapters once.
 type defaultTables struct {
 	adapters map[string]AdapterFacts
 	decoded  map[[3]string]defaults.Table
+	read     func(schema []byte) defaults.Table
 }
 
 func newDefaultTables(adapters map[string]AdapterFacts) defaultTables {
-	return defaultTables{adapters, map[[3]string]defaults.Table{}}
+	return defaultTables{adapters, map[[3]string]defaults.Table{}, defaults.Of}
+}
+
+// storedDefaultTables has only the settings that are stored for a version.
+func storedDefaultTables(adapters map[string]AdapterFacts, version string) defaultTables {
+	t := newDefaultTables(adapters)
+	t.read = func(schema []byte) defaults.Table { return defaults.StoredOf(schema, version) }
+	return t
 }
 
 func (t defaultTables) schema(section, adapter string) []byte {
@@ -47,7 +55,7 @@ func (t defaultTables) step(adapter, name string) defaults.Table {
 
 func (t defaultTables) decode(key [3]string, schema []byte) defaults.Table {
 	if _, ok := t.decoded[key]; !ok {
-		t.decoded[key] = defaults.Of(schema)
+		t.decoded[key] = t.read(schema)
 	}
 	return t.decoded[key]
 }
@@ -96,7 +104,7 @@ func (c *deploymentCheck) applyDefaults() {
 	}
 	c.root.set(defaults.Key, &tree{key: line.key, at: line.at, value: version})
 
-	tables := newDefaultTables(c.facts.Adapters)
+	tables := storedDefaultTables(c.facts.Adapters, version)
 	for _, section := range []string{"receive_locations", "send_ports"} {
 		own := c.schema.defaultsAt(section, "*")
 		for _, name := range c.names(section) {
@@ -158,8 +166,7 @@ func (t *tree) withDefaults(table defaults.Table, version string) *tree {
 
 // addVersionedDefaults adds the settings that the adapters declare for each application's version of
 // the defaults. d must own its maps of endpoints.
-func (d *Deployment) addVersionedDefaults(adapters map[string]AdapterFacts) {
-	tables := newDefaultTables(adapters)
+func (d *Deployment) addVersionedDefaults(tables defaultTables) {
 	steps := func(list []Step, version string) []Step {
 		return mapItems(list, func(s Step) Step {
 			s.With = tables.step(d.StepAdapters[s.Step], s.Step).Apply(version, s.With)

@@ -127,26 +127,48 @@ func TestDefaultsOfOtherToolsStayUnrelated(t *testing.T) {
 	}
 }
 
-func TestWritePauseThatLooksLikeTheDefaultGetsAWarning(t *testing.T) {
+func TestWritePauseThatClosedFilesSkipGetsAWarning(t *testing.T) {
 	adapter := AdapterFacts{
 		ReceiveSchema: []byte(`{"type": "object", "properties": {"max_write_pause": {"type": "string", "x-fairlead-defaults": {"0.6": "30s"}}}}`),
 		SendSchema:    []byte(`{"type": "object"}`),
 	}
-	for location, want := range map[string]bool{
-		"file, endpoint: {max_write_pause: 30s}":                 true,
-		"file, endpoint: {max_write_pause: 0.5m}":                true,
-		"file, endpoint: {max_write_pause: 31s}":                 false,
-		"file, endpoint: {max_write_pause: 30s, stable_for: 9s}": false,
-		"sftp, endpoint: {max_write_pause: 30s}":                 false,
-		"file, endpoint: {}":                                     false,
+	for location, versions := range map[string]string{
+		"file, endpoint: {max_write_pause: 30s}":                 "0.6 0.7",
+		"file, endpoint: {max_write_pause: 0.5m}":                "0.6 0.7",
+		"file, endpoint: {max_write_pause: 31s}":                 "0.6",
+		"file, endpoint: {max_write_pause: 30s, stable_for: 9s}": "",
+		"sftp, endpoint: {max_write_pause: 30s}":                 "",
+		"file, endpoint: {}":                                     "",
 	} {
-		text := defaults.Line + "\nreceive_locations: {in: {adapter: " + location + ", to: [out]}}\nsend_ports: {out: {adapter: file, endpoint: {id: a}}}"
-		d, err := ParseDeployment("a.yaml", []byte(text), Facts{Adapters: map[string]AdapterFacts{"file": adapter, "sftp": adapter}})
-		if err != nil {
-			t.Fatalf("%s: %v", location, err)
+		for _, version := range []string{"0.6", "0.7", "0.8"} {
+			text := "defaults: " + version + "\nreceive_locations: {in: {adapter: " + location + ", to: [out]}}\nsend_ports: {out: {adapter: file, endpoint: {id: a}}}"
+			d, err := ParseDeployment("a.yaml", []byte(text), Facts{Adapters: map[string]AdapterFacts{"file": adapter, "sftp": adapter}})
+			if err != nil {
+				t.Fatalf("%s: %v", location, err)
+			}
+			want := strings.Contains(versions, version)
+			if got := asJSON(t, d.Warnings); strings.Contains(got, "a closed file") != want {
+				t.Errorf("%s with %s: got %s, want a warning: %t", location, version, got, want)
+			}
 		}
-		if got := asJSON(t, d.Warnings); strings.Contains(got, "counts as the default") != want {
-			t.Errorf("%s: got %s, want a warning: %t", location, got, want)
+	}
+}
+
+func TestSettingThatIsNewerThanTheDefaultsIsNotStored(t *testing.T) {
+	facts := versionedFacts()
+	box := facts.Adapters["box"]
+	box.SendSchema = []byte(`{"type": "object", "properties": {"id": {"type": "string"},
+		"safe": {"type": "boolean", "x-fairlead-defaults": {"0.7": true}, "x-fairlead-since": "0.8"}}}`)
+	facts.Adapters["box"] = box
+	safe := func(d *Deployment) any { return d.SendPorts["out"].Endpoint["safe"] }
+	for version, want := range map[string][2]any{"0.6": {nil, nil}, "0.7": {nil, true}, "0.8": {true, true}} {
+		d, err := ParseDeployment("a.yaml", []byte("defaults: "+version+versionedFlow), facts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored := d.WithStoredDefaults(facts.Adapters)
+		if got := [2]any{safe(stored), safe(stored.WithAdapterDefaults(facts.Adapters))}; got != want {
+			t.Errorf("%s: the stored and effective values are %v, want %v", version, got, want)
 		}
 	}
 }

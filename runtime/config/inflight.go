@@ -26,6 +26,17 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 	if d == nil {
 		return nil
 	}
+	return d.withDefaults(newDefaultTables(adapters))
+}
+
+// WithStoredDefaults is like [Deployment.WithAdapterDefaults] for one application that is about to be
+// stored. It omits the settings that are newer than the application's version of the defaults.
+func (d *Deployment) WithStoredDefaults(adapters map[string]AdapterFacts) *Deployment {
+	return d.withDefaults(storedDefaultTables(adapters, d.Defaults))
+}
+
+func (d *Deployment) withDefaults(tables defaultTables) *Deployment {
+	adapters := tables.adapters
 	out := *d
 	out.SendPorts = maps.Clone(d.SendPorts)
 	out.ReceiveLocations = maps.Clone(d.ReceiveLocations)
@@ -68,7 +79,7 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 		}
 		out.ReceiveLocations[name] = l
 	}
-	out.addVersionedDefaults(adapters)
+	out.addVersionedDefaults(tables)
 	return &out
 }
 

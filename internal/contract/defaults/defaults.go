@@ -30,13 +30,18 @@ const (
 	// LegacyKeyword marks a switch that exists only to keep an old result. Forms and reference pages omit
 	// it. Editors know this keyword, and omit it from their suggestions.
 	LegacyKeyword = "doNotSuggest"
+	// SinceKeyword has the release that added a setting with values for versions that were already
+	// released. Those values are never stored, because the adapters of those releases would reject them.
+	// The node that runs the adapter adds them.
+	SinceKeyword = "x-fairlead-since"
 )
 
 // Versions lists the versions, oldest first.
 var Versions = []string{Oldest, Implied, "0.6", "0.7", Latest}
 
 // Row has the values of one setting by version. A value for a version after [Implied] also applies to
-// later versions, and a value for a version before it also applies to earlier ones.
+// later versions, and a value for a version before it also applies to earlier ones. A nil value
+// returns to the schema's default.
 type Row map[string]any
 
 // At returns the setting's value in a version, or nil if the schema's default applies.
@@ -44,7 +49,7 @@ func (r Row) At(version string) any {
 	i := slices.Index(Versions, version)
 	implied := slices.Index(Versions, Implied)
 	for i >= 0 && i != implied {
-		if value := r[Versions[i]]; value != nil {
+		if value, listed := r[Versions[i]]; listed {
 			return value
 		}
 		if i < implied {
@@ -60,26 +65,38 @@ func (r Row) At(version string) any {
 type Table map[string]Row
 
 // Of returns the table that a JSON Schema declares. Malformed rows are left out.
-func Of(schema []byte) Table { return tableOf(schema, false) }
+func Of(schema []byte) Table {
+	return tableOf(schema, func(property) bool { return true })
+}
 
 // LegacyOf is like [Of], but returns only the settings with [LegacyKeyword].
-func LegacyOf(schema []byte) Table { return tableOf(schema, true) }
+func LegacyOf(schema []byte) Table {
+	return tableOf(schema, func(p property) bool { return p.Legacy })
+}
 
-func tableOf(schema []byte, onlyLegacy bool) Table {
+// StoredOf is like [Of], but returns only the settings that a deployment with this version stores.
+func StoredOf(schema []byte, version string) Table {
+	return tableOf(schema, func(p property) bool { return slices.Index(Versions, p.Since) <= slices.Index(Versions, version) })
+}
+
+type property struct {
+	Row    Row    `json:"x-fairlead-defaults"`
+	Legacy bool   `json:"doNotSuggest"`
+	Since  string `json:"x-fairlead-since"`
+}
+
+func tableOf(schema []byte, wanted func(property) bool) Table {
 	if !bytes.Contains(schema, []byte(Keyword)) {
 		return nil
 	}
 	var declared struct {
-		Properties map[string]struct {
-			Row    Row  `json:"x-fairlead-defaults"`
-			Legacy bool `json:"doNotSuggest"`
-		} `json:"properties"`
+		Properties map[string]property `json:"properties"`
 	}
 	_ = json.Unmarshal(schema, &declared) // it skips values of other types, such as the schema "true"
 	table := Table{}
 	for name, property := range declared.Properties {
-		maps.DeleteFunc(property.Row, func(_ string, value any) bool { return !isScalar(value) })
-		if len(property.Row) > 0 && (property.Legacy || !onlyLegacy) {
+		maps.DeleteFunc(property.Row, func(_ string, value any) bool { return value != nil && !isScalar(value) })
+		if len(property.Row) > 0 && wanted(property) {
 			table[name] = property.Row
 		}
 	}

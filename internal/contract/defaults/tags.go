@@ -2,6 +2,7 @@ package defaults
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -11,7 +12,7 @@ import (
 )
 
 // Mark adds the tags of the struct t, such as defaults:"0.6=30s", to its schema. A tag that ends in
-// ",legacy" also sets [LegacyKeyword].
+// ",legacy" also sets [LegacyKeyword]. A [Row] that the schema already has overrides the tag's values.
 func Mark(s *jsonschema.Schema, t reflect.Type) error {
 	for _, f := range reflect.VisibleFields(t) {
 		tag, isLegacy := strings.CutSuffix(f.Tag.Get(Key), ",legacy")
@@ -31,6 +32,8 @@ func Mark(s *jsonschema.Schema, t reflect.Type) error {
 		if property.Extras == nil {
 			property.Extras = map[string]any{}
 		}
+		own, _ := property.Extras[Keyword].(Row)
+		maps.Copy(row, own)
 		property.Extras[Keyword] = row
 		if isLegacy {
 			property.Extras[LegacyKeyword] = true

@@ -13,7 +13,7 @@ import (
 func (dp *Deployer) encode(ctx context.Context, ch *change) (err error) {
 	facts, end := dp.cfg.Adapters.With(ch.written.Adapters).Facts()
 	end()
-	d := ch.written.WithAdapterDefaults(facts.Adapters) // for nodes of earlier releases, which do not resolve them
+	d := ch.written.WithStoredDefaults(facts.Adapters) // for nodes of earlier releases, which do not resolve them
 	for {
 		version := dp.cfg.Peers.Version()
 		ch.encoded, err = d.EncodeFor(version)
