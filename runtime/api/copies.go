@@ -6,6 +6,8 @@ import "context"
 type StoredCopy struct {
 	// Found is true if a running node has a copy.
 	Found bool
+	// WhyMissing is the reason if Found is false.
+	WhyMissing string
 	// ResendRefusal is why the message cannot be resent, or "" if it can.
 	ResendRefusal string
 }

@@ -51,14 +51,18 @@ func (n *Node) maxAge(h config.HistorySection) (age time.Duration) {
 	return age
 }
 
-// shortHistory returns nil unless the size limit cuts the history's period short.
-func (n *Node) shortHistory() *alerts.ShortHistory {
-	h, stats := n.settings.Current().History, n.history.Stats()
-	limit := cmp.Or(h.MaxBytes, tracking.DefaultMaxBytes)
-	if stats.CutShort.IsZero() {
+// shortHistory describes a period that the size limit has cut short at since. It returns nil for the zero time.
+func (n *Node) shortHistory(since time.Time) *alerts.ShortHistory {
+	if since.IsZero() {
 		return nil
 	}
-	return &alerts.ShortHistory{Node: n.name, Since: stats.CutShort, Reach: time.Since(stats.CutShort), MaxAge: n.maxAge(h), MaxBytes: limit}
+	h := n.settings.Current().History
+	limit := cmp.Or(h.MaxBytes, tracking.DefaultMaxBytes)
+	return &alerts.ShortHistory{Node: n.name, Since: since, Reach: time.Since(since), MaxAge: n.maxAge(h), MaxBytes: limit}
+}
+
+func (n *Node) storedCopies(r tracking.ContentReach) alerts.StoredCopies {
+	return alerts.StoredCopies{Oldest: r.Oldest, Short: n.shortHistory(r.CutShort)}
 }
 
 func (n *Node) setRetention(h config.HistorySection) {

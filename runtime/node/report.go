@@ -41,10 +41,13 @@ func (n *Node) report() view.Report {
 	for origin, stats := range n.replicas.Stats() {
 		s.HistorySince[origin] = stats.Oldest
 	}
-	if stats := n.history.Stats(); stats.Steps > 0 {
+	stats := n.history.Stats()
+	if stats.Steps > 0 {
 		s.HistorySince[n.name] = stats.Oldest
 	}
-	s.ShortHistory = n.shortHistory()
+	s.ShortHistory = n.shortHistory(stats.CutShort)
+	s.Originals = n.storedCopies(stats.Originals)
+	s.Outputs = n.storedCopies(stats.Outputs)
 	n.groups.Report(&s)
 	return s
 }

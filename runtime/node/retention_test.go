@@ -1,9 +1,13 @@
 package node
 
 import (
+	"bytes"
 	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -67,4 +71,55 @@ func TestStatusNotesWhenTheSizeLimitCutsTheHistoryShort(t *testing.T) {
 	until(t, "the status has the note", hasNote)
 	setLimit("2MiB")
 	until(t, "the note clears", func() bool { return !hasNote() })
+}
+
+func TestStatusAndErrorsSayHowFarBackContentReaches(t *testing.T) {
+	t.Parallel()
+	dir := withAdapter(t, "desk")
+	n := startPrepared(t, func(n *Node) {
+		n.cfg.File.Node.AdapterDirs = []string{dir}
+		n.cfg.File.History.MaxBytes = tracking.LeastMaxBytes
+	}, longLease)[0]
+	if _, err := n.ledger.Founded(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	source := strings.Replace(desks, "letters: {", "letters: {track: content, enabled: false, ", 1)
+	if _, err := n.backend.Deploy(t.Context(), api.DeployRequest{Name: "a.yaml", Source: source}); err != nil {
+		t.Fatal(err)
+	}
+	wantNote := func(text string) {
+		t.Helper()
+		s, err := n.backend.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !slices.ContainsFunc(s.Attention, func(a api.Attention) bool { return a.Type == "history-short" && strings.Contains(a.Text, text) }) {
+			t.Errorf("the status lacks %q: %+v", text, s.Attention)
+		}
+	}
+	receive := func(size int64) string {
+		id := uuid.Must(uuid.NewV7()).String()
+		for _, kind := range []string{tracking.Received, tracking.Settled} {
+			n.history.Note(tracking.Entry{Message: id, Location: "letters", Node: n.name, Kind: kind, Size: size})
+		}
+		_ = n.history.Content(id, 0, bytes.NewReader(make([]byte, size)))
+		_ = n.history.Output(id+"/output", bytes.NewReader(make([]byte, size)))
+		return id
+	}
+	evicted := receive(300 << 10)
+	wantNote("stored outputs are incomplete")
+	receive(300 << 10)
+	wantNote("stored content reaches back only to")
+	large := receive(600 << 10)
+
+	reach := "reach back to " + n.history.Stats().Originals.Oldest.Format(time.DateTime)
+	for id, want := range map[string]string{evicted: reach, large: "too large"} {
+		_, readErr := n.backend.Content(t.Context(), id, 0)
+		_, resendErr := n.backend.ResendMessage(t.Context(), id, api.ResendRequest{})
+		for _, err := range []error{readErr, resendErr} {
+			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "track: content") {
+				t.Errorf("got %v, want %q and no advice to set what is set", err, want)
+			}
+		}
+	}
 }

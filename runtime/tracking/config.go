@@ -22,8 +22,9 @@ type Config struct {
 	// Dir is the history's directory, created if necessary. Only one store may use it.
 	Dir string
 	// MaxBytes limits the combined disk usage of steps and content. It must be at least
-	// [LeastMaxBytes]. Content uses at most half of it. A deleted file keeps its space until the
-	// last query that reads it has finished. Default [DefaultMaxBytes].
+	// [LeastMaxBytes]. Content uses at most half of it. A copy counts once it is complete; unfinished
+	// ones use at most MaxBytes more. A deleted file keeps its space until the last query that reads
+	// it has finished. Default [DefaultMaxBytes].
 	MaxBytes int64
 	// MaxAge is the retention period for steps and content. Queries never return older entries,
 	// although they may stay on disk for up to a sixteenth longer. Default [DefaultMaxAge].

@@ -1,7 +1,6 @@
 package tracking
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -11,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -26,7 +24,8 @@ import (
 //	their CRC-32C      4 bytes
 //
 // The file name consists of a hash of the message ID, because the ID itself may not be a valid
-// file name, and the part number. The file's modification time determines the copy's age.
+// file name, and the part number. The file's modification time determines the copy's age. An output
+// differs from an original only in that it has no manifest.
 const (
 	contentMagic  = "FLCOPY01"
 	contentTail   = 8 + 4
@@ -52,27 +51,9 @@ var (
 	ErrTooLarge = errors.New("content is too large for the history")
 	// ErrDamaged means that the copy's file is corrupt.
 	ErrDamaged = errors.New("stored copy of the content is corrupt")
+
+	errFullOfOriginals = errors.New("the originals leave no room")
 )
-
-// contents tracks the existing copies. The store's mutex guards it.
-type contents struct {
-	copies map[string]copyInfo // by file name
-	order  []orderEntry        // oldest first; may include deleted and replaced copies
-	bytes  int64               // on disk, including unfinished copies
-	budget int64
-	nextID uint64
-}
-
-// copyInfo holds a copy's disk usage, its time in nanoseconds, and a unique ID.
-type copyInfo struct {
-	bytes, at int64
-	id        uint64
-}
-
-type orderEntry struct {
-	name string
-	id   uint64
-}
 
 func onDisk(size int64) int64 { return (size + blockSize - 1) / blockSize * blockSize }
 
@@ -82,77 +63,14 @@ func contentName(message string, part int) string {
 	return hex.EncodeToString(sum[:16]) + "-" + strconv.Itoa(part) + contentSuffix
 }
 
+// manifestName returns the file name of the manifest that belongs to a copy's file.
+func manifestName(name string) string {
+	hash, _, _ := strings.Cut(name, "-")
+	return hash + "-" + strconv.Itoa(ManifestPart) + contentSuffix
+}
+
 func (s *Store) contentPath(name string) string {
 	return filepath.Join(s.cfg.Dir, contentDir, name)
-}
-
-// loadContent indexes the copies left by earlier processes and removes unfinished ones.
-func (s *Store) loadContent() error {
-	s.content = contents{copies: make(map[string]copyInfo), budget: s.cfg.MaxBytes / 2}
-	entries, err := os.ReadDir(s.contentPath(""))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	for _, e := range entries {
-		info, err := e.Info()
-		switch {
-		case err != nil || !info.Mode().IsRegular():
-		case strings.HasSuffix(e.Name(), unfinished):
-			s.removeContent(e.Name())
-		case strings.HasSuffix(e.Name(), contentSuffix):
-			s.content.put(e.Name(), onDisk(info.Size()), info.ModTime().UnixNano())
-		}
-	}
-	slices.SortFunc(s.content.order, func(a, b orderEntry) int {
-		return cmp.Compare(s.content.copies[a.name].at, s.content.copies[b.name].at)
-	})
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.content.evictLocked(s, 0)
-	return nil
-}
-
-func (c *contents) put(name string, bytes, at int64) {
-	c.nextID++
-	c.bytes += bytes - c.copies[name].bytes
-	c.copies[name] = copyInfo{bytes, at, c.nextID}
-	c.order = append(c.order, orderEntry{name, c.nextID})
-	if len(c.order) > 2*len(c.copies)+typicalProperties {
-		// The same parts were written repeatedly: remove the replaced copies from the list.
-		c.order = slices.DeleteFunc(c.order, func(a orderEntry) bool { return c.copies[a.name].id != a.id })
-	}
-}
-
-// evictLocked deletes the oldest copies until the budget has room for more additional bytes.
-func (c *contents) evictLocked(s *Store, more int64) {
-	c.dropLocked(s, func(copyInfo) bool { return c.bytes+more > c.budget })
-}
-
-// expireLocked deletes the copies that are older than before.
-func (c *contents) expireLocked(s *Store, before int64) {
-	c.dropLocked(s, func(what copyInfo) bool { return what.at < before })
-}
-
-// dropLocked deletes copies, oldest first, while due returns true.
-func (c *contents) dropLocked(s *Store, due func(copyInfo) bool) {
-	n := 0
-	for ; n < len(c.order); n++ {
-		a := c.order[n]
-		what := c.copies[a.name]
-		if what.id != a.id {
-			continue // deleted, or replaced by a later copy
-		}
-		if !due(what) {
-			break
-		}
-		c.bytes -= what.bytes
-		delete(c.copies, a.name)
-		s.removeContent(a.name)
-	}
-	c.order = slices.Delete(c.order, 0, n)
 }
 
 func (s *Store) removeContent(name string) {
@@ -164,22 +82,44 @@ func (s *Store) removeContent(name string) {
 // Content stores a copy of one part of a message, replacing any existing copy. It reads r to
 // io.EOF in the calling goroutine, in chunks of 64 KiB, so the call takes as long as r does.
 //
-// To make room, it deletes the oldest copies and then the oldest steps. It returns [ErrTooLarge]
-// for a part larger than half of [Config.MaxBytes]. No partial copy remains after an error,
-// including a read or disk error. Delivery never depends on the copy, so it can continue after
-// any error.
+// Once the copy is complete, it makes room by deleting the oldest outputs, then the oldest originals,
+// and then the oldest steps. It returns [ErrTooLarge] for a part larger than half of [Config.MaxBytes].
+// After an error, nothing has been deleted and no partial copy remains. Delivery never depends on
+// the copy, so it can continue after any error.
 func (s *Store) Content(message string, part int, r io.Reader) error {
-	if err := s.begin(); err != nil {
-		return err
-	}
-	defer s.end()
-	if err := s.copyContent(contentName(message, part), r); err != nil {
+	if err := s.copyContent(&s.content.originals, contentName(message, part), r); err != nil {
 		return fmt.Errorf("store a copy of part %d of message %s: %w", part, message, err)
 	}
 	return nil
 }
 
-func (s *Store) copyContent(name string, r io.Reader) (err error) {
+// Output is like [Store.Content] for what a port was sent or has responded, which becomes part 0 of key.
+// It never deletes an original. If the originals leave no room, it stores nothing and returns nil;
+// [Stats.Outputs] reports that.
+func (s *Store) Output(key string, r io.Reader) error {
+	err := s.copyContent(&s.content.outputs, contentName(key, 0), r)
+	if err != nil && !errors.Is(err, errFullOfOriginals) {
+		return fmt.Errorf("store a copy of output %s: %w", key, err)
+	}
+	return nil
+}
+
+// CheckFit returns [ErrTooLarge] unless parts of these sizes can be stored together.
+func (s *Store) CheckFit(sizes ...int64) error {
+	var total int64
+	for _, size := range sizes {
+		total += onDisk(size + contentFixed)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.checkRoomLocked(&s.content.originals, total)
+}
+
+func (s *Store) copyContent(to *tier, name string, r io.Reader) (err error) {
+	if err := s.begin(); err != nil {
+		return err
+	}
+	defer s.end()
 	if err := os.MkdirAll(s.contentPath(""), 0o700); err != nil {
 		return err
 	}
@@ -191,12 +131,12 @@ func (s *Store) copyContent(name string, r io.Reader) (err error) {
 	if err != nil {
 		return err
 	}
-	w := copyWriter{s: s, f: f, crc: crc32.New(castagnoli)}
+	w := copyWriter{s: s, tier: to, f: f, crc: crc32.New(castagnoli)}
+	defer w.releaseSpace()
 	defer func() {
 		if err != nil {
 			f.Close()
 			s.removeContent(filepath.Base(temporary))
-			w.releaseSpace()
 		}
 	}()
 	if err := w.copy(r); err != nil {
@@ -205,7 +145,7 @@ func (s *Store) copyContent(name string, r io.Reader) (err error) {
 	return s.publish(&w, temporary, name)
 }
 
-// publish renames the finished file to its final name and adds it to the index.
+// publish renames the finished file to its final name, adds it to the index, and makes room for it.
 func (s *Store) publish(w *copyWriter, temporary, name string) error {
 	if err := w.f.Close(); err != nil {
 		return err
@@ -217,15 +157,20 @@ func (s *Store) publish(w *copyWriter, temporary, name string) error {
 	// Rename under the lock, so that the list always matches the existing files.
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if err := s.checkRoomLocked(w.tier, w.reserved); err != nil {
+		return err
+	}
 	if err := os.Rename(temporary, s.contentPath(name)); err != nil {
 		return err
 	}
-	s.content.bytes -= w.reserved
-	s.content.put(name, w.reserved, now.UnixNano())
+	s.content.put(w.tier, name, w.reserved, now.UnixNano())
+	s.evictContentLocked()
+	s.evictLocked()
 	return nil
 }
 
-// reserveContent grows the writer's reservation to fit a file of the given size.
+// reserveContent grows the writer's reservation to fit a file of the given size. It deletes nothing,
+// because the copy may still turn out to be too large.
 func (s *Store) reserveContent(w *copyWriter, size int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -235,17 +180,16 @@ func (s *Store) reserveContent(w *copyWriter, size int64) error {
 		return ErrClosed
 	case more <= 0:
 		return nil
-	case onDisk(size) > s.content.budget:
-		return ErrTooLarge
 	case s.cfg.Disk.IsInReserve(): // the disk can fill up faster than the writer adjusts the limits
 		return datadir.ErrNoSpace
 	}
-	s.content.evictLocked(s, more)
-	if s.content.bytes+more > s.content.budget {
+	if err := s.checkRoomLocked(w.tier, onDisk(size)); err != nil {
+		return err
+	}
+	if w.tier.writing+more > s.content.budget {
 		return fmt.Errorf("%w: other copies being written are using the available space", ErrTooLarge)
 	}
-	s.evictLocked(more)
-	s.content.bytes += more
+	w.tier.writing += more
 	w.reserved += more
 	return nil
 }

@@ -81,8 +81,8 @@ func TestRewritingContentReplacesIt(t *testing.T) {
 	if got, err := w.kept("m", 0); err != nil || !bytes.Equal(got, sample(99, 10_000)) {
 		t.Errorf("got %d bytes, %v", len(got), err)
 	}
-	if st := w.Stats(); st.Contents != 1 || st.ContentBytes != onDisk(10_000) || len(w.content.order) > 2+typicalProperties {
-		t.Errorf("got %+v, %d in order", st, len(w.content.order))
+	if st := w.Stats(); st.Contents != 1 || st.ContentBytes != onDisk(10_000) || len(w.content.originals.order) > 2+typicalProperties {
+		t.Errorf("got %+v, %d in order", st, len(w.content.originals.order))
 	}
 }
 

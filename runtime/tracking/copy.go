@@ -12,10 +12,11 @@ import (
 // copyWriter writes a copy's file and tracks its reserved space.
 type copyWriter struct {
 	s        *Store
+	tier     *tier
 	f        *os.File
 	crc      hash.Hash32
 	size     int64 // of the part
-	reserved int64 // reserved from the budget
+	reserved int64 // its share of tier.writing
 }
 
 func (w *copyWriter) copy(r io.Reader) error {
@@ -53,7 +54,7 @@ func (w *copyWriter) write(b []byte) error {
 func (w *copyWriter) releaseSpace() {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
-	w.s.content.bytes -= w.reserved
+	w.tier.writing -= w.reserved
 }
 
 // copyReader reads a copy and verifies its checksum at the end.

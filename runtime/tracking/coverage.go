@@ -46,6 +46,16 @@ type storedCoverage struct {
 	Limit int64 `json:"limit,omitempty"`
 	// Opened is when the store was opened. Close clears it, so a later process can detect a crash.
 	Opened time.Time `json:"opened,omitzero"`
+	// Originals and Outputs record the copies that are missing for lack of space.
+	Originals eviction `json:"originals,omitzero"`
+	Outputs   eviction `json:"outputs,omitzero"`
+}
+
+// eviction is the time up to which entries were removed for space, and the size limit that caused it.
+type eviction struct {
+	Until time.Time `json:"until"`
+	Limit int64     `json:"limit"`
+	saved time.Time
 }
 
 // Coverage returns the store's current coverage.
@@ -126,10 +136,20 @@ func (s *Store) noteRemovedLocked(g *segment) {
 	s.saveCoverageLocked()
 }
 
+// noteEvictedLocked records that a copy from the given time is missing for lack of space.
+func (s *Store) noteEvictedLocked(e *eviction, at time.Time) {
+	e.Until = later(e.Until, at)
+	e.Limit = s.maxBytes
+	if now := s.cfg.Now(); now.Sub(e.saved) >= cleanInterval { // a full store evicts for every message
+		e.saved = now
+		s.saveCoverageLocked()
+	}
+}
+
 // cutShortLocked returns [Stats.CutShort].
-func (s *Store) cutShortLocked() time.Time {
-	if c := &s.coverage; s.cfg.MaxBytes <= c.Limit && s.cfg.Now().Sub(c.Removed) < s.cfg.MaxAge {
-		return c.Removed
+func (s *Store) cutShortLocked(e eviction) time.Time {
+	if s.cfg.MaxBytes <= e.Limit && s.cfg.Now().Sub(e.Until) < s.cfg.MaxAge {
+		return e.Until
 	}
 	return time.Time{}
 }

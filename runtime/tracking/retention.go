@@ -41,13 +41,14 @@ func (w *writer) applyRetention() {
 func (w *writer) applyDiskBudget() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	used := w.stepBytesLocked() + w.content.bytes
+	used := w.stepBytesLocked() + w.content.bytes()
 	w.peakBytes = max(w.peakBytes, min(used, w.maxBytes))
-	limit := w.cfg.Disk.Limit(datadir.History, used, w.cfg.MaxBytes)
+	writing := w.content.originals.writing + w.content.outputs.writing
+	limit := w.cfg.Disk.Limit(datadir.History, used+writing, w.cfg.MaxBytes)
 	w.maxBytes = min(max(limit, w.peakBytes, LeastMaxBytes), w.cfg.MaxBytes)
 	w.segmentBytes = segmentBytesFor(w.maxBytes)
-	w.content.budget = min(max(w.maxBytes/2, w.content.bytes), w.cfg.MaxBytes/2)
-	w.content.evictLocked(w.Store, 0)
+	w.content.budget = min(max(w.maxBytes/2, w.content.bytes()), w.cfg.MaxBytes/2)
+	w.evictContentLocked()
 }
 
 func (s *Store) maxAge() time.Duration {

@@ -181,6 +181,8 @@ type Stats struct {
 	// CutShort is the time up to which steps were removed for space, unless they would have expired by now
 	// or the limit has been raised.
 	CutShort time.Time
+	// Originals describes the copies from [Store.Content], and Outputs those from [Store.Output].
+	Originals, Outputs ContentReach
 	// Lost counts the steps since Open that could not be stored, because the disk was too
 	// slow, full or broken.
 	Lost uint64
@@ -188,17 +190,29 @@ type Stats struct {
 	Damaged uint64
 }
 
+// ContentReach says how far back one kind of copies reaches.
+type ContentReach struct {
+	// Oldest is the time of the oldest copy; zero without copies.
+	Oldest time.Time
+	// CutShort is like [Stats.CutShort].
+	CutShort time.Time
+}
+
 // Stats returns the current statistics. They exclude steps that are still buffered.
 func (s *Store) Stats() Stats {
 	st := Stats{Lost: s.lost.Load(), Damaged: s.damaged.Load()}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	st.ContentBytes, st.Contents = s.content.bytes, len(s.content.copies)
+	st.ContentBytes, st.Contents = s.content.bytes(), len(s.content.copies)
 	st.Bytes, st.Segments = s.stepBytesLocked(), len(s.segments)
 	if all := s.spanLocked(); all.n > 0 {
 		st.Steps, st.Oldest, st.Newest = all.n, time.Unix(0, all.oldest).UTC(), time.Unix(0, all.newest).UTC()
 	}
-	st.CutShort = s.cutShortLocked()
+	st.CutShort = s.cutShortLocked(eviction{Until: s.coverage.Removed, Limit: s.coverage.Limit})
+	st.Originals.CutShort = s.cutShortLocked(s.coverage.Originals)
+	st.Outputs.CutShort = s.cutShortLocked(s.coverage.Outputs)
+	_, st.Originals.Oldest = s.content.oldest(&s.content.originals)
+	_, st.Outputs.Oldest = s.content.oldest(&s.content.outputs)
 	return st
 }
 

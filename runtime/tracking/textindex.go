@@ -248,7 +248,7 @@ func (w *writer) indexNext() bool {
 		index = binary.LittleEndian.AppendUint32(index, p.indexChecksum(index))
 		w.mu.Lock()
 		p.segment.indexBytes = int64(len(index))
-		w.evictLocked(0)
+		w.evictLocked()
 		w.mu.Unlock()
 		err = os.WriteFile(indexPath(p.path), index, 0o600)
 	}

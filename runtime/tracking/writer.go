@@ -191,14 +191,16 @@ func (s *Store) clean() {
 		}
 	}
 	now := s.cfg.Now()
-	expired := now.Add(-s.cfg.MaxAge).UnixNano()
+	expired := now.Add(-s.cfg.MaxAge)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(s.segments) > 0 && s.segments[0].closed && s.segments[0].newest < expired {
+	for len(s.segments) > 0 && s.segments[0].closed && s.segments[0].newest < expired.UnixNano() {
 		s.dropOldestLocked()
 	}
-	s.content.expireLocked(s, expired)
-	s.evictLocked(0)
+	s.expireContentLocked(&s.content.originals, expired)
+	s.expireContentLocked(&s.content.outputs, expired)
+	s.evictContentLocked()
+	s.evictLocked()
 }
 
 // makeRoom deletes the oldest segments until the given number of bytes fits, and reserves
@@ -207,12 +209,12 @@ func (s *Store) makeRoom(bytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.writing = bytes
-	s.evictLocked(0)
+	s.evictLocked()
 }
 
-// evictLocked deletes the oldest segments until there is room for more additional bytes.
-func (s *Store) evictLocked(more int64) {
-	for len(s.segments) > 0 && s.segments[0].closed && s.stepBytesLocked()+s.writing+s.content.bytes+more > s.maxBytes {
+// evictLocked deletes the oldest segments until the history fits its limit.
+func (s *Store) evictLocked() {
+	for len(s.segments) > 0 && s.segments[0].closed && s.stepBytesLocked()+s.writing+s.content.bytes() > s.maxBytes {
 		s.dropOldestLocked()
 	}
 }

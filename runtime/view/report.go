@@ -51,6 +51,8 @@ type Report struct {
 	HistorySince map[string]time.Time
 	// ShortHistory is set if the size limit cuts the period of the node's own history short.
 	ShortHistory *alerts.ShortHistory `json:",omitempty"`
+	// Originals and Outputs describe the stored content in that history.
+	Originals, Outputs alerts.StoredCopies `json:",omitzero"`
 	// Credentials are compared between nodes during a rotation.
 	Credentials Credentials
 	// Kept counts, by record, the items stored on this node that the ledger does not know about.

@@ -75,6 +75,12 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 		if h := report.ShortHistory; h != nil {
 			facts.ShortHistories = append(facts.ShortHistories, *h)
 		}
+		if h := report.Originals.Short; h != nil {
+			facts.ShortOriginals = append(facts.ShortOriginals, *h)
+		}
+		if h := report.Outputs.Short; h != nil {
+			facts.ShortOutputs = append(facts.ShortOutputs, *h)
+		}
 	}
 	var cluster placement.Cluster
 	v.cfg.Deployed.View(func(state *pb.State) {

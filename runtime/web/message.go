@@ -91,7 +91,7 @@ func (r *request) offerCommands(v *messageView) {
 		}
 		v.CanRead = stored.Found || r.isReadableAtSource(v.Message)
 		if !v.CanRead {
-			v.Unavailable = "The content cannot be shown now; to keep a copy for viewing, set track: content on location " + v.Location
+			v.Unavailable = "The content cannot be shown now: " + cmp.Or(stored.WhyMissing, "no running node has a copy")
 		}
 	case api.MessageSettled, api.MessageDelivered, api.MessageDiscarded:
 		v.CanResend = r.status.Cluster.Quorum && stored.ResendRefusal == ""

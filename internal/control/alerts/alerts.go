@@ -42,6 +42,8 @@ type Facts struct {
 	Duplicates []DuplicateNode
 	// ShortHistories has an entry for each node whose history is cut short.
 	ShortHistories []ShortHistory
+	// ShortOriginals and ShortOutputs are the same for its stored content.
+	ShortOriginals, ShortOutputs []ShortHistory
 	// Removed is the set of nodes that an operator has removed.
 	Removed map[string]bool
 	// Overloaded is the set of nodes that are quarantined only because of their load.

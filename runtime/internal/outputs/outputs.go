@@ -58,7 +58,8 @@ func Key(message, sha256 string, masked bool) string {
 
 // Store is the part of tracking.Store that holds copies.
 type Store interface {
-	Content(key string, part int, r io.Reader) error
+	CheckFit(sizes ...int64) error
+	Output(key string, r io.Reader) error
 	HasContent(key string, parts int) []int
 }
 
@@ -85,6 +86,9 @@ func (a *Archive) Add(ctx context.Context, o Output) error {
 	if !o.Response && shown.WhyUnmaskable(a.Deployment) != "" {
 		return nil
 	}
+	if err := a.Store.CheckFit(o.Part.GetSize()); err != nil {
+		return err
+	}
 	sources := mask.Sources{References: references(o.steps(a.Deployment)), Values: credential.Echoable(o.Properties, shown.Properties)}
 	if o.Response {
 		a.addEndpoint(ctx, &sources, o.Port)
@@ -100,9 +104,9 @@ func (a *Archive) Add(ctx context.Context, o Output) error {
 	}
 	defer content.Close()
 	if masked {
-		return a.Store.Content(Key(o.Message, sum, true), 0, masker.Reader(content))
+		return a.Store.Output(Key(o.Message, sum, true), masker.Reader(content))
 	}
-	return a.Store.Content(Key(o.Message, sum, false), 0, content)
+	return a.Store.Output(Key(o.Message, sum, false), content)
 }
 
 func (a *Archive) has(key string) bool { return len(a.Store.HasContent(key, 1)) > 0 }

@@ -16,7 +16,9 @@ import (
 
 type memory map[string]string
 
-func (m memory) Content(key string, _ int, r io.Reader) error {
+func (memory) CheckFit(...int64) error { return nil }
+
+func (m memory) Output(key string, r io.Reader) error {
 	data, err := io.ReadAll(r)
 	m[key] = string(data)
 	return err

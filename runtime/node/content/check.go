@@ -23,6 +23,9 @@ func (f *Finder) CheckCopy(ctx context.Context, id string) (*api.StoredCopy, err
 	if err != nil {
 		return nil, err
 	}
+	if !result.Found {
+		result.WhyMissing = f.explainMissing(ctx, m)
+	}
 	if _, refusal := f.checkResend(ctx, m, ""); refusal != nil {
 		result.ResendRefusal = refusal.Error()
 		return result, nil

@@ -64,6 +64,7 @@ type Config struct {
 type Finder struct {
 	cfg       Config
 	resending sync.Map // IDs of the messages for which startResend is running
+	reports   reportCache
 }
 
 // New returns a Finder.
@@ -93,24 +94,24 @@ func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content
 	if err != nil {
 		return nil, api.NotFound("message %s: %v", m.ID, err)
 	}
-	why := f.explainNoContent(m)
+	why := ""
 	undecided := m.State == api.MessageSuspended || m.State == api.MessageInFlight || m.State == api.MessageInDoubt
 	if found == nil && undecided && !m.Former {
 		ask.Source = true
 		if found, err = f.findOn(ctx, m.Node, ask); err != nil {
-			why = "it cannot be read from its source: " + err.Error() + "; " + why
+			why = "it cannot be read from its source: " + err.Error() + "; "
 		}
 	}
 	if found == nil {
+		why += f.explainNoContent(m, f.explainMissing(ctx, m))
 		return nil, api.NotFound("the content of message %s is not available: %s", m.ID, why)
 	}
 	found.Name = cmp.Or(found.Name, m.Name, m.Key)
 	return found, nil
 }
 
-// explainNoContent says where to look for content of which no running node has a copy.
-func (f *Finder) explainNoContent(m *api.Message) string {
-	why := "no copy was kept; to keep copies, set track: content or keep: suspended on its location"
+// explainNoContent adds to a reason where to look for content of which no running node has a copy.
+func (f *Finder) explainNoContent(m *api.Message, why string) string {
 	if down := f.explainDownNodes(); down != "" {
 		why = down + "; otherwise " + why
 	}

@@ -12,7 +12,7 @@ func TestUnavailableContentSaysWhereItIs(t *testing.T) {
 	members := make([]membership.Member, 1)
 	members[0].Name, members[0].State = "n1", membership.Dead
 	f := New(Config{Members: func() []membership.Member { return members }})
-	got := f.explainNoContent(&api.Message{State: api.MessageSuspended, Where: "in the dead-letter queue pay.dead"})
+	got := f.explainNoContent(&api.Message{State: api.MessageSuspended, Where: "in the dead-letter queue pay.dead"}, "")
 	for _, want := range []string{"pay.dead", "node n1", "try again"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)

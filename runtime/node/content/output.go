@@ -39,8 +39,12 @@ func (f *Finder) Output(ctx context.Context, id string, s api.OutputSelector) (*
 	what := "output for"
 	if s.Response {
 		if receipt.Response == nil {
+			advice := "name a discard port in this port's response_to"
+			if f.location(m.Location).Track != config.TrackContent {
+				advice = "set track: content on the location, and " + advice
+			}
 			return nil, api.NotFound("message %s has no response from port %s; a response is recorded only if it goes to another port or to the sender; "+
-				"to keep later ones, set track: content on the location, and name a discard port in this port's response_to", m.ID, s.Port)
+				"to keep later ones, %s", m.ID, s.Port, advice)
 		}
 		sums = []apitypes.Checksum{*receipt.Response}
 		what = "response from"
@@ -56,7 +60,7 @@ func (f *Finder) Output(ctx context.Context, id string, s api.OutputSelector) (*
 		return nil, api.NotFound("message %s: %v", m.ID, err)
 	}
 	if found == nil {
-		return nil, api.NotFound("the %s port %s is not available: %s", what, s.Port, f.explainNoOutput(m, s))
+		return nil, api.NotFound("the %s port %s is not available: %s", what, s.Port, f.explainNoOutput(ctx, m, s))
 	}
 	found.Parts = len(sums)
 	found.Name = cmp.Or(receipt.Name, m.Name, m.Key)
@@ -105,7 +109,7 @@ func (f *Finder) outputWith(ctx context.Context, m *api.Message, sum apitypes.Ch
 	return nil, failures
 }
 
-func (f *Finder) explainNoOutput(m *api.Message, s api.OutputSelector) string {
+func (f *Finder) explainNoOutput(ctx context.Context, m *api.Message, s api.OutputSelector) string {
 	var d *config.Deployment
 	f.cfg.Deployed.View(func(state *pb.State) { d = f.cfg.Deployed.Of(state) })
 	why := "no copy was kept; to keep copies, set track: content on location " + m.Location
@@ -114,7 +118,8 @@ func (f *Finder) explainNoOutput(m *api.Message, s api.OutputSelector) string {
 		if unmaskable := route.WhyUnmaskable(d); unmaskable != "" && !s.Response {
 			return "it is not stored, because " + unmaskable
 		}
-		why = "its copy was deleted to make room, was too large, or track: content was not set yet; copies use at most half of history.max_bytes"
+		node, report := f.reportFor(ctx, m)
+		why = "it was not kept at the time, or the originals left no room for it; " + describeReach("outputs", node, report.Outputs.Oldest)
 	}
 	if down := f.explainDownNodes(); down != "" {
 		why = down + "; otherwise " + why

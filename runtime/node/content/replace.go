@@ -191,6 +191,8 @@ func (f *Finder) replaceHere(ctx context.Context, r *peerpb.ReplaceRequest, cont
 	switch down := f.explainDownNodes(); {
 	case errors.Is(err, errNoCopy) && down != "":
 		return &peerpb.ReplaceReply{Refusal: down}
+	case errors.Is(err, errNoCopy) && copiesSuspended(f.location(r.GetLocation())):
+		return &peerpb.ReplaceReply{Refusal: "no running node has a copy of it; resume the message to store one; " + copiesLimit}
 	case errors.Is(err, errNoCopy):
 		return &peerpb.ReplaceReply{Refusal: "no running node has a copy of it; set keep: suspended on location " + r.GetLocation() + ", and resume the message to store one"}
 	case errors.Is(err, exchange.ErrUnconfirmed):

@@ -154,7 +154,7 @@ func (f *Finder) explainNoCopy(ctx context.Context, m *api.Message) string {
 			return "any copy of its content is on " + step.Node + ", which is down; try again when that node is up"
 		}
 	}
-	return "its content was not kept or has expired; to keep content, set track: content on location " + m.Location
+	return f.explainMissing(ctx, m)
 }
 
 // ResendHere resends a message at a location that this node runs. The copy may be on any node.

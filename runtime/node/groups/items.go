@@ -82,10 +82,9 @@ func (gs *Groups) recordStep(h exchange.Event) {
 // archive stores a copy of a message's content, and then the manifest that is needed to resend it.
 func (gs *Groups) archive(_ context.Context, m *exchange.Message) error {
 	manifest := &exchange.Message{Id: m.GetId(), Context: m.GetContext()}
-	for i, p := range m.GetParts() {
-		if err := gs.archivePart(m.GetId(), i, p); err != nil {
-			return fmt.Errorf("part %d: %w", i, err)
-		}
+	var sizes []int64
+	for _, p := range m.GetParts() {
+		sizes = append(sizes, p.GetSize())
 		manifest.Parts = append(manifest.Parts, withoutContent(p))
 	}
 	data, err := proto.Marshal(manifest)
@@ -95,6 +94,15 @@ func (gs *Groups) archive(_ context.Context, m *exchange.Message) error {
 	}
 	if err != nil {
 		return fmt.Errorf("encode the properties: %w", err)
+	}
+	// Parts that fit only one by one would evict everything, including each other.
+	if err := gs.cfg.History.CheckFit(append(sizes, int64(len(data)))...); err != nil {
+		return err
+	}
+	for i, p := range m.GetParts() {
+		if err := gs.archivePart(m.GetId(), i, p); err != nil {
+			return fmt.Errorf("part %d: %w", i, err)
+		}
 	}
 	return gs.cfg.History.Content(m.GetId(), tracking.ManifestPart, bytes.NewReader(data))
 }

@@ -148,11 +148,12 @@ func (c *capture) addResponse(ctx context.Context, request *api.Message, at apit
 	port := appname.Local(cmp.Or(at.RenamedTo, at.Port))
 	response := c.relative(ctx, pipeline.ResponseID(request.ID, at.Port))
 	content, err := c.from.Output(ctx, request.ID, api.OutputSelector{Port: at.Port, Response: true})
+	why := err
 	if err != nil && response != nil { // an unfinished response is stored even without track: content
 		content, err = c.from.Content(ctx, response.ID, 0)
 	}
 	if err != nil {
-		c.warnf("a response of port %s is not available; track: content on the location stores responses", port)
+		c.warnf("a response of port %s is not available: %v", port, why)
 		return nil
 	}
 	if content.Masked {
