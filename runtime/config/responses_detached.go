@@ -58,3 +58,8 @@ func matchesKeyword(adapterSchema []byte, keyword string, endpoint any) bool {
 	condition, err := compileSchema(keywords[keyword])
 	return err == nil && condition.compiled.Validate(endpoint) == nil
 }
+
+// OnlyReads reports whether the adapter with this schema declares that the port's sends have no effect.
+func (p SendPort) OnlyReads(sendSchema []byte) bool {
+	return matchesKeyword(sendSchema, settling.ReadOnlyKeyword, p.Endpoint)
+}

@@ -193,6 +193,7 @@ func TestAPartlyDeliveredResultKeepsItsLookupFromTheBackup(t *testing.T) {
 		ports := portPolicies{"out": out, "erp": backup, "next": stoppedPort, "copy": {}}
 		w.term(0, ports)
 		w.node = "node-b"
+		w.lookUp("changed")
 		w.term(0, ports)
 		w.resume("out")
 		w.fail = refusingAt("out", "")

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
-	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // sites returns a lookup whose answer names the port for its result. The ports in also get every result.
@@ -126,46 +125,21 @@ func TestAFormerOwnerDoesNotSendItsEarlierResponse(t *testing.T) {
 		w.lookUp("first")
 		w.term(0, ports)
 		w.node = "node-b"
-		w.term(0, ports)
 		w.lookUp("second")
+		w.term(0, ports)
 		w.resume("out")
 		ports["next"] = PortPolicy{}
 		w.term(0, ports)
 
 		ports["spare"] = PortPolicy{}
 		w.node = "node-a"
+		w.lookUp("first")
 		w.longTerm(ports)
 		w.wantSuspended("move the host to node-b")
 		w.node = "node-b"
 		w.resume("")
 		w.term(0, ports)
 		w.want("in the end", "spare", "a&second!")
-	})
-}
-
-// Release 0.6.0 left a lookup unsent and its response unstored, even if a port had the result.
-func TestAPartlySentResultWithoutItsResponseIsSuspended(t *testing.T) {
-	race.Synctest(t, func(t *testing.T) {
-		w := newWorld(t)
-		w.useChains()
-		ports := w.sites("copy")
-		ports["north"] = stoppedPort
-		w.lookUp("north")
-		w.term(0, ports)
-		fate := w.machine.State().GetLocations()["in"].GetFates()["one"]
-		details := fate.Details()
-		details.Progress[0].State = pb.Progress_UNSENT
-		details.Progress[0].Result.KeptOn = ""
-		fate.SetDetails(details)
-
-		w.node = "node-b"
-		ports["north"] = PortPolicy{}
-		w.term(0, ports)
-		w.wantSuspended("--to out")
-		w.resume("out")
-		w.term(0, ports)
-		w.want("after the command", "north", "a&north!")
-		w.wantSends("copy", 1)
 	})
 }
 
@@ -180,6 +154,7 @@ func TestARequestThatWaitsForItsResponseIsNotRejected(t *testing.T) {
 		ports["north"] = stoppedPort
 		w.requestTerm(0, ports)
 		w.node = "node-b"
+		w.lookUp("south")
 		answer, _ := w.requestTerm(0, w.sites("copy"))
 		wantVerdict(t, "after the failover", answer, undecided)
 		if !strings.Contains(answer.GetReason(), "stored only on node node-a") {

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
@@ -160,6 +161,7 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 			policy.Deployment = own.GetVersion()
 			policy.DeployedAt = time.UnixMilli(own.GetAtMs())
 		}
+		policy.OnlyReads = sync.OnceValue(func() bool { return p.OnlyReads(n.Schemas[p.Adapter].SendSchema) })
 		policy.Counters = d.CountersOf(name)
 		policy.ResponseRoute = responseRoute(d, p)
 		policy.ResponseStepsID = v.ResponseStepsID(name)

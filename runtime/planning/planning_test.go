@@ -176,3 +176,14 @@ func TestPortNamesTheDeploymentOfItsOwnApplication(t *testing.T) {
 		t.Errorf("got deployment %d at %v, want 7", port.Deployment, port.DeployedAt)
 	}
 }
+
+func TestPortOnlyReadsIfItsAdapterSaysSo(t *testing.T) {
+	facts := config.AdapterFacts{SendSchema: []byte(`{"x-fairlead-read-only-if": {"required": ["directory"]}}`)}
+	schemas := map[string]config.AdapterFacts{"file": facts, "ftp": facts}
+	g := place{source: source, state: &pb.State{}, schemas: schemas}.plan(t, "edi")
+	for port, want := range map[string]bool{"out": true, "relay": false} {
+		if got := g.Ports[port].OnlyReads(); got != want {
+			t.Errorf("port %s only reads: %t, want %t", port, got, want)
+		}
+	}
+}

@@ -5098,7 +5098,10 @@ type Result struct {
 	// The node that has the only copy of the response, if any.
 	KeptOn string `protobuf:"bytes,3,opt,name=kept_on,json=keptOn,proto3" json:"kept_on,omitempty"`
 	// The item was suspended because its owner could not find the response.
-	Missing       bool `protobuf:"varint,4,opt,name=missing,proto3" json:"missing,omitempty"`
+	Missing bool `protobuf:"varint,4,opt,name=missing,proto3" json:"missing,omitempty"`
+	// For a lookup: the hash of the response's body. Releases before 0.8.0 keep the field and ignore it,
+	// so it must not affect which changes are legal.
+	LookupHash    uint64 `protobuf:"fixed64,5,opt,name=lookup_hash,json=lookupHash,proto3" json:"lookup_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5159,6 +5162,13 @@ func (x *Result) GetMissing() bool {
 		return x.Missing
 	}
 	return false
+}
+
+func (x *Result) GetLookupHash() uint64 {
+	if x != nil {
+		return x.LookupHash
+	}
+	return 0
 }
 
 // TakeOver moves an item's fate after a deployment has moved the item to another location.
@@ -11836,13 +11846,15 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\n" +
 	"\x06STAGED\x10\x02\x12\v\n" +
 	"\aRESUMED\x10\x03\x12\f\n" +
-	"\bANSWERED\x10\x04\"\x88\x01\n" +
+	"\bANSWERED\x10\x04\"\xa9\x01\n" +
 	"\x06Result\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\tR\tmessageId\x12,\n" +
 	"\x04fate\x18\x02 \x01(\v2\x18.fairlead.ledger.v1.FateR\x04fate\x12\x17\n" +
 	"\akept_on\x18\x03 \x01(\tR\x06keptOn\x12\x18\n" +
-	"\amissing\x18\x04 \x01(\bR\amissing\"d\n" +
+	"\amissing\x18\x04 \x01(\bR\amissing\x12\x1f\n" +
+	"\vlookup_hash\x18\x05 \x01(\x06R\n" +
+	"lookupHash\"d\n" +
 	"\bTakeOver\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12,\n" +
 	"\x04fate\x18\x02 \x01(\v2\x18.fairlead.ledger.v1.FateR\x04fate\x12\x16\n" +

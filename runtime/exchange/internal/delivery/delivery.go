@@ -47,6 +47,8 @@ type Delivery struct {
 	call                *call
 	// repeated means that the message is a response that replaces an earlier one.
 	repeated bool
+	// unverifiedLookup is the port that gave this response, if it should equal an earlier one that has no hash.
+	unverifiedLookup string
 
 	// m is the message. It is set once the content has been read or has started streaming.
 	m      *Message

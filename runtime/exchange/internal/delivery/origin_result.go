@@ -36,6 +36,8 @@ type result struct {
 	missing bool
 	// hash identifies the response from which the result is made. It is 0 if unknown.
 	hash uint64
+	// lookupHash is 0 for a call; see respond_lookup.go.
+	lookupHash uint64
 
 	mayBeStored bool
 	finished    bool   // the port counts as delivered
@@ -48,7 +50,7 @@ func (f *fanOut) newResult(s *portSend, response *kept.Copy) *result {
 	response.Item.Context[itemcontext.ItemID] = f.journal.itemID()
 	return &result{
 		sends: f, send: s, response: response, state: p.GetState(), fate: was.GetFate(), keptOn: was.GetKeptOn(),
-		hash: was.GetFate().GetContent(), mayBeStored: s.state == continuingChain,
+		hash: was.GetFate().GetContent(), lookupHash: was.GetLookupHash(), mayBeStored: s.state == continuingChain,
 	}
 }
 
@@ -132,7 +134,7 @@ func (o *result) isKept() bool {
 // commit commits the port's progress.
 func (o *result) commit(ctx context.Context) error {
 	state := o.state
-	r := &pb.Result{MessageId: o.response.Message, Missing: o.missing}
+	r := &pb.Result{MessageId: o.response.Message, Missing: o.missing, LookupHash: o.lookupHash}
 	if o.isKept() {
 		state = pb.Progress_ANSWERED
 		r.KeptOn = o.keptOn
@@ -168,6 +170,10 @@ func (o *result) finish(ctx context.Context) error {
 // keep stores the response that the port has just given, and commits that it has responded.
 func (o *result) keep(ctx context.Context) error {
 	o.hash = items.ContentHash(o.response.Content.GetParts())
+	o.lookupHash = 0
+	if o.send.wasLookup() {
+		o.lookupHash = o.answerHash()
+	}
 	if !o.send.wasLookup() || items.IsPartlySent(o.fate) {
 		o.state = pb.Progress_ANSWERED
 		if err := o.store(ctx); err != nil {
@@ -235,10 +241,13 @@ func (o *result) locate(store items.Store) {
 	}
 }
 
-// load reads the stored response. It returns a *suspension if that is lost.
+// load reads the stored response. If that is lost, it returns a *lostAnswer or a *suspension.
 func (o *result) load(ctx context.Context, store items.Store) error {
 	item := o.response.Item
 	if !store.Has(item.GetKey()) {
+		if o.isUnhashedLookup() && o.isLookup() { // a commit would make it look like a call
+			return &lostAnswer{"release 0.6.0 did not store its response"}
+		}
 		o.missing = true
 		if err := o.commit(ctx); err != nil {
 			return err
@@ -270,9 +279,17 @@ func (o *result) load(ctx context.Context, store items.Store) error {
 }
 
 func (o *result) lost(why string) error {
+	if o.isLookup() {
+		return &lostAnswer{why}
+	}
+	return o.sends.suspendLost(o.send.port, why)
+}
+
+// suspendLost returns the suspension of a message that cannot continue without a port's stored response.
+func (f *fanOut) suspendLost(port, why string) error {
 	reason := fmt.Sprintf("send port %q has the message, but %s; `fairlead message resume %s --to %[1]s` repeats the call instead",
-		o.send.port, why, o.sends.journal.itemID())
-	if unconfirmed := o.fate.UnconfirmedPorts(); len(unconfirmed) > 0 {
+		port, why, f.journal.itemID())
+	if unconfirmed := f.responses.resultAt(port).GetFate().UnconfirmedPorts(); len(unconfirmed) > 0 {
 		reason += "; check " + strings.Join(unconfirmed, ", ") + " first, where the earlier result may have arrived"
 	}
 	reason += "; repeat or discard it only if the response is lost"

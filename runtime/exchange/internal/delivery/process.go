@@ -58,7 +58,10 @@ func (d *Delivery) process(ctx context.Context) error {
 	if err := d.processCall(ctx, d.call); err != nil || !d.repeated {
 		return err
 	}
-	return d.rerouteResult(ctx)
+	if err := d.rerouteResult(ctx); err != nil {
+		return err
+	}
+	return d.reportChangedResult(ctx)
 }
 
 func (d *Delivery) runSteps(ctx context.Context) error {

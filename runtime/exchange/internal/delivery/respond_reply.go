@@ -220,7 +220,7 @@ func (p *responses) senderWaits(port string) bool {
 // isAnswer reports whether an attempt has failed with an answer that overrides the retry policy.
 func (s *portSend) isAnswer(policy *ports.Policy, err error) bool {
 	hasReply := s.last.Response != nil && s.responses.repliesFrom(s.port)
-	if !hasReply || ports.ToWire(err).GetUnanswered() {
+	if !hasReply || s.lostAnswer != nil || ports.ToWire(err).GetUnanswered() {
 		return false
 	}
 	switch kind := ports.KindOf(err); {

@@ -23,6 +23,7 @@ import (
 // Every response is stored before its result is sent. A call's port is ANSWERED from then on, and a later
 // delivery continues from the stored response. A lookup only reads, so its port is ANSWERED only while some
 // port has, or may have, the result. Otherwise a later delivery asks again; see respond_reroute.go.
+// respond_lookup.go covers a lookup whose stored response is unavailable.
 
 const (
 	// storeWait is how long a new owner waits for the queue servers before a response counts as missing.
@@ -60,7 +61,7 @@ func needsCall(p *pb.Progress) bool {
 
 // hasAnswered reports whether a port's result can continue from what an earlier delivery has left.
 func (f *fanOut) hasAnswered(ctx context.Context, s *portSend) (bool, error) {
-	if f.fate.store.Version() < ledger.VersionOfResults {
+	if f.fate.store.Version() < ledger.VersionOfResults || s.lostAnswer != nil {
 		return false, nil
 	}
 	p := f.fate.current().ProgressAt(s.port)

@@ -197,10 +197,14 @@ func (f *fanOut) deliver(ctx context.Context, b *branch) error {
 	if err := f.awaitSending(ctx, b.port); err != nil {
 		return err
 	}
+	var lost *lostAnswer
 	for {
 		s := f.newSend(b.port, withFailure(b.m, f.fate.current().FailureAt(b.port)), b.stream, b.inDoubt)
 		if len(b.leftovers) == 0 { // starting over would lose them
 			s.afterWait = b.afterWait
+		}
+		if lost != nil {
+			s.repeatLookup(lost)
 		}
 		err := f.run(ctx, s)
 		s.room.Free()
@@ -211,7 +215,11 @@ func (f *fanOut) deliver(ctx context.Context, b *branch) error {
 			return f.commitRefusal(ctx, s)
 		}
 		if err == nil {
-			return f.commitDelivered(ctx, s)
+			err = f.commitDelivered(ctx, s)
+			if errors.As(err, &lost) {
+				continue
+			}
+			return err
 		}
 		if again, err := f.reroute(ctx, b, s, err); !again {
 			return err
@@ -325,6 +333,8 @@ func (f *fanOut) commitDelivered(ctx context.Context, s *portSend) error {
 	}
 	chained := false // the stored response will answer the sender
 	switch {
+	case s.lostAnswer != nil:
+		return f.continueWithNewAnswer(ctx, s)
 	case s.state == dropped:
 		f.responses.dropped.Store(s.port, nil)
 	case s.state == answeredEarlier:

@@ -75,6 +75,8 @@ type portSend struct {
 	// tried means that an earlier attempt may have left something at the destination.
 	tried bool
 	doubt doubt
+	// lostAnswer is set if the send repeats a lookup; see respond_lookup.go.
+	lostAnswer *lostAnswer
 
 	// last is the answer that confirmed the arrival.
 	last ports.Reply

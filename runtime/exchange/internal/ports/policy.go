@@ -38,6 +38,8 @@ type Policy struct {
 	// RestoreRisk returns why the port must not repeat a message that a restore has left in doubt, or "".
 	// rolledBack means that the destination was restored too. RestoreRisk may be nil.
 	RestoreRisk func() (harm string, rolledBack bool) `json:"-"`
+	// OnlyReads reports whether the adapter declares that the port's sends have no effect. It may be nil.
+	OnlyReads func() bool `json:"-"`
 	// HasRate means that the port limits its sends per second.
 	HasRate bool `json:"-"`
 	// Replaces has no effect.
