@@ -190,6 +190,12 @@ func (d *Deployment) addVersionedDefaults(tables defaultTables) {
 	}
 }
 
+// RepeatsEarly reports whether a port has defaults from before 0.6, with which an ordered flow repeats an
+// unanswered send early. It is not a setting, because nodes of 0.6.0 and 0.7.0 would not know the key.
+func (d *Deployment) RepeatsEarly(port string) bool {
+	return slices.Contains([]string{"", defaults.Oldest, defaults.Implied}, d.defaultsOf(port))
+}
+
 // defaultsOf returns the version of an endpoint's defaults, or "".
 func (d *Deployment) defaultsOf(endpoint string) string {
 	if d.unionDefaults != nil {

@@ -86,6 +86,49 @@ func TestHarmlessOrInterruptedSendIsRepeatedSoon(t *testing.T) {
 	}
 }
 
+func TestOrderedFlowRepeatsOneUnansweredSendEarly(t *testing.T) {
+	for name, c := range map[string]struct {
+		policy       PortPolicy
+		ordered      bool
+		err          error
+		early, total int // sends
+	}{
+		"old defaults":      {PortPolicy{RepeatsEarly: true, Attempts: 3}, true, errGateway, 2, 5},
+		"later defaults":    {PortPolicy{Attempts: 3}, true, errGateway, 1, 4},
+		"not ordered":       {PortPolicy{RepeatsEarly: true, Attempts: 3}, false, errGateway, 1, 4},
+		"answered":          {PortPolicy{RepeatsEarly: true, Attempts: 3}, true, errServer, 1, 4},
+		"no retries":        {PortPolicy{RepeatsEarly: true}, true, errGateway, 1, 1},
+		"in_doubt: suspend": {PortPolicy{RepeatsEarly: true, Attempts: 3, SuspendInDoubt: true}, true, errGateway, 1, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newWorld(t, "one")
+				w.location = func(l *Location) { l.Ordered = c.ordered }
+				w.failFor(time.Hour, c.err, adapterpb.Arrival_ARRIVAL_UNKNOWN)
+				c.policy.Interval = 5 * time.Minute
+				e, s := w.owner(map[string]PortPolicy{"out": c.policy})
+				defer e.Close()
+				s.listEvery(time.Second, 2)
+				w.wantSends("out", c.early)
+				s.listEvery(time.Minute, 4)
+				w.wantSends("out", c.early)
+				s.listEvery(time.Minute, 15)
+				w.wantSends("out", c.total)
+			})
+		})
+	}
+}
+
+func TestRequestOfAWaitingSenderIsNotRepeatedEarly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.location = func(l *Location) { l.Ordered = true }
+		w.failFor(time.Hour, errGateway, adapterpb.Arrival_ARRIVAL_UNKNOWN)
+		w.requestTerm(0, portPolicies{"out": {RepeatsEarly: true, Attempts: 3, Interval: time.Hour}})
+		w.wantSends("out", 1)
+	})
+}
+
 func TestHoursOfServerErrorsSuspendNoBacklog(t *testing.T) {
 	for _, err := range []error{errServer, errGateway} {
 		for _, backlog := range []int{40, 300} {
