@@ -59,6 +59,52 @@ func TestListenerWaitsForItsPortAndFinishesUploads(t *testing.T) {
 	}
 }
 
+const threeListeners = `
+hosts: {h: {clustered: true, drain_timeout: 10m}}
+receive_locations:
+  slow: {host: h, adapter: http, endpoint: {listen: %[1]q, auth: none, read_timeout: %[4]dm}, to: [out]}
+  quick: {host: h, adapter: http, endpoint: {listen: %[2]q, auth: none, read_timeout: %[4]dm}, to: [out]}
+  redirected: {host: h, adapter: http, endpoint: {listen: %[3]q, auth: none, read_timeout: %[4]dm}, to: [moved]}
+send_ports:
+  out: {host: h, adapter: file, endpoint: {directory: %[5]q}}
+  moved: {host: h, adapter: file, endpoint: {directory: %[6]q}}
+`
+
+func TestUploadKeepsNoOtherListenerClosed(t *testing.T) {
+	t.Parallel()
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "http"))
+	slow, quick, redirected := adaptertest.FreeAddress(t), adaptertest.FreeAddress(t), adaptertest.FreeAddress(t)
+	out, before, after := t.TempDir(), t.TempDir(), t.TempDir()
+	c.MustDeploy(t, fmt.Sprintf(threeListeners, slow, quick, redirected, 10, out, before), "h")
+	begin := func(address string) (finish func()) {
+		upload, replies := awaitUploadStatus(t, address, http.StatusContinue)
+		return func() {
+			_, err := io.WriteString(upload, "order")
+			check(t, err)
+			if got := readStatus(replies); got != http.StatusAccepted {
+				t.Fatalf("the upload to %s got status %d", address, got)
+			}
+		}
+	}
+	finish := map[string]func(){slow: begin(slow), quick: begin(quick), redirected: begin(redirected)}
+
+	changed := filepath.Join(t.TempDir(), "app.yaml")
+	check(t, os.WriteFile(changed, fmt.Appendf(nil, threeListeners, slow, quick, redirected, 11, out, after), 0o600))
+	deploy := c.CLI(t, c.Nodes[0]).Command("deploy", changed)
+	check(t, deploy.Start())
+	for _, address := range []string{quick, redirected, slow} {
+		awaitUploadStatus(t, address, http.StatusServiceUnavailable)
+		finish[address]()
+		begin(address)()
+	}
+	check(t, deploy.Wait())
+	for dir, want := range map[string]int{out: 4, before: 1, after: 1} {
+		if got := delivered(t, dir); len(got) != want {
+			t.Errorf("%s has %v, want %d files", dir, got, want)
+		}
+	}
+}
+
 const separateHosts = `
 hosts: {intake: {clustered: true, drain_timeout: 5m}, outbound: {clustered: true, drain_timeout: 5m}, idle: {clustered: true}}
 receive_locations:

@@ -27,8 +27,11 @@ func (g *group) apply(next *plan) {
 		g.reroute(next)
 	}
 	restart := first || draining || next.Fingerprint != g.plan.Fingerprint
-	if restart && !g.stopChanged(next) {
-		return
+	if restart {
+		g.restartSeparately(next)
+		if !g.stopChanged(next) {
+			return
+		}
 	}
 	g.updateAddresses(next) // only now, because a draining listener answers from its old address
 	g.chains.Plan(next.steps())
@@ -131,7 +134,11 @@ func (g *group) stop(ctx context.Context, r restarts, next *plan) bool {
 		g.awaitOtherListeners(draining)
 	}
 	cancel()
+	return g.closeDrained(ctx, r, next)
+}
 
+// closeDrained is the part of stop that follows the locations' drain.
+func (g *group) closeDrained(ctx context.Context, r restarts, next *plan) bool {
 	var stopping sync.WaitGroup
 	var stuck atomic.Bool
 	for _, h := range g.runningHandlers() {
@@ -150,6 +157,7 @@ func (g *group) stop(ctx context.Context, r restarts, next *plan) bool {
 	if stuck.Load() {
 		return false
 	}
+	names := r.locationNames()
 	g.exchange.DrainLocations(ctx, names) // commit the ports' final responses
 	g.removeLocations(names)
 	return true
@@ -200,6 +208,15 @@ func (g *group) awaitOwnCommits() bool {
 // start starts the locations and handlers of the plan that are not running. New locations start
 // only now, after all old ones have stopped, because they may read the same folder.
 func (g *group) start(next *plan) {
+	for !g.startMissing(next) { // a process has just crashed
+		if !g.stopChanged(next) {
+			return
+		}
+	}
+}
+
+// startMissing is one attempt of start. It returns false if a handler turns out to need a restart.
+func (g *group) startMissing(next *plan) bool {
 	g.stopCommands()
 	for name, l := range next.locations {
 		if g.locations[name] == nil {
@@ -220,7 +237,5 @@ func (g *group) start(next *plan) {
 			stuck = true
 		}
 	}
-	if stuck && g.stopChanged(next) { // a process has just crashed
-		g.start(next)
-	}
+	return !stuck
 }

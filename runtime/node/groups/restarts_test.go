@@ -11,6 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/node/processes"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -128,4 +129,43 @@ func TestRestartsForChange(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestListenerRestartsAloneUnlessItDependsOnAnotherChange(t *testing.T) {
+	listening := func(p *plan) *plan {
+		for name, l := range p.locations {
+			l.Listens = name == "a" || name == "b"
+			p.locations[name] = l
+		}
+		p.Ports = map[string]exchange.PortPolicy{"port": {}, "old-port": {}}
+		p.PortFingerprints = map[string]string{}
+		p.portsOf = func(string) []string { return []string{"port"} }
+		return p
+	}
+	moved := map[handlerID][]processes.ListenPath{{"h", "current"}: {{Location: "a", Path: "/new"}}}
+	for name, c := range map[string]struct {
+		location string
+		also     func(*plan)
+		want     bool
+	}{
+		"nothing else":     {"a", func(*plan) {}, true},
+		"another port":     {"a", func(p *plan) { p.PortFingerprints["old-port"] = "new" }, true},
+		"its port":         {"a", func(p *plan) { p.PortFingerprints["port"] = "new" }, false},
+		"its path":         {"a", func(p *plan) { p.listenPaths = moved }, false},
+		"floating address": {"a", func(p *plan) { p.addresses = []config.Address{{IP: "192.0.2.50"}} }, false},
+		"removed":          {"a", func(p *plan) { delete(p.locations, "a") }, false},
+		"its process":      {"b", func(*plan) {}, false},
+		"not a listener":   {"files", func(*plan) {}, false},
+	} {
+		race.Synctest(t, func(t *testing.T) {
+			old := listening(planWith("", 0))
+			g := runningBy(t, old)
+			g.plan = old
+			next := listening(planWith(c.location, 0))
+			c.also(next)
+			if got := g.independentListeners(g.restartsFor(next), next); (len(got) > 0) != c.want {
+				t.Errorf("%s: the independent listeners are %q", name, got)
+			}
+		})
+	}
 }
