@@ -7,12 +7,25 @@ import (
 	"io"
 	"net"
 	"testing"
+	"testing/synctest"
 
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
 func TestExampleListener(t *testing.T) {
 	adaptertest.Listener(t, adaptertest.ListenerCase{Adapter: uploadAdapter, New: newUploadFixture})
+}
+
+// The listener is not running, so it would refuse any request that it had begun.
+func TestExampleListenerBeginsNoRequestOnAnIdleConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client, server := net.Pipe()
+		defer client.Close()
+		go new(uploads).serve(t.Context(), server)
+		if answer, err := io.ReadAll(client); len(answer) > 0 || err != nil {
+			t.Errorf("an idle connection got %q, %v", answer, err)
+		}
+	})
 }
 
 func newUploadFixture(t testing.TB) adaptertest.ListenerFixture {

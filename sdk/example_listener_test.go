@@ -79,12 +79,16 @@ func (u *uploads) serve(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	_ = conn.SetReadDeadline(time.Now().Add(transferTimeout))
+	r := bufio.NewReader(conn)
+	if _, err := r.Peek(1); err != nil { // an idle connection must not delay a deployment
+		return
+	}
 
 	end, ok := u.Begin() // a deployment now waits for this request
 	defer end()
 	outcome := sdk.Unavailable
 	if ok {
-		outcome = u.receive(ctx, bufio.NewReader(conn))
+		outcome = u.receive(ctx, r)
 	}
 	_ = conn.SetWriteDeadline(time.Now().Add(transferTimeout))
 	fmt.Fprintln(conn, outcome)

@@ -8,6 +8,7 @@ import (
 
 // Begin announces a request that has started to arrive. A deployment or drain then waits, within
 // the host's drain_timeout, until end is called. Call end after the sender has its answer.
+// Call Begin after the request's first byte, or an idle connection keeps the location from reopening.
 //
 // ok is false if the location is paused or about to stop. Tell the sender to try again later,
 // without reading the content. end is never nil, and may be called more than once.
