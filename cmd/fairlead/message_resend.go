@@ -43,8 +43,9 @@ fairlead.resend_of has the original's ID. It follows the location's current port
 With an ID, every run sends another copy, which the destination does not recognize as a duplicate.
 
 With --all, the command lists the messages that match the filters, asks for confirmation, and
-resends exactly those in their original order. It skips messages that were already resent, so you
-can repeat an interrupted run. If any message is skipped, the exit status is 1.`,
+resends exactly those. Versions of one record arrive in their original order, and the list marks
+those that a newer version has superseded. The command skips messages that were already resent, so
+you can repeat an interrupted run. If any message is skipped, the exit status is 1.`,
 		Example: `  fairlead message resend 0199a0b0-0000-7000 --to archive
   fairlead message resend --all --location supplier-orders --since yesterday --until today`,
 		Args: cobra.MaximumNArgs(1),
@@ -133,6 +134,11 @@ func (o *resendCommand) runAll(cmd *cobra.Command) error {
 			return err
 		}
 	}
+	if o.yes {
+		for _, warning := range preview.Warnings {
+			o.c.warnf("%s", warning)
+		}
+	}
 	resent, err := o.resendEach(cmd, client, preview.Messages)
 	if err == nil && len(preview.Skipped) > 0 {
 		err = fmt.Errorf("%s not resent; see the reasons above", plural(len(preview.Skipped), "message"))
@@ -172,12 +178,15 @@ func (o *resendCommand) resendEach(cmd *cobra.Command, client *api.Client, messa
 func (o *resendCommand) renderPreview(p *page, preview *apitypes.ResendPreview) {
 	rows := make([][]cell, 0, len(preview.Messages))
 	for _, m := range preview.Messages {
-		rows = append(rows, []cell{{text: m.ID}, {text: m.Location}, {text: localTime(m.Received)}, {m.Name, bold}, count(int(m.Resends), warn)})
+		rows = append(rows, []cell{{text: m.ID}, {text: m.Location}, {text: localTime(m.Received)}, {m.Name, bold}, count(int(m.Resends), warn), {m.SupersededBy, warn}})
 	}
-	p.table([]string{"ID", "LOCATION", "RECEIVED", "NAME", "EARLIER-RESENDS"}, rows)
+	p.table([]string{"ID", "LOCATION", "RECEIVED", "NAME", "EARLIER-RESENDS", "SUPERSEDED-BY"}, rows)
 	renderSkippedResends(p, preview.Skipped)
 	if preview.Derived > 0 {
 		p.linef(dim, "Copies, responses and parts are left out: %d", preview.Derived)
+	}
+	for _, warning := range preview.Warnings {
+		p.linef(warn, "%s", warning)
 	}
 	target := "all ports that their locations send them to; use --to for a single port"
 	if o.request.Port != "" {

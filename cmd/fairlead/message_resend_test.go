@@ -32,3 +32,19 @@ func TestResendAllStopsAtTheFirstError(t *testing.T) {
 		t.Errorf("got %+v, want a failure at the second message", r)
 	}
 }
+
+func TestResendAllWarnsOfSupersededVersions(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, `{"messages": [{"id": "a", "superseded_by": "second-version"}], "warnings": ["overwrites"]}`)
+	}))
+	defer node.Close()
+	r := fairlead(t, "message", "resend", "--all", "--dry-run", "--address", node.URL)
+	if !strings.Contains(r.out, "second-version") || !strings.Contains(r.out, "overwrites") {
+		t.Errorf("got %+v, want the newer version and the warning", r)
+	}
+	r = fairlead(t, "message", "resend", "--all", "--yes", "--address", node.URL)
+	if r.code != exitOK || !strings.Contains(r.err, "overwrites") {
+		t.Errorf("got %+v, want success with the warning", r)
+	}
+}

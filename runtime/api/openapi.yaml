@@ -6294,6 +6294,9 @@ components:
           type: integer
           format: int64
           description: '`resends` is the number of earlier resends. Pass it as if_resends.'
+        superseded_by:
+          type: string
+          description: '`superseded_by` is the `id` of the newest version of the same record, if that is another message.'
         reason:
           type: string
           description: '`reason` says why the message is skipped.'
@@ -6313,6 +6316,10 @@ components:
         derived:
           type: integer
           description: '`derived` counts the matching copies, responses and parts. They are in neither list, because resending their original creates them again.'
+        warnings:
+          items: {type: string}
+          type: array
+          description: '`warnings` say that resending can overwrite newer data, or that this could not be checked.'
         coverage:
           $ref: '#/components/schemas/Coverage'
           description: '`coverage` says whether further messages may match.'

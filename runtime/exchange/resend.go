@@ -33,6 +33,8 @@ type Resend struct {
 	Location, ID string
 	// Port replaces the location's ports and routes, if it is set.
 	Port string
+	// VersionOf is the ID of the original's record, if it has one. The copy stays in order with its other versions.
+	VersionOf string
 	// Original has the properties and parts, without their content. Open returns a part's content.
 	Original *Message
 	Open     func(part int) (io.ReadCloser, error)
@@ -69,7 +71,7 @@ func (e *Exchange) Resend(ctx context.Context, m Resend) error {
 	} else if properties[itemcontext.ResponseOf] == "" || properties[itemcontext.ResponseCall] != "" { // a plain response has no routes
 		delete(properties, items.ResendToProperty)
 	}
-	item := &adapterpb.Item{Key: items.ResendKeyPrefix + m.ID, Size: size, Context: properties}
+	item := &adapterpb.Item{Key: items.ResendKeyPrefix + m.ID, Record: m.VersionOf, Size: size, Context: properties}
 	if m.BeforeStore != nil {
 		if err := m.BeforeStore(); err != nil {
 			return err

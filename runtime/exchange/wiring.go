@@ -60,7 +60,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		StoresFirst: l.storesFirst(), HoldsClaims: l.HoldsClaims, CompleteLedger: l.CompleteLedger, Epoch: cfg.Tenure.Epoch,
 		SharesStore: l.KeepShared || l.SharedStore != nil, AtLeastOnce: l.AtLeastOnce, Listens: l.Listens, BelongsElsewhere: l.BelongsElsewhere,
 		Now: time.Now, Version: cfg.LedgerVersion, Store: store, Canceled: r.tasks.isStopped, Log: log,
-		Port: r.waker.view, Turn: r.waker.turn, Watch: r.waker.watch, Replica: in.replica, PassedPorts: e.sendPorts.Passed,
+		Port: r.waker.view, Turn: r.waker.turn, Watch: r.waker.watch, Replica: in.replica, PassedPorts: e.sendPorts.Passed, UnrelatedPorts: e.sendPorts.Unrelated,
 	}
 	if l.Shared {
 		r.locker = &locker{record: record, incarnation: cfg.Tenure.Incarnation, locks: &e.locks, allFates: cfg.AllFates, intake: in, idle: r.idle}

@@ -11,6 +11,8 @@ import (
 type Facts struct {
 	// Parts describes the content of a received step.
 	Parts []apitypes.Checksum `json:"parts,omitempty"`
+	// VersionOf belongs to a received step, and identifies the file, row or key that the message is a version of.
+	VersionOf string `json:"of,omitempty"`
 	// Receipt belongs to a sent step, which has its time, node and name.
 	Receipt *apitypes.DeliveryReceipt `json:"receipt,omitempty"`
 	// Confirms means that the receipt may be for an earlier attempt, and adds no copy to it.
@@ -62,7 +64,7 @@ const (
 )
 
 func (f *Facts) isEmpty() bool {
-	return f.Parts == nil && f.Receipt == nil && f.Decision == nil && f.Counts == nil && f.Copy == ""
+	return f.Parts == nil && f.Receipt == nil && f.Decision == nil && f.Counts == nil && f.Copy == "" && f.VersionOf == ""
 }
 
 // encode returns nil if there are no facts. If they are too large, it omits the variable-length fields.
@@ -74,7 +76,7 @@ func (f *Facts) encode() []byte {
 	if len(data) <= maxFacts {
 		return data
 	}
-	var brief Facts
+	brief := Facts{VersionOf: f.VersionOf}
 	if r := f.Receipt; r != nil {
 		brief.Receipt = &apitypes.DeliveryReceipt{Deployment: r.Deployment, Parts: []apitypes.Checksum{r.Body()}, Evidence: r.Evidence, Repeat: r.Repeat}
 		brief.Confirms = f.Confirms

@@ -245,6 +245,7 @@ func (x *items) enrich(m *api.Message, r *tracking.Record) {
 			if m.Received == nil {
 				m.Received = &at
 			}
+			m.VersionOf = cmp.Or(m.VersionOf, st.VersionOf)
 			if st.Parts != nil { // a row can be edited before it is sent
 				m.Parts = st.Parts
 			}

@@ -77,3 +77,13 @@ func resendsIn(steps []tracking.Entry) (all []Resend) {
 	}
 	return all
 }
+
+// EachInHistory is like EachMessage, but emits only the messages that have a history, each with its steps.
+func (v *View) EachInHistory(ctx context.Context, f api.MessageFilter, emit func(*api.Message) error) error {
+	matcher, err := f.Matcher()
+	if err != nil {
+		return err
+	}
+	e := export{v: v, matcher: matcher, emit: emit, seen: map[string]bool{}}
+	return e.fromHistory(ctx)
+}

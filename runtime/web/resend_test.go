@@ -16,9 +16,9 @@ import (
 
 func (c *cluster) PreviewResend(_ context.Context, r apitypes.ResendPreviewRequest) (*apitypes.ResendPreview, error) {
 	c.note("preview %s", r.Filter.State)
-	m := apitypes.ResendCandidate{ID: c.messages[0].ID, Name: attack, Received: before(0)}
+	m := apitypes.ResendCandidate{ID: c.messages[0].ID, Name: attack, Received: before(0), SupersededBy: "newer"}
 	gaps := &apitypes.Coverage{Gaps: []string{"node node-b is down"}}
-	return &apitypes.ResendPreview{Messages: []apitypes.ResendCandidate{m, m}, Skipped: []apitypes.ResendCandidate{m}, Coverage: gaps}, nil
+	return &apitypes.ResendPreview{Messages: []apitypes.ResendCandidate{m, m}, Skipped: []apitypes.ResendCandidate{m}, Coverage: gaps, Warnings: []string{"It can overwrite."}}, nil
 }
 
 // checkResendDialog double-clicks the button that resends the previewed messages.
@@ -31,6 +31,7 @@ func checkResendDialog(t *testing.T, b *chromium.Browser, c *cluster, node strin
 	b.Await(button + ".textContent === 'Resend 2 messages' && !document.querySelector('img[onerror]')")
 	b.Await(`/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d \w/.test(document.querySelector("dialog small").textContent)`)
 	b.Await("document.querySelector('dialog').innerText.includes('incomplete: node node-b is down')")
+	b.Await("/can overwrite.*superseded by a newer version/s.test(document.querySelector('dialog').innerText)")
 	b.Await("document.querySelector('dialog select').length > 1")
 	b.Run(button + ".click(); " + button + ".click()")
 	b.Await("document.querySelector('dialog').innerText.includes('Resent 2 messages')")

@@ -92,6 +92,8 @@ type Message struct {
 	History []Step            `json:"history,omitempty"`
 	// ReceivedContext is Context without what steps have set. It is internal to the node.
 	ReceivedContext map[string]string `json:"-"`
+	// VersionOf identifies the file, row or key that the message is a version of. It is internal to the node.
+	VersionOf string `json:"-"`
 	// Journey has the steps of all messages in this one's chain of calls, each message after the one
 	// that it answers. It covers up to 50 messages, and the first 10 parts of a split response. It is set
 	// only for a single message that has or is a response.

@@ -23,6 +23,8 @@ type ResendPreview struct {
 	// Derived counts the matching copies, responses and parts. They are in neither list, because
 	// resending their original creates them again.
 	Derived int `json:"derived"`
+	// Warnings say that resending can overwrite newer data, or that this could not be checked.
+	Warnings []string `json:"warnings,omitempty"`
 	// Coverage says whether further messages may match.
 	Coverage *Coverage `json:"coverage,omitempty"`
 }
@@ -36,6 +38,8 @@ type ResendCandidate struct {
 	Received *time.Time `json:"received,omitempty"`
 	// Resends is the number of earlier resends. Pass it as if_resends.
 	Resends int64 `json:"resends"`
+	// SupersededBy is the ID of the newest version of the same record, if that is another message.
+	SupersededBy string `json:"superseded_by,omitempty"`
 	// Reason says why the message is skipped.
 	Reason string `json:"reason,omitempty"`
 }

@@ -29,6 +29,7 @@ type candidate struct {
 
 	delivered  time.Time
 	replacedBy string
+	version    version
 }
 
 // PreviewResend implements api.ResendPreviewer.
@@ -57,6 +58,7 @@ func (f *Finder) PreviewResend(ctx context.Context, r apitypes.ResendPreviewRequ
 	}
 	slices.SortFunc(all, func(a, b candidate) int { return cmp.Or(a.delivered.Compare(b.delivered), cmp.Compare(a.ID, b.ID)) })
 	preview := &apitypes.ResendPreview{Messages: []apitypes.ResendCandidate{}, Skipped: []apitypes.ResendCandidate{}, Derived: selected.derived, Coverage: coverage}
+	preview.Warnings = f.markSuperseded(ctx, all)
 	for _, c := range all {
 		if c.Reason == "" {
 			preview.Messages = append(preview.Messages, c.ResendCandidate)
@@ -78,9 +80,8 @@ type selection struct {
 
 func (s *selection) add(m *api.Message) error {
 	parent, _ := pipeline.ParentOf(m.ID, m.Context)
-	itemKey, _, _ := strings.Cut(m.Key, "#") // a part's key ends with its number
 	switch {
-	case responsekey.Is(m.Key), exchange.IsResend(itemKey, cmp.Or(parent, m.ID)) && !replacesSourceItem(m):
+	case isCopyOrResponse(m, parent):
 		s.derived++
 	case parent != "":
 		s.derived++
@@ -92,6 +93,23 @@ func (s *selection) add(m *api.Message) error {
 		return api.BadRequest("more than %d messages match; select a shorter period", api.MaxMessages)
 	}
 	return nil
+}
+
+// isCopyOrResponse also covers their parts. parent is the ID of a part's item.
+func isCopyOrResponse(m *api.Message, parent string) bool {
+	itemKey, _, _ := strings.Cut(m.Key, "#") // a part's key ends with its number
+	return responsekey.Is(m.Key) || exchange.IsResend(itemKey, cmp.Or(parent, m.ID)) && !replacesSourceItem(m)
+}
+
+// isDerived reports whether a message is a copy, a response or a part.
+func isDerived(m *api.Message) bool {
+	parent, _ := pipeline.ParentOf(m.ID, m.Context)
+	return parent != "" || isCopyOrResponse(m, "")
+}
+
+func wasDiscarded(m *api.Message) bool {
+	return m.State == api.MessageDiscarded ||
+		slices.ContainsFunc(m.History, func(s api.Step) bool { return s.Kind == tracking.Discarded })
 }
 
 // replacesSourceItem reports whether a message corrects one that came from a source.
@@ -118,7 +136,7 @@ func (f *Finder) inspect(ctx context.Context, id string, r apitypes.ResendPrevie
 	if shown.Reason == "" {
 		shown.Reason = f.obstacle(ctx, m, r)
 	}
-	return candidate{shown, firstDelivery(m), m.ReplacedBy}, ctx.Err()
+	return candidate{shown, firstDelivery(m), m.ReplacedBy, versionOf(m, f.deployedLocation(m.Location))}, ctx.Err()
 }
 
 // explainResent describes a message's last resend, or returns "" if it has none since the given time.
@@ -144,9 +162,7 @@ func (f *Finder) obstacle(ctx context.Context, m *api.Message, r apitypes.Resend
 	if _, err := f.checkResend(ctx, m, r.Port); err != nil {
 		return err.Error()
 	}
-	discarded := m.State == api.MessageDiscarded ||
-		slices.ContainsFunc(m.History, func(s api.Step) bool { return s.Kind == tracking.Discarded })
-	if discarded && r.Filter.State != api.MessageDiscarded && r.Filter.Outcome != apitypes.OutcomeDiscarded {
+	if wasDiscarded(m) && r.Filter.State != api.MessageDiscarded && r.Filter.Outcome != apitypes.OutcomeDiscarded {
 		return "discarded or refused; to resend it, select the state discarded"
 	}
 	manifest, err := f.copyOf(ctx, &peerpb.ContentRequest{Message: m.ID, Part: tracking.ManifestPart})

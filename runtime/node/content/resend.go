@@ -159,18 +159,27 @@ func (f *Finder) explainNoCopy(ctx context.Context, m *api.Message) string {
 
 // ResendHere resends a message at a location that this node runs. The copy may be on any node.
 func (f *Finder) ResendHere(ctx context.Context, r *peerpb.ResendRequest) *peerpb.ResendReply {
-	open := f.copyOpener(ctx, r.GetOriginal())
-	original, err := readManifest(open)
-	if err == nil {
-		err = f.cfg.Groups.Resend(ctx, exchange.Resend{
-			Location: r.GetLocation(), ID: r.GetMessage(), Port: r.GetPort(), Original: original, Open: open,
-			BeforeStore: func() error { return f.startResend(ctx, r) },
-		})
-	}
-	if err != nil {
+	if err := f.storeCopy(ctx, r); err != nil {
 		return &peerpb.ResendReply{Refusal: strings.ToValidUTF8(err.Error(), "?"), NoContent: errors.Is(err, errNoCopy)}
 	}
 	return &peerpb.ResendReply{}
+}
+
+func (f *Finder) storeCopy(ctx context.Context, r *peerpb.ResendRequest) error {
+	open := f.copyOpener(ctx, r.GetOriginal())
+	original, err := readManifest(open)
+	if err != nil {
+		return err
+	}
+	m, err := f.cfg.View.Message(ctx, r.GetOriginal())
+	if err != nil {
+		return err
+	}
+	return f.cfg.Groups.Resend(ctx, exchange.Resend{
+		Location: r.GetLocation(), ID: r.GetMessage(), Port: r.GetPort(), Original: original, Open: open,
+		VersionOf:   recordOf(m, f.deployedLocation(r.GetLocation())).String(),
+		BeforeStore: func() error { return f.startResend(ctx, r) },
+	})
 }
 
 // copyOpener returns a function that opens the parts of a message's copy on any node.

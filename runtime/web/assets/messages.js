@@ -11,6 +11,7 @@ function listOf(title, messages, open) {
   const list = document.createElement("ol");
   for (const m of messages) {
     const facts = [m.location, m.received && clock.format(new Date(m.received)), m.reason ?? (m.resends > 0 && "resent before")];
+    if (m.superseded_by) facts.push("superseded by a newer version");
     list.appendChild(text("li", m.name)).append(text("small", facts.filter(Boolean).join(" · ")));
   }
   const details = Object.assign(document.createElement("details"), { open, hidden: messages.length === 0 });
@@ -26,7 +27,7 @@ function openResendDialog(filter, ports) {
   port.append(...ports.map((name) => new Option(name)));
   const [send, close] = dialog.querySelectorAll("button");
   const lists = dialog.querySelector(".lists");
-  const gaps = dialog.querySelector("[role=alert]");
+  const banner = dialog.querySelector("[role=alert]");
   const show = (textContent, className = "") => Object.assign(dialog.querySelector("[role=status]"), { textContent, className });
   let latest = null; // the request of the preview that is shown or loading
   let running = false;
@@ -37,13 +38,14 @@ function openResendDialog(filter, ports) {
     latest = request;
     send.disabled = true;
     lists.replaceChildren();
-    gaps.hidden = true;
+    banner.hidden = true;
     show("Checking the messages…");
     try {
-      const { messages, skipped, derived, coverage } = await (await call(dialog.dataset.preview, request)).json();
+      const { messages, skipped, derived, coverage, warnings = [] } = await (await call(dialog.dataset.preview, request)).json();
       if (request !== latest) return;
-      gaps.hidden = !coverage || coverage.complete;
-      gaps.textContent = `This selection may be incomplete: ${coverage?.gaps?.join("; ")}.`;
+      if (coverage && !coverage.complete) warnings.push(`This selection may be incomplete: ${coverage.gaps?.join("; ")}.`);
+      banner.hidden = warnings.length === 0;
+      banner.textContent = warnings.join(" ");
       const omitted = derived > 0 ? ` Copies, responses and parts are left out: ${derived}.` : "";
       show(`${plural(messages.length)} to resend, ${skipped.length} skipped.${omitted} Destinations receive the copies as new messages.`);
       lists.append(listOf("Skipped", skipped, messages.length === 0), listOf("To resend, in this order", messages, true));

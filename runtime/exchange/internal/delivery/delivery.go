@@ -73,6 +73,7 @@ func newReading(cfg *Config, job items.Job, session *sources.Session, h *halt, a
 		cfg = cfg.forCall(job.Item)
 	}
 	d := newDelivery(cfg, job, h, a)
+	d.journal.versionOf = items.VersionOf(job.Candidate)
 	d.journal.fresh = job.Fate == nil
 	d.journal.uncounted = job.Fate == nil
 	d.fate.transient = cfg.AtLeastOnce && job.Fate == nil && !job.Item.GetKept()

@@ -49,6 +49,8 @@ type journal struct {
 	partOf           string
 	// sourceID is the message ID of sourceItem, for a part or a result.
 	sourceID string
+	// versionOf is the record of a whole item, or 0.
+	versionOf items.RecordID
 	// stableID means that the item determines the ID.
 	stableID bool
 	// pickedUp is when the message's latency starts.

@@ -96,7 +96,8 @@ func checksumOf(p *adapterpb.Part) apitypes.Checksum {
 // recordReceived starts the history of a message whose content has been read.
 func (j *journal) recordReceived(m *Message, text string) {
 	if j.hasHistory() {
-		j.addEvent(Event{Kind: tracking.Received, Size: ports.SizeOf(m), Context: m.GetContext(), Text: text, Facts: tracking.Facts{Parts: checksums(m)}})
+		facts := tracking.Facts{Parts: checksums(m), VersionOf: j.versionOf.String()}
+		j.addEvent(Event{Kind: tracking.Received, Size: ports.SizeOf(m), Context: m.GetContext(), Text: text, Facts: facts})
 	}
 }
 

@@ -47,8 +47,8 @@ type Config struct {
 	// at the port's next change.
 	Turn  func(port string, a *ports.Attempts) ports.Turn
 	Watch func(port string)
-	// PassedPorts is ports.Set.Passed.
-	PassedPorts func(*pb.Fate) []string
+	// PassedPorts is ports.Set.Passed, and UnrelatedPorts is ports.Set.Unrelated.
+	PassedPorts, UnrelatedPorts func(*pb.Fate) []string
 	// Replica returns an item's fate in this node's replica, or nil.
 	Replica func(key string) *pb.Fate
 	// SharesStore means that the store is on the queue servers. AtLeastOnce means that items are sent without a fate.

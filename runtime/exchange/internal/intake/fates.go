@@ -83,7 +83,7 @@ func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool, now time.Time) *kn
 	}
 	k.noteState(f.GetState())
 	k.overtaken = k.overtaken && isUndelivered(f)
-	t.indexLastSent(k, f)
+	t.indexLastSent(key, k, f)
 	k.fate = f
 	k.inDoubt = inDoubt
 	k.absent = 0

@@ -59,6 +59,9 @@ func (o *overtaken) passedBy(job items.Job) {
 	}
 	for _, key := range slices.Clone(o.watched[job.Record]) {
 		k := o.fates.byKey[key]
+		if items.IsCopy(job.Key(), job.Fate) && !items.IsCopy(key, k.fate) {
+			continue
+		}
 		earlier := job.Action != items.DeliverRest || k.fate.GetMessageId() < job.Fate.GetMessageId()
 		sending := k.fate.GetState() == pb.Fate_INTENDED && o.flights.has(key)
 		if !earlier || sending {

@@ -12,7 +12,7 @@ import (
 // only if no other content has been sent for its path since.
 
 // indexLastSent follows a change of an item's fate.
-func (t *fateTable) indexLastSent(k *knownItem, f *pb.Fate) {
+func (t *fateTable) indexLastSent(key string, k *knownItem, f *pb.Fate) {
 	if f == nil {
 		if _, record := items.OrderOf(k.fate); t.lastSent[record] == k {
 			delete(t.lastSent, record)
@@ -22,7 +22,7 @@ func (t *fateTable) indexLastSent(k *knownItem, f *pb.Fate) {
 	_, record := items.OrderOf(f)
 	last := t.lastSent[record]
 	newest := last == nil || last.fate.GetMessageId() < f.GetMessageId()
-	if record != 0 && newest && items.IsPartlySent(f) {
+	if record != 0 && newest && items.IsPartlySent(f) && !items.IsCopy(key, f) {
 		t.lastSent[record] = k
 	}
 }

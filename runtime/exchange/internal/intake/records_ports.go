@@ -19,14 +19,11 @@ func (r *records) updateFree(line []*version, from int) {
 	}
 	for i := max(from, 1); i < len(line); i++ {
 		previous := line[i-1]
-		var free []string
-		if f := r.fates.Of(previous.key); f.GetState() == pb.Fate_INTENDED && len(f.GetDelivered()) > 0 {
-			free = r.cfg.PassedPorts(f)
-		}
+		v := line[i]
+		free := r.freeBehind(previous, v)
 		if i > 1 {
 			free = slices.DeleteFunc(free, func(port string) bool { return !slices.Contains(previous.free, port) })
 		}
-		v := line[i]
 		if slices.Equal(free, v.free) {
 			return
 		}
@@ -34,6 +31,21 @@ func (r *records) updateFree(line []*version, from int) {
 		r.requeue(v)
 		r.review(v.key)
 	}
+}
+
+// freeBehind returns the ports at which a version need not wait for the previous one.
+func (r *records) freeBehind(previous, v *version) (free []string) {
+	f := r.fates.Of(previous.key)
+	if f.GetState() != pb.Fate_INTENDED {
+		return nil
+	}
+	if len(f.GetDelivered()) > 0 {
+		free = r.cfg.PassedPorts(f)
+	}
+	if items.IsCopy(previous.key, f) || items.IsCopy(v.key, r.fates.Of(v.key)) { // an operator may have chosen its port
+		free = append(free, r.cfg.UnrelatedPorts(f)...)
+	}
+	return free
 }
 
 // updateAround follows a version that has joined its line, or whose fate has changed.

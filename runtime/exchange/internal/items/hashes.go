@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/runtime/internal/recordid"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -46,14 +47,8 @@ func ContentHash(parts []*adapterpb.Part) uint64 {
 func PathHash(properties map[string]string) uint64 {
 	for _, last := range []string{"path", "name"} {
 		if path, ok := itemcontext.Find(properties, last); ok {
-			return hashText(path)
+			return uint64(recordid.Of(path))
 		}
 	}
 	return 0
-}
-
-func hashText(text string) uint64 {
-	h := fnv.New64a()
-	h.Write([]byte(text))
-	return h.Sum64()
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/kept"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -22,6 +23,12 @@ const (
 // IsResend reports whether a key belongs to a resent message. A source cannot produce such a key,
 // because it cannot know the ID of the message that its item will become.
 func IsResend(key, message string) bool { return message != "" && key == ResendKeyPrefix+message }
+
+// IsCopy reports whether a version of a record was resent, and may therefore be older than the versions
+// before it. f is its fate, or nil.
+func IsCopy(key string, f *pb.Fate) bool {
+	return strings.HasPrefix(key, ResendKeyPrefix) && f.GetCorrection() == nil
+}
 
 // IsReply reports whether a stored item is the reply to a request.
 func IsReply(item *adapterpb.Item) bool {

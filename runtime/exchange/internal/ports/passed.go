@@ -30,6 +30,25 @@ func (s *Set) Passed(f *pb.Fate) []string {
 	return slices.Compact(passed)
 }
 
+// Unrelated returns the ports at which a message cannot meet the one with this fate, or its results.
+func (s *Set) Unrelated(f *pb.Fate) (unrelated []string) {
+	if len(f.GetPending()) == 0 || f.GetParts().IsSplit() { // its ports are not known yet
+		return nil
+	}
+	own := s.Reachable(slices.Concat(f.GetPending(), f.GetDelivered()))
+	if slices.ContainsFunc(own, func(name string) bool { return s.Get(name) == nil }) { // it may have a new name
+		return nil
+	}
+	for name, port := range s.All() {
+		leadsHere := func(from string) bool { return from == name || s.ResponsesReach(from, name) }
+		if len(port.Policy().ResponseTo) == 0 && !slices.ContainsFunc(own, leadsHere) {
+			unrelated = append(unrelated, name)
+		}
+	}
+	slices.Sort(unrelated)
+	return unrelated
+}
+
 // withFallbacks returns the ports and those that can replace them, without going through the excluded ones.
 func (s *Set) withFallbacks(ports, excluded []string) []string {
 	all := slices.Clone(ports)
