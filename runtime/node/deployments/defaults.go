@@ -52,7 +52,7 @@ func isUnchanged(binaries *adapters.Binaries, written *config.Deployment, stored
 	}
 	facts, end := binaries.With(was.Adapters).Facts()
 	defer end()
-	resolved, err := was.WithAdapterDefaults(facts.Adapters).EncodeFor(ledger.MachineVersion)
+	resolved, err := was.WithStoredDefaults(facts.Adapters).EncodeFor(ledger.MachineVersion)
 	return err == nil && written.IsAsWritten(resolved, stored.GetName(), stored.GetSource())
 }
 

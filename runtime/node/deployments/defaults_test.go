@@ -57,7 +57,8 @@ func TestSettingThatAReleaseAddsToTheDefaultsIsNoChange(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const schema = `{"properties": {"strict": {"x-fairlead-defaults": {"0.7": true}}}}`
+	const schema = `{"properties": {"strict": {"x-fairlead-defaults": {"0.7": true}},
+		"unstored": {"x-fairlead-defaults": {"0.7": true}, "x-fairlead-since": "0.8"}}}`
 	binaries := adapters.Of(handler.Binary{Name: "rows", Send: &handler.Side{Schema: []byte(schema)}})
 	for endpoint, want := range map[string]bool{"{strict: true}": true, "{strict: false}": false} {
 		if got := isUnchanged(binaries, parse(endpoint), &pb.Deployment{Parsed: encoded}); got != want {
