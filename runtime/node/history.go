@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/internal/replicas"
@@ -46,9 +48,47 @@ func historyAge(h config.HistorySection, s *pb.State) time.Duration {
 	return cmp.Or(time.Duration(h.MaxAge), time.Duration(days)*24*time.Hour, tracking.DefaultMaxAge)
 }
 
-func (n *Node) maxAge(h config.HistorySection) (age time.Duration) {
-	n.ledger.View(func(s *pb.State) { age = historyAge(h, s) })
-	return age
+func (n *Node) maxAge(h config.HistorySection) time.Duration {
+	return historyAge(h, n.historyDefault())
+}
+
+// historyDefault returns the cluster's ID and history_days. A snapshot by release 0.6.0 can drop the
+// days from the ledger, so the node keeps a copy.
+func (n *Node) historyDefault() *pb.State {
+	known := &pb.State{}
+	n.ledger.View(func(s *pb.State) { known.ClusterId, known.HistoryDays = s.GetClusterId(), s.GetHistoryDays() })
+	if known.GetHistoryDays() == 0 {
+		known.HistoryDays = savedHistoryDays(n.historyDaysFile(), known.GetClusterId())
+	}
+	return known
+}
+
+func (n *Node) historyDaysFile() string {
+	return filepath.Join(n.cfg.File.Node.DataDir, "history", "default-days")
+}
+
+// savedHistoryDays returns 0 unless the file was written for this cluster.
+func savedHistoryDays(path, cluster string) (days uint32) {
+	data, _ := os.ReadFile(path) // a missing file fails to parse
+	var id string
+	if _, err := fmt.Sscan(string(data), &id, &days); err != nil || id != cluster {
+		return 0
+	}
+	return days
+}
+
+// saveHistoryDays writes that copy once the cluster exists.
+func (n *Node) saveHistoryDays(ctx context.Context) {
+	if _, err := n.ledger.Founded(ctx); err != nil {
+		return
+	}
+	known, path := n.historyDefault(), n.historyDaysFile()
+	if known.GetHistoryDays() == savedHistoryDays(path, known.GetClusterId()) {
+		return
+	}
+	if err := durable.Replace(path, fmt.Appendln(nil, known.GetClusterId(), known.GetHistoryDays())); err != nil {
+		n.log.Warn("cannot save the default of history.max_age", "error", err)
+	}
 }
 
 // shortHistory describes a period that the size limit has cut short at since. It returns nil for the zero time.

@@ -48,6 +48,12 @@ func TestNewClusterKeepsHistoryFor90Days(t *testing.T) {
 	if records, _, err := n.history.Query(t.Context(), tracking.Query{}); err != nil || len(records) != 1 || records[0].Message != "kept" {
 		t.Errorf("got %+v, %v; want only the message from 89 days ago", records, err)
 	}
+	until(t, "the node has its own copy of the period", func() bool {
+		return savedHistoryDays(n.historyDaysFile(), n.ledger.ClusterID()) == 90
+	})
+	if days := savedHistoryDays(n.historyDaysFile(), "another"); days != 0 {
+		t.Errorf("another cluster inherits %d days", days)
+	}
 }
 
 func TestStatusNotesWhenTheSizeLimitCutsTheHistoryShort(t *testing.T) {
