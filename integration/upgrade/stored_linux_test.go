@@ -3,6 +3,7 @@ package upgrade
 import (
 	"context"
 	"database/sql"
+	"encoding/csv"
 	"fmt"
 	"io"
 	"maps"
@@ -35,6 +36,7 @@ var storedChecks = []struct {
 	{released.Fourth, storedNode.wantBatchAndLimitedToken},
 	{released.Fifth, storedNode.wantResponseAndCounter},
 	{released.Sixth, storedNode.wantCallNotRepeated},
+	{released.Seventh, storedNode.wantReceipts},
 	{released.First, storedNode.wantKeptFilesNotSentAgain},
 	{released.Second, storedNode.wantBackupRestored},
 }
@@ -306,6 +308,22 @@ func (n storedNode) wantCallNotRepeated(t *testing.T) {
 	n.AwaitSuccess("port", "start", "calls.confirm")
 	n.wantContents(t, "calls-out", first, second)
 	await.Until(t, "the order leaves its source", func() bool { return !slices.Contains(files(t, n.path("calls-in")), "2.json") })
+}
+
+// wantReceipts compares an export with the release's own. Later versions may add columns at the end.
+func (n storedNode) wantReceipts(t *testing.T) {
+	want, err := csv.NewReader(strings.NewReader(n.read(t, "receipts.csv"))).ReadAll()
+	must(t, err)
+	got, err := csv.NewReader(strings.NewReader(n.Run("message", "export", "--location", "kept"))).ReadAll()
+	must(t, err)
+	if len(got) != 21 || len(want) != 21 {
+		t.Fatalf("got %d rows, and the release %d, want a heading and 20 receipts", len(got), len(want))
+	}
+	for i, row := range want {
+		if !slices.Equal(got[i][:len(row)], row) {
+			t.Errorf("row %d: got %q, want %q", i, got[i], row)
+		}
+	}
 }
 
 func (n storedNode) wantBackupRestored(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -74,15 +75,17 @@ func TestUpgradeCanBeUndoneUntilADeploymentNeedsIt(t *testing.T) {
 	})
 }
 
-// Release 0.6.0 has the current ledger version, so it can always return, but it lacks the defaults of 0.7.
+// Releases since 0.6.0 have the current ledger version, so they can always return, but they lack the latest defaults.
 func TestUpgradeWithoutANewLedgerVersion(t *testing.T) {
-	eachRelease(t, only(released.Sixth), []string{"file", "http"}, func(t *testing.T, before, now testcluster.Build) {
+	eachRelease(t, since(released.Sixth), []string{"file", "http"}, func(t *testing.T, before, now testcluster.Build) {
 		in, out := t.TempDir(), t.TempDir()
 		service := httptest.NewServer(http.NotFoundHandler())
 		defer service.Close()
 		app := application(in, out, t.TempDir(), t.TempDir(), "") +
 			fmt.Sprintf("  erp: {host: edi, adapter: http, endpoint: {url: %q}}\n", service.URL)
-		older, newer := `defaults: "0.6"`+app, `defaults: "0.7"`+app
+		release := path.Base(t.Name())
+		older := fmt.Sprintf("defaults: %q", strings.TrimSuffix(release, ".0")) + app
+		newer := defaults.Line + app
 		f := startFleet(t, 3, before)
 		a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 		wantRefusal := func(reason string) {
@@ -107,11 +110,11 @@ func TestUpgradeWithoutANewLedgerVersion(t *testing.T) {
 		if r, err := deploy(t, a, older); err != nil || r.Changed {
 			t.Errorf("the same file: got %+v, %v, want no change", r, err)
 		}
-		wantRefusal("node " + c.Name + " runs 0.6.0")
+		wantRefusal("node " + c.Name + " runs " + release)
 		f.Stop(t, c)
-		wantRefusal("node " + c.Name + " runs 0.6.0")
+		wantRefusal("node " + c.Name + " runs " + release)
 		f.replace(t, c, withAdapters(now, before))
-		wantRefusal("adapter http on " + c.Name + " is 0.6.0")
+		wantRefusal("adapter http on " + c.Name + " is " + release)
 
 		f.replace(t, c, now)
 		f.deliverThrough(t, c.Name, out)

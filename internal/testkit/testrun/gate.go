@@ -72,8 +72,8 @@ var gateTests = []test{
 	{"integration/netns", "TestFiveNodesSurviveFaults/owner/it_is_cut_off_from_the_nodes_but_not_from_the_server"},
 	{"integration/netns", "TestFiveNodesSurviveFaults/leader_is_cut_off"},
 	{"integration/netns", "TestFiveNodesSurviveFaults/verdict"},
-	{"integration/upgrade", "TestRollingUpgradeWithApplicationsAndBatches/0.6.0"},
-	{"integration/upgrade", "TestUpgradeWithoutANewLedgerVersion/0.6.0"},
+	{"integration/upgrade", "TestRollingUpgradeWithApplicationsAndBatches/0.7.0"},
+	{"integration/upgrade", "TestUpgradeWithoutANewLedgerVersion/0.7.0"},
 }
 
 // gatePass runs the tests that a change must pass in addition to the quick pass.
