@@ -127,7 +127,7 @@ func TestUpgradeWithoutANewLedgerVersion(t *testing.T) {
 		for _, n := range f.Nodes {
 			f.replace(t, n, before)
 		}
-		hasAlert := func(s *api.Status) bool { return strings.Contains(fmt.Sprint(s.Attention), "relay_pages") }
+		hasAlert := func(s *api.Status) bool { return strings.Contains(fmt.Sprint(s.Attention), "closed_skips_pause") }
 		f.AwaitStatus(t, "an alert that names the new setting", hasAlert)
 		f.CLI(t, a).AwaitSuccess("application", "rollback", "default", "--yes")
 		f.AwaitStatus(t, "the end of the alert", func(s *api.Status) bool { return !hasAlert(s) })
