@@ -179,7 +179,7 @@ func (n *Node) openAPI(context.Context) error {
 	peerpb.RegisterDraftsServer(n.transport.Server(), &draftsServer{n: n})
 	peerpb.RegisterVaultServer(n.transport.Server(), vault.SecretServer{Vault: n.vault})
 	keptdumppb.RegisterKeptContentServer(n.transport.Server(), keptdump.Server{Store: n.kept})
-	historypagespb.RegisterHistoryPagesServer(n.transport.Server(), historypages.Server{History: n.backend})
+	historypagespb.RegisterHistoryPagesServer(n.transport.Server(), historypages.Server{History: n.backend.View})
 	storedpb.RegisterStoredMessagesServer(n.transport.Server(), n.backend.stored)
 	peerpb.RegisterTrafficServer(n.transport.Server(), traffic.Server{Store: n.traffic})
 	peerpb.RegisterAdaptersServer(n.transport.Server(), distribution.Server{Distributor: n.distributor})

@@ -110,7 +110,7 @@ func (s *peerServer) Content(r *peerpb.ContentRequest, stream peerpb.Peer_Conten
 
 // History implements peerpb.PeerServer.
 func (s *peerServer) History(ctx context.Context, r *peerpb.HistoryRequest) (*peerpb.HistoryReply, error) {
-	return historypages.Server{History: s.n.backend}.SingleReply(ctx, r)
+	return historypages.Server{History: s.n.backend.View}.SingleReply(ctx, r)
 }
 
 // messagesServer runs other nodes' commands for the messages that this node is delivering.
