@@ -61,7 +61,7 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 	if p.StableForUnset && pause > 0 {
 		f.writers = &writerDetector{}
 		if closedSkips {
-			l.Guarded = f.writers.covers
+			l.Guarded = p.alertOnSkippedPause(f.writers.covers, env.WarnAbout)
 		}
 	}
 	return files.NewSource(l, f, env)

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"fmt"
+	"io/fs"
+	"sync"
 	"time"
 
 	"github.com/invopop/jsonschema"
@@ -24,6 +27,29 @@ func (p receiveProperties) writePause() (pause time.Duration, closedSkips bool) 
 		return pause, false
 	}
 	return pause, true
+}
+
+// fileTest reports something about a listed file.
+type fileTest = func(path string, info fs.FileInfo) bool
+
+// alertOnSkippedPause raises an alert when a file first skips a pause that the user has chosen.
+// Release 0.6.0 skipped it and 0.7.0 did not, so only the user knows what the writer needs.
+func (p receiveProperties) alertOnSkippedPause(skips fileTest, warn func(code, text string)) fileTest {
+	pause := p.MaxWritePause.D()
+	if p.ClosedSkipsPause != "" || pause == defaultWritePause || pause <= p.StableFor.D() {
+		return skips
+	}
+	alert := sync.OnceFunc(func() {
+		warn("pause-skipped", fmt.Sprintf("closed files do not wait for max_write_pause (%v), so a file that its writer reopens can arrive in pieces; "+
+			"in the endpoint, set closed_skips_pause to if_unset to make every file wait, or to always if no writer reopens files", pause))
+	})
+	return func(path string, info fs.FileInfo) bool {
+		skipped := skips(path, info)
+		if skipped {
+			alert()
+		}
+		return skipped
+	}
 }
 
 // declareWritePause keeps the defaults of 0.8 from filling in max_write_pause, so that any value is the user's.
