@@ -89,7 +89,7 @@ func (s *source) shortenWaits(items []sdk.Item, now time.Time) {
 		if short {
 			exempt[version] = true
 			items[i].StableFor = min(item.StableFor, s.allowForTimestamps(l, shortWait))
-			delete(s.rewrites.waiting, l.name) // the next version does not mean that this one was lost
+			s.rewrites.waitShortened(l.name, now)
 		}
 	}
 	r.exempt, r.listedAt = exempt, now

@@ -68,8 +68,7 @@ func (r *rewrites) observe(items []sdk.Item, now time.Time) {
 			is.rewrites++
 		}
 		if is.rewrites > max(was.rewrites, maxRewrites) {
-			r.alerted = now
-			r.warn(fmt.Sprintf("%s was rewritten before it had been unchanged for %v, so an earlier version may not have been delivered; "+
+			r.alert(now, fmt.Sprintf("%s was rewritten before it had been unchanged for %v, so an earlier version may not have been delivered; "+
 				"the wait starts again whenever the location restarts; "+
 				"unless this was one upload, have the writer use unique names, or set a shorter stable_for", Text(l.name), item.StableFor))
 		}
@@ -80,4 +79,16 @@ func (r *rewrites) observe(items []sdk.Item, now time.Time) {
 		r.alerted = time.Time{}
 		r.warn("")
 	}
+}
+
+func (r *rewrites) alert(now time.Time, text string) {
+	r.alerted = now
+	r.warn(text)
+}
+
+// waitShortened replaces a file's alert about lost versions with one about incomplete ones.
+func (r *rewrites) waitShortened(name string, now time.Time) {
+	delete(r.waiting, name)
+	r.alert(now, fmt.Sprintf("%s keeps being replaced, so it waits only %v; a version can still be missed, and an upload that pauses can arrive incomplete; "+
+		"set stable_for to the writer's longest pause, or to 0s if it renames complete files into place", Text(name), shortWait))
 }
