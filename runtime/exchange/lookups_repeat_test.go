@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -76,6 +77,21 @@ func TestChangedAnswerWaitsForTheStoredOne(t *testing.T) {
 			w.wantFirstAnswerEverywhere()
 		})
 	}
+}
+
+func TestAnswerCountsAsAnOnlyCopyOnceItHasChanged(t *testing.T) {
+	withLostAnswer(t, "current", func(w *world, ports portPolicies) {
+		onlyCopies := func() int {
+			fate := w.machine.State().GetLocations()["in"].GetFates()["one"]
+			return CountKept(nil, fate, time.UnixMilli(fate.GetIntendedAtMs()).Add(time.Hour))["node-a"]
+		}
+		before := onlyCopies()
+		w.lookUp("second")
+		w.term(0, ports)
+		if after := onlyCopies(); before != 0 || after != 1 {
+			w.t.Errorf("got %d only copies before the repeat and %d after it, want 0 and 1", before, after)
+		}
+	})
 }
 
 func TestChangedAnswerWithoutAHashIsReported(t *testing.T) {

@@ -118,6 +118,19 @@ func TestAHostOnEveryNodeIsNotMovedToItsContent(t *testing.T) {
 	}
 }
 
+func TestOnlyCopyOnACordonedNodeNeedsAnUncordonFirst(t *testing.T) {
+	for state, want := range map[string]bool{"draining": true, "paused": true, "alive": false} {
+		got := Of(&api.Status{
+			Cluster:          api.ClusterStatus{Quorum: true},
+			Nodes:            []api.NodeStatus{{Name: "b", State: state}},
+			ReceiveLocations: []api.LocationStatus{{Name: "in", Node: "a", State: "idle", KeptOn: map[string]int{"b": 1}}},
+		})
+		if text := got[0].Text; !strings.Contains(text, "host move") || strings.Contains(text, "node uncordon b") != want {
+			t.Errorf("%s: got %q", state, text)
+		}
+	}
+}
+
 func TestOnlyCopyOnTheOwnerNeedsNoMove(t *testing.T) {
 	got := Of(&api.Status{
 		Cluster:          api.ClusterStatus{Quorum: true},

@@ -102,6 +102,8 @@ func (l *list) messages(s *api.LocationStatus) {
 			command = "fairlead message list --location " + s.Name
 		} else if !l.isRunning(node) {
 			action = "start that node, then move the host to it"
+		} else if l.isCordoned(node) {
+			action = "run `fairlead node uncordon " + node + "`, then move the host to that node"
 		}
 		l.add(of, alert{
 			typ: typeContentStranded, id: "kept on " + node, title: name + " cannot read " + Count(s.KeptOn[node], "undelivered message"),
@@ -120,6 +122,10 @@ func (l *list) messages(s *api.LocationStatus) {
 
 func (l *list) isRunning(node string) bool {
 	return slices.ContainsFunc(l.s.Nodes, func(n api.NodeStatus) bool { return n.Name == node && n.State != "dead" && n.State != "left" })
+}
+
+func (l *list) isCordoned(node string) bool {
+	return slices.ContainsFunc(l.s.Nodes, func(n api.NodeStatus) bool { return n.Name == node && (n.State == "draining" || n.State == "paused") })
 }
 
 // undelivered adds up to two alerts about items that have been at the source for too long: one for

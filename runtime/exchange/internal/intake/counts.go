@@ -69,7 +69,7 @@ const keptOnGrace = 10 * time.Second
 // CountKept adds f to the per-node counts if it is an undelivered item whose only copy is on a
 // node's disk.
 func CountKept(nodes map[string]int, f *pb.Fate, now time.Time) map[string]int {
-	if !isOnlyOnNode(f) || now.Sub(time.UnixMilli(f.GetIntendedAtMs())) < keptOnGrace {
+	if !isOnlyOnNode(f) || canAskAgain(f) || now.Sub(time.UnixMilli(f.GetIntendedAtMs())) < keptOnGrace {
 		return nodes
 	}
 	if nodes == nil {
@@ -77,4 +77,20 @@ func CountKept(nodes map[string]int, f *pb.Fate, now time.Time) map[string]int {
 	}
 	nodes[f.OnlyOn()]++
 	return nodes
+}
+
+// canAskAgain reports whether any node can continue an item, because only lookups' answers are stored.
+// An answer that has changed suspends the item or its part.
+func canAskAgain(item *pb.Fate) bool {
+	for f := range item.Tree() {
+		if f.GetState() == pb.Fate_SUSPENDED || f.GetKeptOn() != "" {
+			return false
+		}
+		for _, r := range f.Results() {
+			if r.GetKeptOn() != "" && r.GetLookupHash() == 0 {
+				return false
+			}
+		}
+	}
+	return true
 }
