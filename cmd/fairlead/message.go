@@ -166,7 +166,8 @@ func (c *cli) searchMessages(ctx context.Context, n *api.Client, f api.MessageFi
 	if found.Truncated && coverage.required {
 		return nil, fmt.Errorf("more than %d messages may match; narrow the search, or add --csv", len(found.Messages))
 	}
-	if found.Truncated {
+	explained := len(found.Messages) == 0 && len(found.Warnings) > 0
+	if found.Truncated && !explained {
 		c.warnf("warning: showing only the first %d matches; narrow the search with --location, --since or --where", len(found.Messages))
 	}
 	return found, nil

@@ -66,6 +66,25 @@ func TestStandbyListsAndExportsALargeHistory(t *testing.T) {
 	}
 }
 
+func TestListSaysWhereItStoppedSearching(t *testing.T) {
+	v := viewOfHistory(t, openHistory(t))
+	since := time.Now().Add(-time.Hour)
+	for i := range tracking.MaxLimit + 1 {
+		v.cfg.History.Note(tracking.Entry{At: since.Add(time.Duration(i) * time.Millisecond), Message: fmt.Sprint("m", i), Location: "in", Kind: tracking.Received})
+		if i%500 == 0 { // a query writes the buffered entries
+			_, _, err := v.cfg.History.Query(t.Context(), tracking.Query{Limit: 1})
+			check(t, err)
+		}
+	}
+	for port, want := range map[string]bool{"quiet": true, "": false} {
+		list, err := v.Messages(t.Context(), api.MessageFilter{History: true, Port: port, Limit: 2000})
+		check(t, err)
+		if strings.Contains(fmt.Sprint(list.Warnings), "stopped searching") != want {
+			t.Errorf("port %q: got %d messages and the warnings %q", port, len(list.Messages), list.Warnings)
+		}
+	}
+}
+
 func TestNodeThatAnswersWithAnErrorIsNotCalledUnresponsive(t *testing.T) {
 	owner := viewOfHistory(t, openHistory(t))
 	v, server := standbyOf(t, owner)

@@ -53,9 +53,9 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 	for i := range s.found {
 		summarize(&s.found[i])
 	}
-	list := &api.MessageList{Messages: s.found, Truncated: s.more, Coverage: s.coverage}
+	list := &api.MessageList{Messages: s.found, Truncated: s.more, Coverage: s.coverage, Warnings: s.warnings}
 	if len(s.found) == 0 {
-		list.Warnings = slices.Concat(v.explainNames(ctx, filter), explainUnlisted(ctx, filter, unlisted), v.explainWaiting(ctx, filter))
+		list.Warnings = slices.Concat(s.warnings, v.explainNames(ctx, filter), explainUnlisted(ctx, filter, unlisted), v.explainWaiting(ctx, filter))
 	}
 	return list, nil
 }
@@ -168,7 +168,12 @@ func (v *View) withHistory(ctx context.Context, matcher *api.MessageMatcher, x *
 				certain++
 			}
 		}
-		if page.Horizon.IsZero() || certain >= f.Limit || limit >= tracking.MaxLimit {
+		if page.Horizon.IsZero() || certain >= f.Limit {
+			return s, seen, nil
+		}
+		if limit >= tracking.MaxLimit {
+			s.warnings = []string{"this list stopped searching at " + formatTime(page.Horizon) +
+				", so older matches may be missing; select a location or an earlier period, or export the search as CSV"}
 			return s, seen, nil
 		}
 	}

@@ -18,6 +18,8 @@ type selection struct {
 	// coverage is set if the selection includes the history.
 	coverage *apitypes.Coverage
 	more     bool // true if more messages matched than the limit
+	// warnings says if the search has stopped before it had enough matches.
+	warnings []string
 }
 
 // outside reports whether a Unix time in milliseconds is outside the filter's time range.
