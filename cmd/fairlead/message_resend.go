@@ -61,7 +61,11 @@ you can repeat an interrupted run. If any message is skipped, the exit status is
 			}
 			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.ResendReply, error) {
-					return n.ResendMessage(ctx, ids[0], api.ResendRequest{Port: o.request.Port})
+					reply, err := n.ResendMessage(ctx, ids[0], api.ResendRequest{Port: o.request.Port})
+					if err == nil && reply.Warning != "" {
+						c.warnf("warning: %s", sanitize(reply.Warning))
+					}
+					return reply, err
 				},
 				func(p *page, reply *api.ResendReply) { p.linef(plain, "%s", reply.Summary) })
 		},

@@ -65,4 +65,11 @@ func TestResendPreviewMarksSupersededRequests(t *testing.T) {
 	if first.Messages[0].SupersededBy != newest || len(first.Warnings) != 1 {
 		t.Errorf("got %+v, want the mark and a warning", first)
 	}
+	for i, m := range all.Messages {
+		reply, err := client.ResendMessage(t.Context(), m.ID, api.ResendRequest{})
+		check(t, err)
+		if superseded := i == 0; strings.Contains(reply.Warning, newest) != superseded {
+			t.Errorf("resending message %d gave the warning %q", i, reply.Warning)
+		}
+	}
 }

@@ -5498,7 +5498,7 @@ components:
         warnings:
           items: {type: string}
           type: array
-          description: '`warnings` explain an empty list: names in the filter that are not deployed, and items that it does not cover.'
+          description: '`warnings` say if the search has stopped early. For an empty list, they also give the names in the filter that are not deployed, and the items that it does not cover.'
         coverage:
           $ref: '#/components/schemas/Coverage'
           description: '`coverage` is set if the filter includes the history.'
@@ -6352,6 +6352,9 @@ components:
         summary:
           type: string
           description: '`summary` describes the result in one sentence.'
+        warning:
+          type: string
+          description: '`warning` says if the copy can overwrite a newer version. A conditional request gets none, because its preview has the warning.'
       type: object
       required: [id, original, summary]
       description: ResendReply identifies the message that a resend has started.

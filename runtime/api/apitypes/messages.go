@@ -140,4 +140,7 @@ type ResendReply struct {
 	Original string `json:"original"`
 	// Summary describes the result in one sentence.
 	Summary string `json:"summary"`
+	// Warning says if the copy can overwrite a newer version. A conditional request gets none,
+	// because its preview has the warning.
+	Warning string `json:"warning,omitempty"`
 }

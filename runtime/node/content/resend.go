@@ -79,6 +79,9 @@ func (f *Finder) ResendMessage(ctx context.Context, id string, r api.ResendReque
 	if err := f.cfg.Peers.NoteAbout(context.WithoutCancel(ctx), ledger.NoteResent, subject, result.Summary); err != nil {
 		result.Summary += ", but the event could not be recorded: " + err.Error()
 	}
+	if r.IfResends == nil {
+		result.Warning = f.warnIfSuperseded(ctx, m)
+	}
 	return result, nil
 }
 

@@ -14,8 +14,14 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/internal/recordid"
 )
 
-// versionSearchTimeout keeps a long history from failing the whole preview.
-const versionSearchTimeout = 30 * time.Second
+const (
+	// versionSearchTimeout keeps a long history from failing the whole preview.
+	versionSearchTimeout = 30 * time.Second
+	// singleSearchTimeout is short, because the copy is already on its way.
+	singleSearchTimeout = 2 * time.Second
+	// maxSearchedName is within the limit of a search text.
+	maxSearchedName = 500
+)
 
 // recordOf returns the record that a message of a location is a version of, or 0.
 func recordOf(m *api.Message, l config.ReceiveLocation) recordid.ID {
@@ -26,11 +32,16 @@ func recordOf(m *api.Message, l config.ReceiveLocation) recordid.ID {
 		return recordid.Parse(m.VersionOf)
 	}
 	// Before release 0.8.0, the history had only the properties.
+	return recordid.Of(recordName(m, l))
+}
+
+// recordName returns the name that a message's properties give its record, or "".
+func recordName(m *api.Message, l config.ReceiveLocation) string {
 	property := func(name string) string { return m.ReceivedContext[l.Adapter+"."+name] }
 	if isFile := property("size") != "" || property("modified") != ""; isFile {
-		return recordid.Of(property("path"))
+		return property("path")
 	}
-	return recordid.Of(property("record"))
+	return property("record")
 }
 
 // deployedLocation returns the zero value for a location that is not deployed.
@@ -80,7 +91,7 @@ func (f *Finder) markSuperseded(ctx context.Context, all []candidate) (warnings 
 		}
 	}
 	for _, location := range slices.Sorted(maps.Keys(byLocation)) {
-		newest, err := f.findNewest(ctx, location, byLocation[location])
+		newest, err := f.findNewest(ctx, api.MessageFilter{Location: location}, byLocation[location])
 		if err != nil {
 			warnings = append(warnings, fmt.Sprintf("The search for newer versions at location %s is incomplete: %v.", location, err))
 		}
@@ -91,17 +102,42 @@ func (f *Finder) markSuperseded(ctx context.Context, all []candidate) (warnings 
 	return warnings
 }
 
+// warnIfSuperseded returns the warning for a message that is resent without a preview, or "".
+func (f *Finder) warnIfSuperseded(ctx context.Context, m *api.Message) string {
+	l := f.deployedLocation(m.Location)
+	c := &candidate{delivered: firstDelivery(m), version: versionOf(m, l)}
+	c.Received = m.Received
+	if c.version.record == 0 {
+		return ""
+	}
+	filter := api.MessageFilter{Location: m.Location}
+	if name := recordName(m, l); recordid.Of(name) == c.version.record && len(name) <= maxSearchedName {
+		filter.Text = name // the nodes then return few other messages
+	}
+	ctx, cancel := context.WithTimeout(ctx, singleSearchTimeout)
+	defer cancel()
+	newest, err := f.findNewest(ctx, filter, []*candidate{c})
+	if newest.mark([]*candidate{c}) {
+		return "The copy can overwrite a newer version of its record. To restore that version, resend message " + c.SupersededBy + " too."
+	}
+	if err != nil {
+		return "The search for a newer version of this record did not finish. If there is one, the copy can overwrite it."
+	}
+	return ""
+}
+
 // findNewest searches a location's history for the candidates' records. With an error, it returns what it has found.
-func (f *Finder) findNewest(ctx context.Context, location string, candidates []*candidate) (newestVersions, error) {
+func (f *Finder) findNewest(ctx context.Context, filter api.MessageFilter, candidates []*candidate) (newestVersions, error) {
 	newest := newestVersions{}
-	filter := api.MessageFilter{Location: location, History: true, Since: time.Now()}
+	filter.History = true
+	filter.Since = time.Now()
 	for _, c := range candidates {
 		newest[c.version.record] = version{}
 		if received := *cmp.Or(c.Received, &c.delivered); received.Before(filter.Since) {
 			filter.Since = received
 		}
 	}
-	l := f.deployedLocation(location)
+	l := f.deployedLocation(filter.Location)
 	err := f.cfg.View.EachInHistory(ctx, filter, func(m *api.Message) error {
 		newest.offer(m, l)
 		return nil

@@ -41,6 +41,7 @@ function requestOf({ dataset, elements = [] }) {
 function summarize(reply) {
   const errors = Array.isArray(reply) ? reply.map((result) => result.error).filter(Boolean) : [];
   if (errors.length > 0) return [errors.join("\n"), true];
+  if (reply?.summary && reply.warning) return [`${reply.summary}. ${reply.warning}`, true];
   if (reply?.summary) return [reply.summary, reply.passed === false];
   const skipped = reply?.skipped ?? [];
   let result = reply?.done > 1 ? `Done for ${reply.done} messages.` : "Done.";
