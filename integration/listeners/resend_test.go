@@ -66,10 +66,16 @@ func TestResendPreviewMarksSupersededRequests(t *testing.T) {
 		t.Errorf("got %+v, want the mark and a warning", first)
 	}
 	for i, m := range all.Messages {
-		reply, err := client.ResendMessage(t.Context(), m.ID, api.ResendRequest{})
-		check(t, err)
-		if superseded := i == 0; strings.Contains(reply.Warning, newest) != superseded {
-			t.Errorf("resending message %d gave the warning %q", i, reply.Warning)
+		reply := &api.ResendReply{ID: m.ID}
+		for _, what := range []string{"message", "the copy of message"} {
+			id := reply.ID
+			await.Success(t, await.Limit, func() error { // a copy must finish first
+				reply, err = client.ResendMessage(t.Context(), id, api.ResendRequest{})
+				return err
+			})
+			if superseded := i == 0; strings.Contains(reply.Warning, newest) != superseded {
+				t.Errorf("resending %s %d gave the warning %q", what, i, reply.Warning)
+			}
 		}
 	}
 }

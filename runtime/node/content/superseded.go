@@ -104,26 +104,38 @@ func (f *Finder) markSuperseded(ctx context.Context, all []candidate) (warnings 
 
 // warnIfSuperseded returns the warning for a message that is resent without a preview, or "".
 func (f *Finder) warnIfSuperseded(ctx context.Context, m *api.Message) string {
+	ctx, cancel := context.WithTimeout(ctx, singleSearchTimeout)
+	defer cancel()
+	switch newer, err := f.supersededBy(ctx, m); {
+	case newer != "":
+		return "The copy can overwrite a newer version of its record. To restore that version, resend message " + newer + " too."
+	case err != nil:
+		return "The search for a newer version of this record did not finish. If there is one, the copy can overwrite it."
+	}
+	return ""
+}
+
+// supersededBy returns the ID of the newest version of a message's record, or "" if it finds no newer one.
+func (f *Finder) supersededBy(ctx context.Context, m *api.Message) (id string, err error) {
 	l := f.deployedLocation(m.Location)
+	if versionOf(m, l).record == 0 {
+		return "", nil
+	}
+	for m.ResendOf != "" { // a copy is as old as its original
+		m, err = f.cfg.View.Message(ctx, m.ResendOf)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return "", err
+		}
+	}
 	c := &candidate{delivered: firstDelivery(m), version: versionOf(m, l)}
 	c.Received = m.Received
-	if c.version.record == 0 {
-		return ""
-	}
 	filter := api.MessageFilter{Location: m.Location}
 	if name := recordName(m, l); recordid.Of(name) == c.version.record && len(name) <= maxSearchedName {
 		filter.Text = name // the nodes then return few other messages
 	}
-	ctx, cancel := context.WithTimeout(ctx, singleSearchTimeout)
-	defer cancel()
 	newest, err := f.findNewest(ctx, filter, []*candidate{c})
-	if newest.mark([]*candidate{c}) {
-		return "The copy can overwrite a newer version of its record. To restore that version, resend message " + c.SupersededBy + " too."
-	}
-	if err != nil {
-		return "The search for a newer version of this record did not finish. If there is one, the copy can overwrite it."
-	}
-	return ""
+	newest.mark([]*candidate{c})
+	return c.SupersededBy, err
 }
 
 // findNewest searches a location's history for the candidates' records. With an error, it returns what it has found.
