@@ -1,58 +1,28 @@
 package database
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"time"
 )
 
 // MariaDB drops the zone of a time, and MySQL drops a Z, with the same warnings as for a damaged value.
 // This file tells the two apart. It rewrites no value, because a text column must get the original.
 
-// zonedTime is a valid date or time that was written with a zone.
-type zonedTime struct {
-	// local is the text without the zone, and offset is like +01:00.
-	local, offset string
-	hasDate       bool
-}
-
-const utcOffset = "+00:00"
-
-var (
-	zoneSuffix   = regexp.MustCompile(`^(.+?) ?(?:[Zz]|UTC|GMT|([-+]\d\d):?(\d\d)?)$`)
-	localLayouts = []string{time.DateTime, "2006-01-02 15:04", time.DateOnly, time.TimeOnly}
-)
-
 // parseZoned reports whether the server reads arg correctly, apart from its zone. d may be nil.
 func (d *description) parseZoned(arg any) (z zonedTime, ok bool) {
 	text, _ := arg.(string)
-	m := zoneSuffix.FindStringSubmatch(text)
-	if m == nil || d == nil {
+	z, ok = splitZone(text)
+	if !ok || d == nil {
 		return z, false
 	}
-	if !d.isMariaDB && text != m[1]+"Z" { // MySQL applies any other zone, or makes the whole time zero
+	if !d.isMariaDB && text[len(z.local):] != "Z" { // MySQL applies any other zone, or makes the whole time zero
 		return z, false
 	}
-	z.local = strings.Replace(m[1], "T", " ", 1)
-	z.offset = cmp.Or(m[2], "+00") + ":" + cmp.Or(m[3], "00")
-	if z.offset == "-00:00" {
-		z.offset = utcOffset
-	}
-	if z.offset != utcOffset && strings.Count(z.local, ":") < 2 {
-		return z, false // MariaDB would take the offset for the missing parts of the time
-	}
-	for _, layout := range localLayouts {
-		if _, err := time.Parse(layout, z.local); err == nil {
-			z.hasDate = layout != time.TimeOnly
-			return z, true
-		}
-	}
-	return z, false
+	// MariaDB would take an offset for the missing parts of the time.
+	return z, z.offset == utcOffset || strings.Count(z.local, ":") == 2
 }
 
 // isReadAs reports whether a warning names a type that can hold the time, unlike DECIMAL for example.
@@ -63,12 +33,29 @@ func (z zonedTime) isReadAs(warning string) bool {
 	return strings.Contains(warning, "time")
 }
 
-func (db *DB) zoneError(name string) error {
-	remedy := "declare the parameter as instant under types"
-	if !db.Connection.assumesUTC() {
-		remedy = "send the time in the zone of options.time_zone"
+func (db *DB) zoneRemedy() string {
+	if db.Connection.assumesUTC() {
+		return "declare the parameter as instant under types"
 	}
-	return fmt.Errorf("parameter :%s: %w by ignoring its time zone; %s", name, ErrAltered, remedy)
+	return "send the time in the zone of options.time_zone"
+}
+
+func (db *DB) zoneError(name string) error {
+	return fmt.Errorf("parameter :%s: %w by ignoring its time zone; %s", name, ErrAltered, db.zoneRemedy())
+}
+
+// ExplainZone adds a remedy to a statement's error, if the server has refused a valid time with a zone.
+func (db *DB) ExplainZone(s *Statement, args []any, err error) error {
+	if db.Connection.Driver != MySQL || !db.Connection.assumesUTC() {
+		return err
+	}
+	for i, arg := range args {
+		text, _ := arg.(string)
+		if _, ok := AsInstant(text); ok && strings.Contains(err.Error(), "Incorrect datetime value: '"+text+"'") {
+			return fmt.Errorf("%w; :%s has a time zone, so %s", err, s.Names[i], db.zoneRemedy())
+		}
+	}
+	return err
 }
 
 // checkComparedZone decides on a comparison in which the time at placeholder i has lost its zone. That

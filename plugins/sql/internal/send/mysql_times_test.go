@@ -74,6 +74,26 @@ func TestMariaDBDropsOnlyTheOffsetOfItsSession(t *testing.T) {
 	wantColumn(t, db, "SELECT since FROM customers WHERE id = 8", "2026-03-01T10:00:00Z")
 }
 
+func TestAdviceForARefusedZoneWorks(t *testing.T) {
+	t.Parallel()
+	sqltest.LocalOnly(t) // MySQL applies an offset
+	db := sqltest.New(t, database.MySQL)
+	createCustomers(t, db)
+	const update = "UPDATE customers SET since = :v WHERE id = 8"
+	plain := startPort(t, db, "out", settings{"statement": update})
+	declared := startPort(t, db, "declared", settings{"statement": update, "types": settings{"v": "instant"}})
+	for text, want := range map[string]string{
+		"2026-03-01T10:00:00Z":     "2026-03-01T10:00:00Z",
+		"2026-03-02 11:00:00+01":   "2026-03-02T10:00:00Z",
+		"2026-03-03T11:00:00+0100": "2026-03-03T10:00:00Z",
+	} {
+		body := `{"v": "` + text + `"}`
+		plain.fails(message(body), sdk.IsPermanent, "instant")
+		declared.send(message(body))
+		wantColumn(t, db, "SELECT since FROM customers WHERE id = 8", want)
+	}
+}
+
 func TestMariaDBComparesDatesWithTimesThatHaveAnOffset(t *testing.T) {
 	t.Parallel()
 	sqltest.LocalOnly(t) // MySQL applies an offset

@@ -152,8 +152,8 @@ func convert(text string, kind database.Kind) (database.Value, error) {
 		b, err := strconv.ParseBool(text)
 		text, valid, want = strconv.FormatBool(b), err == nil, "true or false"
 	case database.Instant:
-		_, err := time.Parse(time.RFC3339Nano, text)
-		valid, want = err == nil, "a time with a zone, such as 2026-01-31T09:30:00+01:00"
+		text, valid = database.AsInstant(text)
+		want = "a time with a zone, such as 2026-01-31T09:30:00+01:00"
 	case database.JSON:
 		valid, want = json.Valid([]byte(text)), "valid JSON"
 	}

@@ -208,7 +208,7 @@ func (s *sink) execute(ctx context.Context, tx *sql.Tx, m *sdk.Message, limits *
 			return err
 		}
 		if err := s.runRow(ctx, tx, m, query, args, &results); err != nil {
-			return err
+			return s.db.ExplainZone(s.plan.statement, args, err)
 		}
 		return s.db.CheckWarnings(ctx, tx, s.plan.statement, args)
 	})
