@@ -157,3 +157,13 @@ func TestPortOutageAnnouncesRetriesOnlyIfMessagesWait(t *testing.T) {
 		}
 	}
 }
+
+func TestSuspendedAlertCutsNoCommand(t *testing.T) {
+	reason := func(id string) string {
+		return "the answer has changed; `fairlead message resume " + id + "` repeats the call" + strings.Repeat("; check first", 20)
+	}
+	got := describeFailures([]Failure{{Name: "a", Reason: reason("1")}, {Name: "b", Reason: reason("2")}})
+	if want := "a, b (the answer has changed)"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -55,12 +55,23 @@ func describeFailures(all []Failure) string {
 	parts := make([]string, len(all))
 	for i, f := range all {
 		parts[i] = shorten(f.Name, maxNameLength)
-		shared := i+1 < len(all) && all[i+1].Reason == f.Reason
-		if !shared && f.Reason != "" {
-			parts[i] += " (" + shorten(f.Reason, maxReasonLength) + ")"
+		reason := withoutLongAdvice(f.Reason)
+		shared := i+1 < len(all) && withoutLongAdvice(all[i+1].Reason) == reason
+		if !shared && reason != "" {
+			parts[i] += " (" + shorten(reason, maxReasonLength) + ")"
 		}
 	}
 	return strings.Join(parts, ", ")
+}
+
+// withoutLongAdvice ends a long reason before the clause with its command, which would otherwise be cut in two.
+func withoutLongAdvice(reason string) string {
+	before, _, hasCommand := strings.Cut(reason, "`fairlead ")
+	end := strings.LastIndex(before, "; ")
+	if len(reason) <= maxReasonLength || !hasCommand || end < 0 {
+		return reason
+	}
+	return reason[:end]
 }
 
 // shorten puts text on one line. It cuts the middle, because a wrapped error ends with its cause.
