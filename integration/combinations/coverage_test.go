@@ -132,6 +132,7 @@ var excluded = map[string][]string{
 	},
 	"it only applies without stable_for, which every location sets": {
 		`(file|ftp|azureblob)\.receive\.max_write_pause`,
+		`file\.receive\.closed_skips_pause`,
 	},
 	"it only adds to a name that is unique without it": {
 		`(file|ftp|s3|azureblob)\.send\.attachment_names`,
