@@ -20,6 +20,7 @@ const hostile = `<script>alert(1)</script>"'&.xml`
 type node struct {
 	asked   api.MessageFilter
 	message *api.Message // if set, it replaces the suspended message
+	list    *api.MessageList
 }
 
 func (*node) Status(context.Context) (*api.Status, error) {
@@ -37,6 +38,9 @@ func (*node) Status(context.Context) (*api.Status, error) {
 
 func (n *node) Messages(_ context.Context, f api.MessageFilter) (*api.MessageList, error) {
 	n.asked = f
+	if n.list != nil {
+		return n.list, nil
+	}
 	if n.message != nil {
 		return &api.MessageList{Messages: []api.Message{*n.message}}, nil
 	}
@@ -107,6 +111,15 @@ func TestUntrustedTextIsEscaped(t *testing.T) {
 		}
 		if policy := w.Header().Get("Content-Security-Policy"); !strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") {
 			t.Errorf("%s: the policy is %q", path, policy)
+		}
+	}
+}
+
+func TestEmptyListCanBeExportedIfItsSearchStoppedEarly(t *testing.T) {
+	for _, stopped := range []bool{true, false} {
+		body := get(t, &node{list: &api.MessageList{Truncated: stopped}}, "/messages").Body.String()
+		if strings.Contains(body, "Export as CSV") != stopped || strings.Contains(body, "No messages match") == stopped {
+			t.Errorf("stopped early: %t; got %s", stopped, body)
 		}
 	}
 }
