@@ -113,12 +113,24 @@ func (m *storedZones) explain(ctx context.Context, column string) (bool, error) 
 		}
 		_, checked := m.columns[i]
 		m.columns[i] = column
+		m.warnIfAmbiguous(d, i)
 		if checked || typeName == "date" {
 			return true, nil
 		}
 		return true, m.checkOffset(ctx, i, z)
 	}
 	return false, nil
+}
+
+// warnIfAmbiguous raises an alert if another parameter may have caused the truncation.
+func (m *storedZones) warnIfAmbiguous(d *description, i int) {
+	name := m.statement.Names[i]
+	hasOthers := slices.ContainsFunc(m.statement.Names, func(other string) bool { return other != name })
+	if hasOthers && m.statement.placeholders[i].destination == "" {
+		const format = "the column of parameter :%s is unknown, so under IGNORE its time zone can hide an invalid time in another parameter; " +
+			"assign it directly to a named column, or declare it as instant under types"
+		d.warn("column:"+name, fmt.Sprintf(format, name))
+	}
 }
 
 // mayFill lets a value explain the warnings of one column only, and under VALUES only one warning.

@@ -3,6 +3,7 @@ package send
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"strings"
 	"testing"
 
@@ -107,26 +108,65 @@ func TestMariaDBComparesDatesWithTimesThatHaveAnOffset(t *testing.T) {
 		"events WHERE DATE(at) = DATE(:v)":  "",
 		"events WHERE at > :v":              "suspended",
 	} {
-		s, err := database.Parse(database.MySQL, "SELECT 1 FROM "+from)
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := ""
-		if _, err := db.Describe(t.Context(), s, func(code, _ string) { got = code }); err != nil {
-			t.Fatal(err)
-		}
-		query, args, _ := s.Bind(func(string) (database.Value, error) {
-			return database.Value{Kind: database.Text, Text: "2026-03-01T00:00:00+01:00"}, nil
+		got := outcomeOf(t, db, "SELECT 1 FROM "+from, func(string) database.Value {
+			return database.Value{Kind: database.Text, Text: "2026-03-01T00:00:00+01:00"}
 		})
-		err = db.Transact(t.Context(), func(ctx context.Context, tx *sql.Tx) error {
-			err := tx.QueryRowContext(ctx, query, args...).Scan(new(int))
-			if db.CheckWarnings(ctx, tx, s, args) != nil {
-				got = "suspended"
-			}
-			return err
-		})
-		if got != want || err != nil {
-			t.Errorf("%s: got %q, %v, want %q", from, got, err, want)
+		if got != want {
+			t.Errorf("%s: got %q, want %q", from, got, want)
 		}
 	}
+}
+
+func TestMariaDBAlertsIfAZoneCanHideAnotherTruncation(t *testing.T) {
+	t.Parallel()
+	sqltest.LocalOnly(t)
+	db := sqltest.New(t, database.MySQL)
+	db.Run(t, "CREATE TABLE events (note varchar(24), at datetime)")
+	values := map[string]database.Value{
+		"v":        {Kind: database.Text, Text: "2026-03-01T10:00:00Z"},
+		"declared": {Kind: database.Instant, Text: "2026-03-01T10:00:00Z"},
+		"bad":      {Kind: database.Text, Text: "soon"},
+	}
+	for into, want := range map[string]string{
+		"VALUES (:v, :bad)":            "column:v",
+		"VALUES (NULL, :v)":            "",
+		"(note, at) VALUES (:bad, :v)": "",
+		"(note, at) VALUES (:v, :bad)": "suspended",
+		"VALUES (:bad, :declared)":     "",
+		"VALUES (:declared, :bad)":     "suspended",
+	} {
+		got := outcomeOf(t, db, "INSERT IGNORE INTO events "+into+" RETURNING 1", func(name string) database.Value { return values[name] })
+		if got != want {
+			t.Errorf("%s: got %q, want %q", into, got, want)
+		}
+	}
+}
+
+// outcomeOf runs a statement that returns a number. The result is "suspended", an alert's code, or "".
+func outcomeOf(t *testing.T, db *sqltest.Database, statement string, value func(name string) database.Value) (outcome string) {
+	t.Helper()
+	s, err := database.Parse(database.MySQL, statement)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := db.Describe(t.Context(), s, func(code, _ string) { outcome = code }); err != nil {
+		t.Fatal(err)
+	}
+	query, args, err := s.Bind(func(name string) (database.Value, error) { return value(name), nil })
+	if errors.Is(err, database.ErrAltered) {
+		return "suspended"
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	err = db.Transact(t.Context(), func(ctx context.Context, tx *sql.Tx) error {
+		err := tx.QueryRowContext(ctx, query, args...).Scan(new(int))
+		if db.CheckWarnings(ctx, tx, s, args) != nil {
+			outcome = "suspended"
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatalf("%s: %v", statement, err)
+	}
+	return outcome
 }
