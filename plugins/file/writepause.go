@@ -29,11 +29,11 @@ func (p receiveProperties) writePause() (pause time.Duration, closedSkips bool) 
 	return pause, true
 }
 
-// fileTest reports something about a listed file.
+// fileTest reports whether a listed file skips the pause.
 type fileTest = func(path string, info fs.FileInfo) bool
 
 // alertOnSkippedPause raises an alert when a file first skips a pause that the user has chosen.
-// Release 0.6.0 skipped it and 0.7.0 did not, so only the user knows what the writer needs.
+// Release 0.6.0 skipped the pause and 0.7.0 applied it, so a deployment may rely on either behavior.
 func (p receiveProperties) alertOnSkippedPause(skips fileTest, warn func(code, text string)) fileTest {
 	pause := p.MaxWritePause.D()
 	if p.ClosedSkipsPause != "" || pause == defaultWritePause || pause <= p.StableFor.D() {

@@ -17,7 +17,7 @@ import (
 const (
 	// versionSearchTimeout keeps a long history from failing the whole preview.
 	versionSearchTimeout = 30 * time.Second
-	// singleSearchTimeout is short, because the copy is already on its way.
+	// singleSearchTimeout limits how long the search delays the reply to a resend.
 	singleSearchTimeout = 2 * time.Second
 	// maxSearchedName is within the limit of a search text.
 	maxSearchedName = 500
