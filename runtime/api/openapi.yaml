@@ -5968,6 +5968,26 @@ components:
       type: object
       required: [name, waiting, messages, bytes, last_sequence, dead_letters, replicas, readers, ports, locations, tokens]
       description: QueueDetail describes an embedded queue.
+    QueueLoss:
+      properties:
+        queue: {type: string}
+        reader:
+          type: string
+          description: '`reader` is empty if the messages are gone.'
+        first:
+          type: integer
+          format: int64
+          description: '`first` and `last` are sequence numbers. Each is omitted if it is unknown.'
+        last:
+          type: integer
+          format: int64
+          description: '`first` and `last` are sequence numbers. Each is omitted if it is unknown.'
+        detected:
+          type: string
+          format: date-time
+      type: object
+      required: [queue, detected]
+      description: QueueLoss is a range of messages, some of which may be gone from a queue, or were skipped by one reader.
     QueueMessage:
       properties:
         sequence:
@@ -6080,6 +6100,16 @@ components:
         rebuilt_from:
           type: string
           description: '`rebuilt_from` is the node from whose replicas alone the queues were rebuilt in the last 24 hours.'
+        damaged:
+          type: boolean
+          description: '`damaged` is true while the server is stopped because its files are damaged.'
+        damaged_copy:
+          type: string
+          description: '`damaged_copy` is the directory of damaged replicas that the node has replaced in the last 24 hours.'
+        losses:
+          items: {$ref: '#/components/schemas/QueueLoss'}
+          type: array
+          description: '`losses` are those that this node has detected in the last 24 hours.'
         client_address:
           type: string
           description: '`client_address` is the open port for applications. `client_problem` is why it cannot be opened.'

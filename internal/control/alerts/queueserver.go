@@ -23,6 +23,10 @@ func (l *list) queueServer(n *api.NodeStatus) {
 	}
 	of, server := subject{"node", n.Name}, "the queue server of node "+n.Name
 	l.queueResets(q)
+	l.queueDamage(n)
+	if q.Damaged {
+		return
+	}
 	if q.State != "running" {
 		title := server + " is " + q.State
 		if q.State == "failed" {
@@ -75,6 +79,7 @@ func queuesOf(nodes []api.NodeStatus) (all []api.Queue) {
 
 // queues adds the alerts about queues whose messages do not move.
 func (l *list) queues() {
+	l.queueLosses()
 	for _, q := range queuesOf(l.s.Nodes) {
 		l.queueReaders(q)
 		if q.Unavailable {

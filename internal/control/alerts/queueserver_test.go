@@ -1,10 +1,12 @@
 package alerts
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 func TestQueueServerAlerts(t *testing.T) {
@@ -26,6 +28,37 @@ func TestQueueServerAlerts(t *testing.T) {
 			t.Errorf("unexpected alert %q", lines[0].Text)
 		case want != "" && (len(lines) != 1 || !strings.Contains(lines[0].Text, want)):
 			t.Errorf("got %+v, want one alert with %q", lines, want)
+		}
+	}
+}
+
+func TestQueueDamageAlerts(t *testing.T) {
+	losses := func(all ...apitypes.QueueLoss) api.QueueServer {
+		return api.QueueServer{State: "running", MaxBytes: 1 << 30, Losses: all}
+	}
+	skip := func(first, last uint64) apitypes.QueueLoss {
+		return apitypes.QueueLoss{Queue: "orders", Reader: "r", First: first, Last: last}
+	}
+	for _, row := range []struct {
+		a, b api.QueueServer
+		want []string
+	}{
+		{api.QueueServer{State: "failed", Damaged: true}, losses(), []string{"the queue replicas on node a are damaged and offline"}},
+		{api.QueueServer{State: "running", MaxBytes: 1 << 30, DamagedCopy: "/d"}, losses(), []string{"node a has replaced its damaged queue replicas"}},
+		{losses(skip(1, 9)), losses(skip(1, 9)), []string{"reader r of queue orders may have skipped messages between 1 and 9"}},
+		{losses(skip(1, 9)), losses(skip(4, 4)), []string{"reader r of queue orders may have skipped message 4"}},
+		{losses(skip(4, 4)), losses(skip(7, 7)), []string{"reader r of queue orders may have skipped message 4", "reader r of queue orders may have skipped message 7"}},
+		{losses(skip(1, 9), apitypes.QueueLoss{Queue: "orders", First: 4}), losses(), []string{"queue orders may have lost messages from 4 on"}},
+	} {
+		var got []string
+		for _, a := range Of(&api.Status{
+			Cluster: api.ClusterStatus{Quorum: true},
+			Nodes:   []api.NodeStatus{{Name: "a", State: "alive", QueueServer: &row.a}, {Name: "b", State: "alive", QueueServer: &row.b}},
+		}) {
+			got = append(got, a.Title)
+		}
+		if !slices.Equal(got, row.want) {
+			t.Errorf("got %q, want %q", got, row.want)
 		}
 	}
 }

@@ -18,6 +18,7 @@ var recoveries = map[string]string{
 	typeNodeAbsent:          "{object} is no longer missing",
 	typeQueueUnavailable:    "the {id} is no longer missing",
 	typeQueueServerDown:     "the queue server of {object} is no longer down",
+	typeQueueDamaged:        "the queue server of {object} is no longer stopped by damage",
 	typeQueuePortClosed:     "the queue port of {object} is no longer closed",
 	typeProcessStuck:        "a process of {object} is no longer stuck",
 	typeHostFailed:          "{object} is no longer down",

@@ -62,6 +62,7 @@ var (
 	typeNodeDead            = define("node-dead", Critical, Type{Label: "dead"})
 	typeQueueUnavailable    = define("queue-unavailable", Critical, Type{Label: "unavailable"})
 	typeQueueServerDown     = define("queue-server-down", Critical, Type{})
+	typeQueueDamaged        = define("queue-damaged", Critical, Type{})
 	typeQueuePortClosed     = define("queue-port-closed", Critical, Type{})
 	typeProcessStuck        = define("process-stuck", Critical, Type{})
 	typeHostFailed          = define("host-failed", Critical, Type{Label: "failed"})
@@ -78,6 +79,7 @@ var (
 	typeListingStalled      = define("listing-stalled", Critical, Type{Label: "not responding", needsRunning: true})
 	typeContentStranded     = define("content-stranded", Critical, Type{Messages: AnyState})
 	typeQueueReset          = define("queue-reset", Critical, Type{Expires: true})
+	typeQueueLoss           = define("queue-loss", Critical, Type{Expires: true})
 
 	// One more failure would stop messages.
 	typeNodeSuspect         = define("node-suspect", Warning, Type{Label: "suspect"})
@@ -90,6 +92,7 @@ var (
 	typeAdapterMissing      = define("adapter-missing", Warning, Type{})
 	typeDependencyFailed    = define("dependency-failed", Warning, Type{needsRunning: true})
 	typeDiskLow             = define("disk-low", Warning, Type{})
+	typeQueueRepaired       = define("queue-repaired", Warning, Type{Expires: true})
 	typeQueueStorageLow     = define("queue-storage-low", Warning, Type{})
 	typeNotificationsFailed = define("notifications-failed", Warning, Type{})
 

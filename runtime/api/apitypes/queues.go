@@ -97,9 +97,26 @@ type QueueServer struct {
 	Resets []QueueReset `json:"resets,omitempty"`
 	// RebuiltFrom is the node from whose replicas alone the queues were rebuilt in the last 24 hours.
 	RebuiltFrom string `json:"rebuilt_from,omitempty"`
+	// Damaged is true while the server is stopped because its files are damaged.
+	Damaged bool `json:"damaged,omitempty"`
+	// DamagedCopy is the directory of damaged replicas that the node has replaced in the last 24 hours.
+	DamagedCopy string `json:"damaged_copy,omitempty"`
+	// Losses are those that this node has detected in the last 24 hours.
+	Losses []QueueLoss `json:"losses,omitempty"`
 	// ClientAddress is the open port for applications. ClientProblem is why it cannot be opened.
 	ClientAddress string `json:"client_address,omitempty"`
 	ClientProblem string `json:"client_problem,omitempty"`
+}
+
+// QueueLoss is a range of messages, some of which may be gone from a queue, or were skipped by one reader.
+type QueueLoss struct {
+	Queue string `json:"queue"`
+	// Reader is empty if the messages are gone.
+	Reader string `json:"reader,omitempty"`
+	// First and Last are sequence numbers. Each is omitted if it is unknown.
+	First    uint64    `json:"first,omitempty"`
+	Last     uint64    `json:"last,omitempty"`
+	Detected time.Time `json:"detected"`
 }
 
 // QueueReset describes a queue that has lost its messages and started over.
