@@ -74,6 +74,7 @@ type polled struct {
 	// These are used by run only.
 	omissions omissions
 	request   pollRequest
+	lastTook  time.Duration // by the previous successful listing
 
 	polling    bool
 	listErr    error
@@ -346,10 +347,13 @@ func (l *polled) untilNext(started time.Time, wake time.Duration) time.Duration 
 	next := never
 	if l.every > 0 {
 		took := time.Since(started)
-		next = max(2*took, l.every-took)
+		usual := min(took, l.lastTook) // a single slow listing was a hang, not a large source
+		l.lastTook = took
+		rest := 2 * usual
 		if l.isActive() {
-			next = max(next, min(9*took, maxBusyPollDelay))
+			rest = 9 * usual
 		}
+		next = max(l.every-took, min(rest, maxListingRest))
 	}
 	switch {
 	case wake == never:
@@ -361,8 +365,8 @@ func (l *polled) untilNext(started time.Time, wake time.Duration) time.Duration 
 	}
 }
 
-// maxBusyPollDelay caps the extra delay between listings while items are in flight.
-const maxBusyPollDelay = time.Minute
+// maxListingRest caps the pause that slow listings cause.
+const maxListingRest = time.Minute
 
 // isActive reports whether items are being read or settled.
 func (l *polled) isActive() bool {

@@ -53,3 +53,38 @@ func TestCronPollWaitsOnlyForItsOwnFiles(t *testing.T) {
 		}
 	})
 }
+
+func TestPauseAfterSlowListings(t *testing.T) {
+	for name, c := range map[string]struct {
+		listings []time.Duration
+		want     time.Duration
+	}{
+		"a hang":                      {[]time.Duration{0, 4 * time.Minute}, 0},
+		"a hang in the first listing": {[]time.Duration{4 * time.Minute}, 0},
+		"a large source":              {[]time.Duration{10 * time.Second, 10 * time.Second}, 20 * time.Second},
+		"repeated hangs":              {[]time.Duration{4 * time.Minute, 4 * time.Minute}, time.Minute},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			pauses := make(chan time.Duration, 1)
+			var ended time.Time
+			n := 0
+			f := listing()
+			f.list = func(context.Context) ([]Item, error) {
+				if n < len(c.listings) {
+					time.Sleep(c.listings[n])
+					ended = time.Now()
+				} else if n == len(c.listings) {
+					pauses <- time.Since(ended)
+				}
+				n++
+				return nil, nil
+			}
+			r := newLocation(t, f.adapter(), &adapterpb.Endpoint{PollEveryMs: 1000})
+			defer r.end()
+			r.lease(time.Hour)
+			if got := <-pauses; got != c.want {
+				t.Errorf("after %s, polling paused for %v, want %v", name, got, c.want)
+			}
+		})
+	}
+}

@@ -23,8 +23,8 @@ _CHUNK_ITEMS = 500
 _CHUNK_BYTES = 1 << 20
 # The minimum delay before a busy source is listed again.
 _MIN_POLL_DELAY = 0.05
-# The maximum extra delay between listings while items are in flight.
-_MAX_BUSY_POLL_DELAY = 60.0
+# The maximum pause that slow listings cause.
+_MAX_LISTING_REST = 60.0
 # How long to remember an item that was read and is no longer listed, in case it is settled.
 _TAKEN_TTL = 3600.0
 
@@ -75,6 +75,7 @@ class PolledLocation(Location):
         self._ordered = config.ordered
         self._every = max(0, config.poll_every_ms) / 1000  # 0: only at startup and on demand
         self._retry = Backoff(self._every)
+        self._last_took = 0.0  # by the previous successful listing
         self._omissions = Omissions(self.name)
 
         # Guards the fields below, and wakes run.
@@ -245,9 +246,10 @@ class PolledLocation(Location):
         # Limit listing to a third of the time, or a tenth while items are in flight, so that a slow
         # listing does not delay those items.
         took = time.monotonic() - started
-        wait = max(2 * took, self._every - took)
-        if self._active:
-            wait = max(wait, min(9 * took, _MAX_BUSY_POLL_DELAY))
+        usual = min(took, self._last_took)  # a single slow listing was a hang, not a large source
+        self._last_took = took
+        rest = 9 * usual if self._active else 2 * usual
+        wait = max(self._every - took, min(rest, _MAX_LISTING_REST))
         return wait if merged.wake is None else min(wait, merged.wake)
 
     def _merge(self, items: list[Item], started: float, truncated: bool) -> _MergeResult:

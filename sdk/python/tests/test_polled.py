@@ -3,9 +3,11 @@ from __future__ import annotations
 import io
 import tempfile
 import threading
+import time
 import unittest
 from dataclasses import dataclass
 from typing import Iterable
+from unittest import mock
 
 import fairlead_sdk as sdk
 from fairlead_sdk import adapter_pb2 as pb
@@ -70,6 +72,16 @@ class Polled(unittest.TestCase):
         self.assertEqual(keys(r.expect("listing")), [])
         r.hang_up()
         self.assertTrue(source.closed)
+
+    def test_polling_resumes_after_a_hang(self) -> None:
+        source = MemorySource()
+        with mock.patch("fairlead_sdk.polling.time", wraps=time) as clock:
+            # The second listing seems to take five minutes.
+            clock.monotonic = lambda: time.monotonic() + (300 if source.lists >= 2 else 0)
+            r = Runtime(source.adapter(), poll_every_ms=10)
+            for _ in range(3):
+                r.expect("listing")
+            r.hang_up()
 
     def test_nothing_happens_without_a_lease(self) -> None:
         source = MemorySource(sdk.Item("a"))
