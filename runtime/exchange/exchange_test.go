@@ -33,8 +33,8 @@ func TestItemsArriveOnceAndLeaveTheSource(t *testing.T) {
 		if got := w.fate("item-00"); got != pb.Fate_SETTLED {
 			t.Errorf("fate %v, want SETTLED", got)
 		}
-		s.listEvery(time.Second, intake.ConfirmingListings)
-		time.Sleep(intake.SettledGrace + 2*intake.TickInterval)
+		s.listEvery(intake.SettledGrace/2, intake.ConfirmingListings)
+		time.Sleep(2 * intake.TickInterval)
 		waitIdle()
 		if n := len(w.machine.State().GetLocations()); n != 0 {
 			t.Errorf("the ledger still knows %d locations' fates after the grace time", n)

@@ -103,6 +103,49 @@ func TestIdenticalItemIsNewOnceTheFirstIsKnownToBeGone(t *testing.T) {
 	})
 }
 
+func TestRemovalThatAPowerCutUndoesIsNotDeliveredAgain(t *testing.T) {
+	inBothModes(t, func(t *testing.T, w *world, e *Exchange, s *source) {
+		s.listEvery(time.Second, 4)
+		time.Sleep(time.Hour) // the server is down
+		w.put("one", "content of one")
+		s.listEvery(time.Second, 2)
+		if got := w.contents("out"); len(got) != 1 || notRemoved(e) != "1 [one]" {
+			t.Errorf("delivered %q; not removed: %s", got, notRemoved(e))
+		}
+	})
+}
+
+func TestRemovalIsForgottenAtTheFirstListingAfterTheGracePeriod(t *testing.T) {
+	inBothModes(t, func(t *testing.T, w *world, _ *Exchange, s *source) {
+		s.listEvery(time.Second, 4)
+		time.Sleep(time.Hour)
+		s.listEvery(0, 1)
+		time.Sleep(2 * intake.TickInterval)
+		if got := w.fate("one"); got != pb.Fate_UNKNOWN {
+			t.Errorf("fate %v, want none", got)
+		}
+		w.put("one", "content of one")
+		s.listEvery(time.Second, 1)
+		if got := w.contents("out"); len(got) != 2 {
+			t.Errorf("delivered %q, want the item twice", got)
+		}
+	})
+}
+
+// A fate that has waited for a listing must not wait again behind younger ones.
+func TestBusyLocationForgetsRemovalsPromptly(t *testing.T) {
+	inBothModes(t, func(t *testing.T, w *world, _ *Exchange, s *source) {
+		for i := range 3 {
+			w.put(strconv.Itoa(i), "content")
+			s.listEvery(25*time.Second, 1)
+		}
+		time.Sleep(2 * intake.TickInterval)
+		if got := w.fate("one"); got != pb.Fate_UNKNOWN {
+			t.Errorf("fate %v, want none", got)
+		}
+	})
+}
+
 func TestNewOwnerRecognizesAnItemThatSurvivedItsRemoval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "two")
@@ -159,6 +202,7 @@ func TestExpiryOfASettledKeyDoesNotEraseTheIntentOfANewItem(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		s.listEvery(time.Second, 3)
+		s.listEvery(intake.SettledGrace, 1)
 		// This plays the janitor, with a listing between its decision and its commit.
 		j := e.receivers.get("in").janitor
 		due := j.intake.lock().Expired(time.Now().Add(2 * intake.SettledGrace))

@@ -42,6 +42,8 @@ type expiries struct {
 	removals *removals
 
 	settled []expiry
+	// released holds the fates that have waited for a listing. They are older than those in settled.
+	released []expiry
 	// remembered holds the requests whose keys are retained. They move to settled afterward.
 	remembered []rememberedKey
 	// forgetting holds the expired keys until their removal is committed. A new item with such a
@@ -127,12 +129,17 @@ func (m *Machine) Expired(now time.Time) []*pb.FateChange {
 		m.cfg.Log.Warn("forgetting request keys early", "keys", early, "limit", maxRemembered)
 	}
 	e.forgetting = map[string]bool{}
+	if len(e.released) > 0 {
+		e.settled = append(e.released, e.settled...)
+		e.released = nil
+	}
 	var postponed []expiry
 	proofs := responseProofs{fates: m.Fates}
 	for ; len(e.settled) > 0; e.settled = e.settled[1:] {
 		next := e.settled[0]
 		grace := SettledGrace
-		if len(e.settled) > MaxSettled && !m.cfg.isShared() {
+		crowded := len(e.settled) > MaxSettled
+		if crowded && !m.cfg.isShared() {
 			grace = minSettledGrace
 		}
 		if now.Sub(next.since) < grace || m.Source.mayRedeliver(next.since, now) {
@@ -142,7 +149,7 @@ func (m *Machine) Expired(now time.Time) []*pb.FateChange {
 		case k == nil || k.fate.GetState() != pb.Fate_SETTLED || !k.since.Equal(next.since):
 		case m.flights.has(next.key), m.Source.isExpected(k, now), proofs.has(next.key):
 			postponed = append(postponed, next)
-		case m.Removals.release(next.key):
+		case m.Removals.release(next.key, crowded):
 			due[next.key] = forgetFate
 			e.forgetting[next.key] = true
 		}
@@ -155,12 +162,18 @@ func (m *Machine) Expired(now time.Time) []*pb.FateChange {
 func (e *expiries) CleanedUp() { e.forgetting = nil }
 
 // ExpireAgain requeues settled items that could not be forgotten.
-func (e *expiries) ExpireAgain(keys ...string) {
+func (e *expiries) ExpireAgain(keys ...string) { e.settled = e.appendSettled(e.settled, keys) }
+
+// expireNext requeues settled items whose grace period is over, ahead of the others.
+func (e *expiries) expireNext(keys []string) { e.released = e.appendSettled(e.released, keys) }
+
+func (e *expiries) appendSettled(queue []expiry, keys []string) []expiry {
 	for _, key := range keys {
 		if k := e.fates.byKey[key]; k != nil && k.fate.GetState() == pb.Fate_SETTLED {
-			e.settled = append(e.settled, expiry{key, k.since})
+			queue = append(queue, expiry{key, k.since})
 		}
 	}
+	return queue
 }
 
 // KeyReused records that a different item has a settled item's key.

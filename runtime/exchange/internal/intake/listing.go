@@ -113,7 +113,7 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 		return
 	}
 	m.noteMissing()
-	m.Expiries.ExpireAgain(m.Removals.listed(s.has, m.cfg.Now())...)
+	m.Expiries.expireNext(m.Removals.listed(s.has, m.cfg.Now()))
 	if m.Holds.IsRestored() {
 		m.effects.emit(Surveyed{s.surveyed})
 	}

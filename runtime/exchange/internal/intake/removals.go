@@ -11,6 +11,9 @@ import (
 // would be delivered again after every poll. So a settled item is remembered until listings show
 // that it is gone. If its key is listed again, it is read once more: different content is a new
 // item, and the same content is left alone and raises an alert.
+//
+// A server that loses power can also undo its recent deletes. Time alone therefore never ends the
+// memory of an item: a listing must still lack it after the grace period.
 
 // ConfirmingListings is the number of listings that must lack a settled item. The first may have
 // begun before the settle, and then omits the item even if the source has kept it.
@@ -54,9 +57,11 @@ func (t *removals) count(r *removal) {
 	}
 }
 
-// release reports whether a settled item's fate may be forgotten.
-func (t *removals) release(key string) bool {
-	if r := t.byKey[key]; r != nil && r.absent < ConfirmingListings {
+// release reports whether a settled item's fate may be forgotten. If the ledger is crowded, that
+// need not wait for a listing after the grace period.
+func (t *removals) release(key string, crowded bool) bool {
+	r := t.byKey[key]
+	if r != nil && (!crowded || r.absent < ConfirmingListings) {
 		r.holdsFate = true
 		return false
 	}
