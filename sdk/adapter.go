@@ -248,6 +248,8 @@ type senderKind struct {
 	schema func() ([]byte, error)
 	check  func(properties []byte) error
 	open   func(context.Context, []byte, Env) (Sink, error)
+
+	hasTimeout bool
 }
 
 func newReceiverKind[P any](opts []Option) *receiverKind {
@@ -263,7 +265,7 @@ func newReceiverKind[P any](opts []Option) *receiverKind {
 }
 
 func newSenderKind[P any](opts []Option) *senderKind {
-	k := &senderKind{check: checkProperties[P]}
+	k := &senderKind{check: checkProperties[P], hasTimeout: hasTimeout[P]()}
 	k.schema = sync.OnceValues(func() ([]byte, error) {
 		schema, err := sendSchema[P](k.onePart)
 		return withFlag(schema, protocol.RespondsKeyword, k.responds), err

@@ -289,6 +289,9 @@ func (s *session) openPort(ctx context.Context, e *endpoint, ec *adapterpb.Endpo
 		return nil, Permanent(fmt.Errorf("adapter %s cannot send", s.adapter.Name))
 	}
 	k := s.adapter.Send.sender()
+	if !k.hasTimeout && !e.debug {
+		e.stalls = newStallWatch(e)
+	}
 	err = e.recoverPanic("open", func() error {
 		sink, err := k.open(ctx, ec.GetProperties(), env)
 		if err := checkOpened(err, sink == nil); err != nil {

@@ -60,6 +60,8 @@ type endpoint struct {
 	pausing *pauseState
 	// begun is used by listeners only.
 	begun begunRequests
+	// stalls is nil except for a port without a timeout of its own.
+	stalls *stallWatch
 
 	throttle throttle
 	// widened means that the runtime has sent a Widen message, so it is new enough to understand
@@ -260,6 +262,11 @@ func (e *endpoint) timeout(usual time.Duration) time.Duration {
 // call runs an adapter method with a timeout, provided the lease is valid. A panic becomes a
 // plain error, which means that the method may or may not have taken effect.
 func (e *endpoint) call(ctx context.Context, what string, limit time.Duration, f func(context.Context) error) error {
+	if e.stalls != nil {
+		var end func()
+		ctx, end = e.stalls.begin(ctx)
+		defer end()
+	}
 	if err := e.checkLinks(); err != nil {
 		return err
 	}

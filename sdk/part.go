@@ -16,6 +16,9 @@ func (p *MessagePart) open() (io.ReadCloser, error) {
 		return io.NopCloser(bytes.NewReader(p.inline)), nil
 	}
 	f, err := os.Open(p.path)
+	if err == nil && p.call != nil {
+		p.call.watchFile(f)
+	}
 	if err != nil || p.growth == nil {
 		return f, err
 	}

@@ -87,6 +87,7 @@ func (p *port) send(m *adapterpb.Send) {
 			var forSender error
 			err = p.callUnlessThrottled(p.s.ctx, "send", sendTimeout, func(ctx context.Context) (err error) {
 				defer g.endWith(ctx)()
+				watchContent(ctx, msg)
 				if m.GetStage() {
 					receipt, err = p.stage(ctx, msg)
 				} else {

@@ -22,6 +22,9 @@ type Sink interface {
 	//   - [Permanent]: it is refused for good, and is not retried.
 	//   - A plain error: it failed, and may have arrived. This uses an attempt, and the runtime
 	//     probes before it resends.
+	//
+	// A port with a property named timeout must fail a stalled send itself. Any other port raises
+	// an alert after three minutes without reading content or calling [Progressed].
 	Send(ctx context.Context, m *Message) error
 
 	// Close releases the sink's resources. It is called once, after all other methods.
@@ -237,8 +240,9 @@ type MessagePart struct {
 	inline []byte
 	path   string
 	format *Format
-	growth *growth // nil: the content is complete
-	staged bool    // the content is at the destination only; see StagingSink.Publish
+	call   *watchedCall // nil: no one watches the progress
+	growth *growth      // nil: the content is complete
+	staged bool         // the content is at the destination only; see StagingSink.Publish
 }
 
 // Growing reports whether the content was still being read from its source when Send was called;

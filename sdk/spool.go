@@ -296,8 +296,11 @@ type spoolerKey struct{}
 
 // Progressed resets the two-minute stall timeout of a read. A source that must download the
 // whole item before Open returns should call it as data arrives. ctx is the context passed to
-// Open.
+// Open. A sink can call it with the context of a send, to show that the send is not stalled.
 func Progressed(ctx context.Context) {
+	if c, ok := ctx.Value(watchedCallKey{}).(*watchedCall); ok {
+		c.noteProgress()
+	}
 	if s, ok := ctx.Value(spoolerKey{}).(*spooler); ok {
 		s.progress.Store(int64(time.Since(s.began)))
 	}

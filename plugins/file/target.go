@@ -172,6 +172,7 @@ func (c *contextReader) Read(p []byte) (int, error) {
 	if err := c.ctx.Err(); err != nil {
 		return 0, err
 	}
+	sdk.Progressed(c.ctx) // reading a large file back can take minutes
 	return c.File.Read(p)
 }
 

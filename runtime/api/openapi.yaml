@@ -4498,6 +4498,10 @@ components:
         write_error:
           type: string
           description: '`write_error` is the error of the latest test write.'
+        slow_write_ms:
+          type: integer
+          format: int64
+          description: '`slow_write_ms` is the average duration of the ledger''s recent slow writes. It is 0 unless the disk is too slow for the cluster''s profile.'
         copy:
           $ref: '#/components/schemas/DataDirCopy'
           description: '`copy` is set if the ledger''s directory was copied into place.'

@@ -47,9 +47,9 @@ func Machine(ctx context.Context, n *config.Node, now time.Time) []Finding {
 	return append(findings, Peers(ctx, n)...)
 }
 
-// syncLimits is the maximum fsync latency at which leases are renewed in time, by profile: a
-// tenth of the lease.
-var syncLimits = map[string]time.Duration{"fast": 50 * time.Millisecond, "local": 100 * time.Millisecond, "lan": 150 * time.Millisecond, "wan": time.Second}
+// syncLimits is the maximum fsync latency at which leases are renewed in time, by profile. A
+// ledger write takes two fsyncs, so these are just under half of the limits that raise disk-slow.
+var syncLimits = map[string]time.Duration{"fast": 35 * time.Millisecond, "local": 75 * time.Millisecond, "lan": 110 * time.Millisecond, "wan": 550 * time.Millisecond}
 
 // peerTimeout is the timeout for connecting to one peer.
 const peerTimeout = 3 * time.Second

@@ -20,8 +20,8 @@
 //   - raft-boltdb does not build with this version of raft, so store.go has its own log store.
 //   - A leadership transfer can hang forever (hashicorp/raft#696, open as of 1.8.0), so transfer.go
 //     implements it.
-//   - A leader that commits nothing, or has diverged, stays in office, so another node starts an
-//     election (progress.go, resign.go).
+//   - A leader that commits nothing, has diverged or has a slow disk stays in office, so another node
+//     starts an election (progress.go, resign.go).
 //   - Timeouts ignore a request's size, which makes a slow link look dead, so chunking.go splits
 //     commands over 256 KiB.
 package ledger

@@ -100,6 +100,7 @@ type Ledger struct {
 	replicatedIndex uint64 // last index that a majority had stored at the previous check
 	applying        uint64 // fsm.batches at the previous check
 	fitness         fitness
+	paces           paces
 	fatePause       fatePause
 	nonVoter        nonVoterState
 	done            chan struct{}
@@ -155,8 +156,10 @@ func (l *Ledger) open() error {
 	notify := make(chan bool, 16)
 	rc := raftConfig(l.cfg, notify)
 	rc.Logger = logger
+	disk := &l.fitness.disk
+	disk.limit = writeLimit(l.cfg.Timing)
 	err = l.startRaft(func() (err error) {
-		l.raft, err = raft.NewRaft(rc, l.fsm, l.cfg.Logs, l.cfg.Votes, l.cfg.Snapshots, l.transport)
+		l.raft, err = raft.NewRaft(rc, l.fsm, timedLogs{l.cfg.Logs, disk}, timedVotes{l.cfg.Votes, disk}, l.cfg.Snapshots, l.transport)
 		return err
 	})
 	if err != nil {
@@ -166,6 +169,7 @@ func (l *Ledger) open() error {
 	l.persistClusterID()
 	l.watch.Go(func() { l.watchLeadership(notify) })
 	l.watch.Go(l.watchDisk)
+	l.watch.Go(l.watchFollowers)
 	return nil
 }
 

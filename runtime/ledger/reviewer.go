@@ -45,6 +45,9 @@ func (l *Ledger) KeepVoters(ctx context.Context, peers func() []Peer) {
 				r.reset()
 				continue
 			}
+			if l.fitness.busy.Load() {
+				continue // a review would demote the voter that transferVote has just added
+			}
 			r.review(ctx, peers())
 		}
 	}

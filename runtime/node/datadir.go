@@ -24,6 +24,7 @@ func (n *Node) openMonitor(context.Context) error {
 func (n *Node) dataDir() *api.DataDir {
 	h := n.monitor.Health()
 	d := &api.DataDir{Path: n.cfg.File.Node.DataDir, FreeBytes: h.Free, TotalBytes: h.Total}
+	d.SlowWriteMS = n.ledger.SlowDisk().Milliseconds()
 	if h.WriteError != nil {
 		d.WriteError = h.WriteError.Error()
 	}

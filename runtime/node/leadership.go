@@ -28,8 +28,8 @@ func (n *Node) yieldLeadership(ctx context.Context) {
 	}
 }
 
-// passLeadership transfers the ledger's leadership to the idlest other member, if this node leads and
-// all others respond. It reports whether it tried.
+// passLeadership transfers the ledger's leadership to the idlest other member that keeps up, if this
+// node leads and all others respond. It reports whether it tried.
 func (n *Node) passLeadership(ctx context.Context) bool {
 	if !n.ledger.Leading() {
 		return false
@@ -44,7 +44,7 @@ func (n *Node) passLeadership(ctx context.Context) bool {
 		if !n.ledger.Heard(s.Node, n.settings.Start().Raft.Heartbeat) {
 			return false
 		}
-		if s.Node != n.name {
+		if s.Node != n.name && !n.ledger.Lags(s.Node) {
 			others = append(others, s)
 		}
 	}

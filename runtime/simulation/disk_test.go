@@ -68,6 +68,7 @@ func (s *store) GetLog(index uint64, log *raft.Log) error {
 func (s *store) StoreLog(log *raft.Log) error { return s.StoreLogs([]*raft.Log{log}) }
 
 func (s *store) StoreLogs(logs []*raft.Log) error {
+	s.p.n.awaitWrite()
 	alive := s.p.gate()
 	if slow := s.p.n.diskDelay(); slow > 0 {
 		time.Sleep(slow)
@@ -132,6 +133,7 @@ func (d *disk) cut(from, to uint64) error {
 }
 
 func (s *store) Set(key, value []byte) error {
+	s.p.n.awaitWrite()
 	s.p.gate()
 	s.d.mu.Lock()
 	defer s.d.mu.Unlock()
@@ -150,6 +152,7 @@ func (s *store) Get(key []byte) ([]byte, error) {
 }
 
 func (s *store) SetUint64(key []byte, value uint64) error {
+	s.p.n.awaitWrite()
 	s.p.gate()
 	s.d.mu.Lock()
 	defer s.d.mu.Unlock()

@@ -13,20 +13,20 @@ import (
 
 // profile returns the timeouts that the nodes start with.
 func (p plan) profile() settings.Profile {
-	if !p.fast {
+	if p.profileName == "" {
 		return settings.Profile{Lease: ttl, Raft: timing}
 	}
-	fast, err := settings.ProfileOf("fast")
+	profile, err := settings.ProfileOf(p.profileName)
 	if err != nil {
 		panic(err)
 	}
-	return fast
+	return profile
 }
 
 func TestFastProfileReplacesFrozenFollowerInTime(t *testing.T) {
 	for seed := range uint64(8) {
 		race.Synctest(t, func(t *testing.T) {
-			w := newWorld(plan{seed: seed, nodes: 3, voters: 3, groups: []string{"edi"}, idle: true, fast: true})
+			w := newWorld(plan{seed: seed, nodes: 3, voters: 3, groups: []string{"edi"}, idle: true, profileName: "fast"})
 			defer w.finish(t)
 			w.boot()
 			if !w.until(5*ttl, "the group at work", func() bool { return w.allRunning(0) }) {

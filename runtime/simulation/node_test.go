@@ -39,8 +39,9 @@ type node struct {
 	p         *process
 	disk      *disk
 	address   string
-	gossiped  string // its address as the other nodes know it
-	slowDisk  time.Duration
+	gossiped  string        // its address as the other nodes know it
+	slowDisk  time.Duration // the longest random delay of an append
+	writeTime time.Duration // the typical duration of every write, including votes
 	ttl       time.Duration // of the node's profile
 	works     []*work       // works that have not ended, including those of dead processes
 	starts    int
@@ -88,6 +89,16 @@ func (n *node) diskDelay() time.Duration {
 		return 0
 	}
 	return span(n.w.drawLocked(streamDisk, n.id, 0), time.Millisecond, n.slowDisk)
+}
+
+// awaitWrite waits for writeTime, give or take a tenth.
+func (n *node) awaitWrite() {
+	n.w.mu.Lock()
+	d := n.writeTime
+	n.w.mu.Unlock()
+	if d > 0 {
+		time.Sleep(span(n.w.draw(streamDisk, n.id, 1), d*9/10, d*11/10))
+	}
 }
 
 // process is one process of the runtime on a node.

@@ -32,7 +32,7 @@ func (m *nemesis) setProfile() (func(), time.Duration) {
 		_ = w.order(at, &pb.Command{Kind: &pb.Command_SetCluster{SetCluster: &pb.SetCluster{Profile: ttl.String()}}})
 	}
 	lengths := profileTTLs
-	if w.fast {
+	if w.profileName == "fast" {
 		lengths = append([]time.Duration{w.profile().Lease}, lengths[1:]...)
 	}
 	ttls := [2]time.Duration{lengths[m.rng.IntN(len(lengths))], lengths[m.rng.IntN(len(lengths))]}

@@ -37,7 +37,9 @@ func run(t *testing.T, seed uint64, s sabotage) (r report) {
 		if seed%10 == 9 {
 			p.nodes, p.voters = 5, 5
 		}
-		p.fast = seed%7 == 6 && s == "" && p.version() == ledger.MachineVersion
+		if seed%7 == 6 && s == "" && p.version() == ledger.MachineVersion {
+			p.profileName = "fast"
+		}
 		w := newWorld(p)
 		w.play(rand.New(rand.NewPCG(seed, 1)))
 		r = w.report()

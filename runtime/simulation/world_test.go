@@ -29,8 +29,8 @@ type plan struct {
 	preferred []string
 	// idle: the groups have no items.
 	idle bool
-	// fast: the nodes start with the product's fast profile.
-	fast bool
+	// profileName is the product's profile that the nodes start with, if any.
+	profileName string
 	// keepsVoters: the leader replaces servers whose disk is lost, so that one disk may be
 	// lost.
 	keepsVoters bool
@@ -60,7 +60,7 @@ type world struct {
 }
 
 func newWorld(p plan) *world {
-	w := &world{plan: p, began: time.Now(), draws: map[uint64]uint64{}, longest: ttl, net: newNetwork(p.nodes)}
+	w := &world{plan: p, began: time.Now(), draws: map[uint64]uint64{}, longest: max(ttl, p.profile().Lease), net: newNetwork(p.nodes)}
 	w.check = newChecker(w)
 	w.items = newItems(w)
 	for i := range p.nodes {
@@ -98,7 +98,7 @@ func (w *world) boot() {
 // deploy sets the ledger's version and deploys the groups.
 func (w *world) deploy() {
 	upgrade := &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: w.version()}}}
-	w.until(5*time.Second, "the ledger's version", func() bool {
+	w.until(5*max(ttl, w.profile().Lease), "the ledger's version", func() bool {
 		err := w.order(w.nodes[0], upgrade)
 		return err == nil || errors.Is(err, ledger.ErrStale) // the response to the first attempt was lost
 	})

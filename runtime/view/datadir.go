@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -9,10 +10,10 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// explainUnwritableDisks reports unwritable disks as the cause of a lost quorum. missing lists the
+// explainUnwritableDisks reports unwritable or slow disks as the cause of a lost quorum. missing lists the
 // unreachable voters.
 func explainUnwritableDisks(s *api.Status, missing []string) {
-	why := alerts.UnwritableVoters(s)
+	why := cmp.Or(alerts.UnwritableVoters(s), alerts.SlowVoters(s))
 	switch {
 	case why == "":
 	case len(missing) == 0:

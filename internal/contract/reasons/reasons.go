@@ -78,6 +78,7 @@ const (
 	LoginPaused        = "login-paused"
 	PortNotRunning     = "port-not-running"
 	PartnerUnreachable = "partner-unreachable"
+	SendStalled        = "send-stalled" // a warning
 )
 
 // LacksContent reports whether missing content is the only reason for a suspension.

@@ -38,6 +38,32 @@ func UnwritableVoters(s *api.Status) string {
 	return strings.Join(reasons, "; ")
 }
 
+// slowDiskAction is the remedy for disks that are too slow.
+const slowDiskAction = "find what else loads the disk or the machine, or move data_dir to a faster disk"
+
+// SlowVoters describes the voters with slow disks if they explain a lost quorum: a majority responds,
+// but the leader or too many others are slow. Otherwise it returns an empty string.
+func SlowVoters(s *api.Status) string {
+	var reasons []string
+	fast := 0
+	slowLeader := false
+	for _, n := range s.Nodes {
+		switch {
+		case !n.Voter || n.DataDir == nil:
+		case n.DataDir.SlowWriteMS == 0:
+			fast++
+		default:
+			reasons = append(reasons, fmt.Sprintf("the disk of node %s is too slow (data_dir %s)", n.Name, n.DataDir.Path))
+			slowLeader = slowLeader || n.Name == s.Cluster.Leader
+		}
+	}
+	majority := len(s.Cluster.Voters)/2 + 1
+	if fast+len(reasons) < majority || fast >= majority && !slowLeader {
+		return ""
+	}
+	return strings.Join(reasons, "; ")
+}
+
 // dataDir adds the alerts about a node's data directory.
 func (l *list) dataDir(n *api.NodeStatus) {
 	d := n.DataDir
@@ -55,6 +81,13 @@ func (l *list) dataDir(n *api.NodeStatus) {
 			typ: typeDiskLow, id: "disk space", title: fmt.Sprintf("node %s has only %d MiB of disk space left", n.Name, d.FreeBytes>>20),
 			cause:  "the disk with data_dir " + d.Path + " is almost full",
 			action: "free up space; the node stops working when the disk is full",
+		})
+	}
+	if d.SlowWriteMS > 0 {
+		l.add(of, alert{
+			typ: typeDiskSlow, id: "disk slow", title: "the disk of node " + n.Name + " is too slow",
+			cause:  fmt.Sprintf("ledger writes to data_dir %s take %d ms, which puts leases at risk", d.Path, d.SlowWriteMS),
+			action: slowDiskAction,
 		})
 	}
 	if c := d.Copy; c != nil && c.Alert {

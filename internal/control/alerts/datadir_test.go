@@ -21,6 +21,7 @@ func TestDataDirAlerts(t *testing.T) {
 		{"full", api.DataDir{TotalBytes: 64 << 20}, true, "the disk of node a is full: the ledger cannot be written (data_dir /data)"},
 		{"full without quorum", api.DataDir{TotalBytes: 64 << 20}, false, "no quorum: the ledger cannot be written because the disk of node a is full"},
 		{"over quota", api.DataDir{FreeBytes: 2 << 30, TotalBytes: 4 << 30, WriteError: "disk quota exceeded"}, false, "disk quota exceeded"},
+		{"slow", api.DataDir{SlowWriteMS: 2000}, true, "the disk of node a is too slow: ledger writes to data_dir /data take 2000 ms"},
 		{"an outdated copy", api.DataDir{Copy: &api.DataDirCopy{Alert: true}}, true, "node a runs on a copy"},
 		{"a harmless copy", api.DataDir{Copy: &api.DataDirCopy{}}, true, ""},
 	} {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -26,6 +27,16 @@ func (l *list) warning(of subject, text, codes string) {
 		return
 	}
 	distinct := slices.Compact(strings.Split(codes, ","))
+	if slices.Contains(distinct, reasons.SendStalled) {
+		l.add(of, alert{
+			typ: typeSendStalled, id: "stalled", title: of.kind + " " + of.name + " is stalled", cause: text,
+			action:  "check the destination, such as a mounted share; sending resumes when it responds; for details",
+			command: "fairlead " + of.kind + " show " + of.name,
+		})
+		if len(distinct) == 1 {
+			return
+		}
+	}
 	if slices.Equal(distinct, []string{codePartnerCertificate}) {
 		c := partnerCertificate{appname.Of(of.name), text}
 		l.certificateUsers[c] = append(l.certificateUsers[c], of)

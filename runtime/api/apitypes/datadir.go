@@ -10,6 +10,9 @@ type DataDir struct {
 	TotalBytes uint64 `json:"total_bytes"`
 	// WriteError is the error of the latest test write.
 	WriteError string `json:"write_error,omitempty"`
+	// SlowWriteMS is the average duration of the ledger's recent slow writes. It is 0 unless the disk
+	// is too slow for the cluster's profile.
+	SlowWriteMS int64 `json:"slow_write_ms,omitempty"`
 	// Copy is set if the ledger's directory was copied into place.
 	Copy *DataDirCopy `json:"copy,omitempty"`
 }
