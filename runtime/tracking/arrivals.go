@@ -61,7 +61,7 @@ func (f *finder) listArrivals(ctx context.Context) error {
 // arrivalsIn returns the arrivals in one part that match the query and have one of the needles.
 func (f *finder) arrivalsIn(i int, needles []string) (found []arrival, err error) {
 	p := &f.parts[i]
-	if f.index, err = p.loadIndex(f.index); err != nil {
+	if f.index, err = f.s.loadIndex(p, f.index); err != nil {
 		return nil, fmt.Errorf("read %s: %w", p.path, err)
 	}
 	var offsets []int64

@@ -1,10 +1,9 @@
 package tracking
 
 import (
-	"encoding/json"
+	"errors"
+	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 )
@@ -25,13 +24,14 @@ type Coverage struct {
 type Gap struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
-	// Crash means that the process was killed in that period. Otherwise, the disk was full or too slow.
-	Crash bool `json:"crash,omitempty"`
+	// Crash means that the process was killed in that period, and Damage that a file is damaged.
+	// Otherwise, the disk was full or too slow.
+	Crash  bool `json:"crash,omitempty"`
+	Damage bool `json:"damage,omitempty"`
 }
 
 const (
-	coverageFile = "coverage.json"
-	maxGaps      = 16
+	maxGaps = 16
 	// gapDistance is the time within which two losses count as one gap.
 	gapDistance    = time.Minute
 	untrackedAhead = 10 * time.Second
@@ -46,9 +46,17 @@ type storedCoverage struct {
 	Limit int64 `json:"limit,omitempty"`
 	// Opened is when the store was opened. Close clears it, so a later process can detect a crash.
 	Opened time.Time `json:"opened,omitzero"`
+	// End is where the steps ended when the store was closed, so a later process can detect a truncation.
+	End end `json:"end,omitzero"`
 	// Originals and Outputs record the copies that are missing for lack of space.
 	Originals eviction `json:"originals,omitzero"`
 	Outputs   eviction `json:"outputs,omitzero"`
+}
+
+// end is the position after the last step.
+type end struct {
+	Segment uint64 `json:"segment"`
+	Offset  int64  `json:"offset"`
 }
 
 // eviction is the time up to which entries were removed for space, and the size limit that caused it.
@@ -88,12 +96,14 @@ func (s *Store) loadCoverage() {
 	defer s.mu.Unlock()
 	c := &s.coverage
 	now := s.cfg.Now()
-	data, err := os.ReadFile(filepath.Join(s.cfg.Dir, coverageFile))
-	if err != nil || json.Unmarshal(data, c) != nil {
-		*c = storedCoverage{}
-		if len(s.segments) == 0 {
-			c.Created = now
-		}
+	var err error
+	*c, err = readCoverage(s.cfg.Dir)
+	if err != nil && len(s.segments) == 0 {
+		c.Created = now
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		s.cfg.Log.Warn("cannot read the record of the history's gaps, so the history until now counts as incomplete; check the disk", "error", err)
+		c.addGap(Gap{From: now.Add(-s.cfg.MaxAge), To: now, Damage: true})
 	}
 	all := s.spanLocked()
 	if all.n > 0 && s.segments[0].id > c.LastRemoved+1 { // by a version that keeps no record
@@ -103,24 +113,11 @@ func (s *Store) loadCoverage() {
 	if !c.Opened.IsZero() {
 		c.addGap(Gap{From: later(c.Opened, time.Unix(0, all.newest)), To: now, Crash: true})
 	}
-	c.Opened = now
+	s.findDamageLocked()
 	s.nextID = max(s.nextID, c.LastRemoved+1)
-	s.saveCoverageLocked()
-}
-
-// saveCoverageLocked replaces the file. After a failure, the next change or Close tries again.
-func (s *Store) saveCoverageLocked() {
-	path := filepath.Join(s.cfg.Dir, coverageFile)
-	data, err := json.Marshal(s.coverage)
-	if err == nil {
-		err = os.WriteFile(path+unfinished, data, 0o600)
-	}
-	if err == nil {
-		err = os.Rename(path+unfinished, path)
-	}
-	if err != nil {
-		s.unwritable(err)
-	}
+	c.Opened = now
+	c.End = end{}
+	s.coverageChangedLocked()
 }
 
 // noteRemovedLocked records that a segment is about to be removed.
@@ -133,7 +130,7 @@ func (s *Store) noteRemovedLocked(g *segment) {
 	if s.cfg.Now().Sub(newest) < s.cfg.MaxAge {
 		c.Limit = s.maxBytes
 	}
-	s.saveCoverageLocked()
+	s.coverageChangedLocked()
 }
 
 // noteEvictedLocked records that a copy from the given time is missing for lack of space.
@@ -142,7 +139,7 @@ func (s *Store) noteEvictedLocked(e *eviction, at time.Time) {
 	e.Limit = s.maxBytes
 	if now := s.cfg.Now(); now.Sub(e.saved) >= cleanInterval { // a full store evicts for every message
 		e.saved = now
-		s.saveCoverageLocked()
+		s.coverageChangedLocked()
 	}
 }
 
@@ -159,7 +156,7 @@ func (s *Store) noteLoss(since time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.coverage.addGap(Gap{From: since, To: s.cfg.Now()})
-	s.saveCoverageLocked()
+	s.coverageChangedLocked()
 }
 
 // NoteUntracked records that a location has received a message that gets no steps. Like [Store.Note], it
@@ -195,30 +192,54 @@ func (s *Store) saveUntracked() {
 	}
 	if changed {
 		maps.DeleteFunc(c.Untracked, func(_ string, g Gap) bool { return now.Sub(g.To) > s.cfg.MaxAge && g.To.Before(c.Removed) })
-		s.saveCoverageLocked()
+		s.coverageChangedLocked()
 	}
 }
 
-// noteClosed records that no buffered step was lost.
+// noteClosed records that no step was lost. The steps must be on disk.
 func (s *Store) noteClosed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.coverage.Opened = time.Time{}
-	s.saveCoverageLocked()
+	s.coverage.End = s.endLocked()
+	s.coverageChangedLocked()
+}
+
+func (s *Store) endLocked() end {
+	if len(s.segments) == 0 {
+		return end{}
+	}
+	g := s.segments[len(s.segments)-1]
+	return end{g.id, g.size}
 }
 
 // addGap adds a gap. Beyond maxGaps, the two oldest become one, so that no loss is forgotten.
 func (c *storedCoverage) addGap(g Gap) {
 	c.Gaps = slices.DeleteFunc(c.Gaps, func(old Gap) bool { return old.To.Before(c.Removed) })
-	if n := len(c.Gaps); n > 0 && c.Gaps[n-1].Crash == g.Crash && g.From.Sub(c.Gaps[n-1].To) < gapDistance {
-		c.Gaps[n-1].To = g.To
+	if i := slices.IndexFunc(c.Gaps, g.joins); i >= 0 {
+		c.Gaps[i].cover(g)
 		return
 	}
 	c.Gaps = append(c.Gaps, g)
+	slices.SortStableFunc(c.Gaps, func(a, b Gap) int { return a.From.Compare(b.From) })
 	if len(c.Gaps) > maxGaps {
-		c.Gaps[1].From = c.Gaps[0].From
+		c.Gaps[1].cover(c.Gaps[0])
 		c.Gaps = slices.Delete(c.Gaps, 0, 1)
 	}
+}
+
+// joins reports whether two gaps count as one.
+func (g Gap) joins(other Gap) bool {
+	sameCause := g.Crash == other.Crash && g.Damage == other.Damage
+	return sameCause && g.From.Sub(other.To) < gapDistance && other.From.Sub(g.To) < gapDistance
+}
+
+// cover extends the gap to include another.
+func (g *Gap) cover(other Gap) {
+	if other.From.Before(g.From) {
+		g.From = other.From
+	}
+	g.To = later(g.To, other.To)
 }
 
 func later(a, b time.Time) time.Time {

@@ -118,14 +118,14 @@ func TestUnreadableSegmentIsSkippedAndExpires(t *testing.T) {
 	w.fill("m", 100<<10)
 	w.close()
 	first, last := w.files()[0], w.files()[len(w.files())-1]
-	spoil(t, first, 0)
+	spoil(t, first, int64(len(magicPrefix)))
 	old := noon.Add(-8 * 24 * time.Hour)
 	w.open()
 	if w.log.lines("skipping unreadable") != 1 || len(w.query(Query{})) == 0 {
 		t.Errorf("%d lines in the log, found %s", w.log.lines("skipping unreadable"), messages(w.query(Query{})))
 	}
 	w.close()
-	spoil(t, last, 0)
+	spoil(t, last, int64(len(magicPrefix)))
 	for _, path := range []string{first, last} {
 		if err := os.Chtimes(path, old, old); err != nil {
 			t.Fatal(err)

@@ -9,9 +9,9 @@
 // # Guarantees
 //
 // The history is for operators. The ledger is the source of truth for delivery, and only
-// their resend commands consult the history. Writes are therefore not fsynced. A crash loses at
-// most the last [flushInterval], and a power failure loses whatever the kernel had not yet
-// written. [Open] truncates or skips incomplete data, and [Store.Coverage] reports the gap.
+// their resend commands consult the history. Steps are therefore synced in the background. A crash
+// loses at most the last [flushInterval], and a power failure also the last [syncInterval]. Damage
+// costs only the steps that it hits. [Store.Coverage] reports each of these losses as a gap.
 //
 // If a message's group changes owners, its steps are spread over several nodes. Each node stores
 // its own, and [Merge] combines the results from several nodes. [Store.ReadBatch] and

@@ -204,7 +204,7 @@ func (f *finder) gather(message []byte) (full bool, err error) {
 		}
 		st, err := decodeEntry(payload)
 		if err != nil {
-			f.s.noteDamaged(f.parts[p.part].path, p.offset)
+			f.s.noteDamaged(f.parts[p.part].segment, p.offset)
 			continue
 		}
 		selected = selected || f.wanted(h)
@@ -246,7 +246,7 @@ func (f *finder) payload(at position) ([]byte, error) {
 	}
 	payload, _, err := frame(b)
 	if err != nil {
-		f.s.noteDamaged(f.parts[at.part].path, at.offset)
+		f.s.noteDamaged(f.parts[at.part].segment, at.offset)
 		return nil, nil
 	}
 	return payload, nil
@@ -299,10 +299,4 @@ func (f *finder) take(r Record, bytes int) (full bool) {
 	}
 	f.found, f.bytes = append(f.found, r), f.bytes+bytes
 	return false
-}
-
-// noteDamaged counts and logs a corrupt step.
-func (s *Store) noteDamaged(path string, offset int64) {
-	s.damaged.Add(1)
-	s.warnings.warn("skipping corrupt history entry; check the disk", "file", path, "offset", offset)
 }

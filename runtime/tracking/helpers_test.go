@@ -198,7 +198,7 @@ func (w *world) onDiskBytes() int64 {
 	defer w.mu.Unlock()
 	var sum int64
 	err := filepath.WalkDir(w.cfg.Dir, func(_ string, d os.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
+		if err != nil || d.IsDir() || strings.HasPrefix(d.Name(), coverageFile+".") { // the syncer is replacing it
 			return err
 		}
 		info, err := d.Info()

@@ -1,12 +1,11 @@
 package tracking
 
 import (
-	"bufio"
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"os"
 	"slices"
 	"time"
@@ -26,7 +25,8 @@ import (
 //	CRC-32C of all bytes from the end of the frames up to here, 4 bytes
 //	tableMagic             8 bytes
 const (
-	segmentMagic = "FLSTEPS1"
+	magicPrefix  = "FLSTEPS" // of every version
+	segmentMagic = magicPrefix + "1"
 	tableMagic   = "FLTABLE1"
 	tableMark    = 0xffffffff
 	tailSize     = 8 + 8 + 8 + 8 + 4 + 8
@@ -59,6 +59,10 @@ type segment struct {
 	indexed       bool  // the writer has tried to cache the text index
 	indexBytes    int64 // size of that file
 
+	damaged bool // steps are missing or unreadable
+	// synced and syncedUntil are the file's valid size and its newest step at the last sync.
+	synced, syncedUntil int64
+
 	refs    int   // number of views that read the segment
 	dropped bool  // the last view deletes the file
 	foreign int64 // size of an unreadable file
@@ -70,6 +74,14 @@ func (g *segment) disk() int64 {
 		return g.foreign
 	}
 	return g.size + tablesSize(g.n) + g.indexBytes
+}
+
+// written returns the size of the file's valid part. It grows with every write.
+func (g *segment) written() int64 {
+	if g.closed {
+		return g.size + tablesSize(g.n)
+	}
+	return g.size
 }
 
 func tablesSize(n int) int64 { return tablesFixed + 2*entrySize*int64(n) }
@@ -106,12 +118,11 @@ func createSegment(id uint64, path string, now time.Time) (*segment, error) {
 }
 
 // openSegment opens an existing file. If the segment was never closed, it scans for complete
-// steps, and damaged is the number of unreadable steps between them. The caller must truncate
-// the file after the last complete step.
-func openSegment(id uint64, path string) (g *segment, damaged int, err error) {
+// steps. The caller must truncate the file after the last one.
+func openSegment(id uint64, path string) (g *segment, found scanResult, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
-		return nil, 0, err
+		return nil, found, err
 	}
 	defer func() {
 		if err != nil {
@@ -122,67 +133,55 @@ func openSegment(id uint64, path string) (g *segment, damaged int, err error) {
 	var magic [len(segmentMagic)]byte
 	info, err := f.Stat()
 	if err != nil {
-		return nil, 0, err
+		return nil, found, err
 	}
-	if _, err := f.ReadAt(magic[:], 0); err != nil || string(magic[:]) != segmentMagic || info.Size() > largestSegment {
-		return nil, 0, errUnknownFormat
+	if _, err := f.ReadAt(magic[:], 0); err != nil || info.Size() > largestSegment {
+		return nil, found, errUnknownFormat
+	}
+	known := string(magic[:]) == segmentMagic
+	if !known && bytes.HasPrefix(magic[:], []byte(magicPrefix)) {
+		return nil, found, errUnknownFormat
 	}
 	if err := g.readTables(info.Size()); err == nil {
-		return g, 0, nil
+		return g, scanResult{whole: true}, nil
 	}
-	if damaged, err = g.scan(); err != nil {
-		return nil, 0, err
+	data := make([]byte, info.Size())
+	if _, err := f.ReadAt(data, 0); err != nil {
+		return nil, found, err
 	}
-	return g, damaged, nil
+	found = g.scan(data)
+	if !known && g.n == 0 {
+		return nil, found, errUnknownFormat
+	}
+	return g, found, nil
 }
 
-// scan reads all frames and leaves g as an active segment that ends after the last complete frame.
-func (g *segment) scan() (damaged int, err error) {
-	start := int64(len(segmentMagic))
-	r := bufio.NewReaderSize(io.NewSectionReader(g.file, start, largestSegment), 4*maxPayload)
-	g.size = start
-	defer func() { g.born = g.oldest }()
-	skipped := 0
-	for at := start; ; {
-		b, err := peekFrame(r)
-		if err != nil {
-			return damaged, err
-		}
-		payload, length, err := frame(b)
-		if length == 0 {
-			return damaged, nil
-		}
-		var h head
-		if err == nil {
-			h, err = decodeHead(payload)
-		}
-		if err != nil {
-			skipped++ // only counts if a complete frame follows
-		} else {
+// scanResult describes the frames of a file.
+type scanResult struct {
+	// holes is the number of damaged places before the last intact frame.
+	holes int
+	// whole means that the tables begin after that frame, so no later frame is missing.
+	whole bool
+}
+
+// scan makes g an active segment with all intact frames in the file's data.
+func (g *segment) scan(data []byte) (found scanResult) {
+	g.size = int64(len(segmentMagic))
+	for at := g.size; at < int64(len(data)); {
+		payload, length := nextFrame(data[at:])
+		if h, err := decodeHead(payload); err == nil {
+			if at > g.size {
+				found.holes++
+			}
 			g.enter(h, at)
 			g.size = at + int64(length)
-			damaged += skipped
-			skipped = 0
 		}
 		at += int64(length)
-		if _, err := r.Discard(length); err != nil {
-			return damaged, err
-		}
 	}
-}
-
-// peekFrame returns the next frame, or the rest of the file if the frame is incomplete.
-func peekFrame(r *bufio.Reader) ([]byte, error) {
-	b, err := r.Peek(frameHeader)
-	if err == nil {
-		if n := binary.LittleEndian.Uint32(b); n <= maxPayload {
-			b, err = r.Peek(frameHeader + int(n))
-		}
-	}
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, err
-	}
-	return b, nil
+	g.born = g.oldest
+	rest := data[g.size:]
+	found.whole = len(rest) >= 4 && binary.LittleEndian.Uint32(rest) == tableMark
+	return found
 }
 
 // enter adds the step at the given offset.
@@ -265,7 +264,7 @@ func (g *segment) readTables(fileSize int64) error {
 // foreignSegment represents an unreadable file, which occupies space until it is old enough
 // to be deleted.
 func foreignSegment(id uint64, path string) *segment {
-	g := &segment{id: id, path: path, closed: true}
+	g := &segment{id: id, path: path, closed: true, damaged: true}
 	if info, err := os.Stat(path); err == nil {
 		g.foreign, g.newest = info.Size(), info.ModTime().UnixNano()
 	}

@@ -38,6 +38,8 @@ type Store struct {
 	flushes chan chan struct{} // asks the writer to write all noted steps
 	ending  chan struct{}      // closed by Close to make the writer flush and exit
 	ended   chan struct{}      // closed by the writer
+	changed chan struct{}      // wakes the syncer
+	synced  chan struct{}      // closed by the syncer
 	queries chan struct{}      // has an element for each running query
 
 	mu       sync.Mutex
@@ -46,6 +48,7 @@ type Store struct {
 	writing  int64 // bytes that the writer is about to write
 	content  contents
 	coverage storedCoverage
+	unsaved  bool          // coverage differs from its file
 	calls    int           // running calls of Query, Content and OpenContent
 	closed   bool          // no new calls
 	idle     chan struct{} // closed when the store is closed and no calls are running
@@ -75,6 +78,8 @@ func Open(cfg Config) (*Store, error) {
 		flushes:      make(chan chan struct{}),
 		ending:       make(chan struct{}),
 		ended:        make(chan struct{}),
+		changed:      make(chan struct{}, 1),
+		synced:       make(chan struct{}),
 		queries:      make(chan struct{}, maxQueries),
 		idle:         make(chan struct{}),
 		warnings:     rateLimiter{log: cfg.Log, now: cfg.Now},
@@ -88,8 +93,10 @@ func Open(cfg Config) (*Store, error) {
 	}
 	s.loadCoverage()
 	s.clean()
+	s.saveCoverage()   // before the first step, or a crash would look like a clean stop
 	notify(s.buf.full) // index the segments of earlier versions
 	go s.write()
+	go s.syncInBackground()
 	return s, nil
 }
 
@@ -121,26 +128,28 @@ func (s *Store) loadSegments() error {
 	return nil
 }
 
-// load opens one segment. Only the last one may continue to grow.
+// load opens one segment. Only the last one may continue to grow, if it is intact.
 func (s *Store) load(id uint64, last bool) *segment {
 	path := s.segmentPath(id)
-	g, damaged, err := openSegment(id, path)
+	g, found, err := openSegment(id, path)
 	if err != nil {
 		s.cfg.Log.Warn("skipping unreadable history file; it will be deleted when it expires, or you can delete it now",
 			"file", path, "error", err)
 		return foreignSegment(id, path)
 	}
-	if damaged > 0 {
-		s.damaged.Add(uint64(damaged))
-		s.cfg.Log.Warn("skipping corrupt history entries", "file", path, "steps", damaged, "whole", g.n)
+	if found.holes > 0 {
+		s.damaged.Add(uint64(found.holes))
+		s.cfg.Log.Warn("skipping corrupt history entries; check the disk", "file", path, "places", found.holes, "whole", g.n)
 	}
+	g.damaged = found.holes > 0 || !last && !found.whole
 	if g.closed {
+		g.synced = g.written()
 		return g
 	}
 	if cutOff := g.trim(); cutOff > 0 {
 		s.cfg.Log.Info("truncated an incomplete write at the end of the history", "file", path, "bytes", cutOff)
 	}
-	if !last {
+	if !last || g.damaged {
 		s.finish(g)
 	}
 	return g
@@ -219,7 +228,7 @@ func (s *Store) Stats() Stats {
 // Lost returns how many steps since Open could not be stored.
 func (s *Store) Lost() uint64 { return s.lost.Load() }
 
-// Close flushes the buffered steps, waits for running calls, and closes the files. If ctx is
+// Close flushes the buffered steps, waits for running calls, and syncs and closes the files. If ctx is
 // done first, Close returns its error and may be called again. Steps noted after Close are
 // counted as lost, and other methods return [ErrClosed].
 func (s *Store) Close(ctx context.Context) error {
@@ -231,14 +240,12 @@ func (s *Store) Close(ctx context.Context) error {
 		s.endCallsLocked()
 	}
 	s.mu.Unlock()
-	for _, done := range []chan struct{}{s.ended, s.idle} {
-		select {
-		case <-done:
-		case <-ctx.Done():
-			return fmt.Errorf("close the history: disk writes to %s, a query, or a copy are still in progress: %w", s.cfg.Dir, ctx.Err())
-		}
+	select {
+	case <-s.synced:
+		return s.closeFiles()
+	case <-ctx.Done():
+		return fmt.Errorf("close the history: disk writes to %s, a query, or a copy are still in progress: %w", s.cfg.Dir, ctx.Err())
 	}
-	return s.closeFiles()
 }
 
 func (s *Store) closeFiles() error {

@@ -151,7 +151,7 @@ func (p *part) readFrames() ([]byte, error) {
 }
 
 // buildIndex appends the part's text index to b. It skips corrupt steps.
-func (p *part) buildIndex(b []byte) ([]byte, error) {
+func (s *Store) buildIndex(p *part, b []byte) ([]byte, error) {
 	all, err := p.readFrames()
 	if err != nil {
 		return nil, err
@@ -159,8 +159,14 @@ func (p *part) buildIndex(b []byte) ([]byte, error) {
 	x := indexer{index: b, arrivals: map[string]int64{}}
 	for at := len(segmentMagic); at < len(all); {
 		payload, length := nextFrame(all[at:])
+		if payload == nil {
+			s.noteDamaged(p.segment, int64(at))
+		}
 		x.add(payload, int64(at))
 		at += length
+	}
+	if int64(len(all)) < p.end {
+		s.noteDamaged(p.segment, int64(len(all)))
 	}
 	return x.index, nil
 }
@@ -184,7 +190,7 @@ func (p *part) indexChecksum(index []byte) uint32 {
 }
 
 // loadIndex returns the part's text index. It reuses the memory of b.
-func (p *part) loadIndex(b []byte) ([]byte, error) {
+func (s *Store) loadIndex(p *part, b []byte) ([]byte, error) {
 	if end := p.indexBytes - crc32.Size; end >= 0 {
 		if f, err := os.Open(indexPath(p.path)); err == nil {
 			defer f.Close()
@@ -194,7 +200,7 @@ func (p *part) loadIndex(b []byte) ([]byte, error) {
 			}
 		}
 	}
-	return p.buildIndex(b[:0])
+	return s.buildIndex(p, b[:0])
 }
 
 func indexPath(segment string) string { return strings.TrimSuffix(segment, segmentSuffix) + textSuffix }
@@ -243,7 +249,7 @@ func (w *writer) indexNext() bool {
 	p.refs++
 	w.mu.Unlock()
 	defer w.release([]part{p})
-	index, err := p.buildIndex(make([]byte, 0, p.end/4))
+	index, err := w.buildIndex(&p, make([]byte, 0, p.end/4))
 	if err == nil {
 		index = binary.LittleEndian.AppendUint32(index, p.indexChecksum(index))
 		w.mu.Lock()

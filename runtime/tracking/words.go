@@ -41,7 +41,7 @@ func (f *finder) needles(ctx context.Context, parts []int) (needles []string, er
 	}
 	counts := make([]int, min(len(lists), maxLiterals))
 	for _, i := range parts {
-		f.index, err = f.parts[i].loadIndex(f.index)
+		f.index, err = f.s.loadIndex(&f.parts[i], f.index)
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return nil, fmt.Errorf("read %s: %w", f.parts[i].path, err)
 		}

@@ -34,7 +34,6 @@ func (s *Store) write() {
 			continue
 		case <-s.ending:
 			w.flush()
-			s.noteClosed()
 			return
 		}
 		w.flush()
@@ -125,6 +124,7 @@ func (w *writer) writeSome(frames []byte) (n, steps int, err error) {
 	g.locations = append(g.locations, w.locations...)
 	g.add(times.n, times.oldest, times.newest)
 	g.size += int64(n)
+	notify(w.changed)
 	return n, times.n, nil
 }
 
@@ -173,6 +173,7 @@ func (s *Store) closeActive(g *segment) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	g.close(messages, locations, filter)
+	notify(s.changed)
 	return nil
 }
 

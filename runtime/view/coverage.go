@@ -101,6 +101,8 @@ func coverageIn(asked period, page *clusterPage, facts historyFacts) *apitypes.C
 			case !asked.overlaps(period{g.From, g.To}):
 			case g.Crash:
 				gap("node %s crashed between %s and %s, so the messages of its last second may be missing", name, formatTime(g.From), formatTime(g.To))
+			case g.Damage:
+				gap("the history on node %s is damaged between %s and %s; check its disk", name, formatTime(g.From), formatTime(g.To))
 			default:
 				gap("node %s could not write its history between %s and %s", name, formatTime(g.From), formatTime(g.To))
 			}
