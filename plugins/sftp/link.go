@@ -10,6 +10,8 @@ import (
 
 	"github.com/pkg/sftp"
 	"golang.org/x/crypto/ssh"
+
+	"github.com/fairlead-io/fairlead/plugins/internal/dirsync"
 )
 
 // link is an SSH connection, shared by several operations.
@@ -17,6 +19,7 @@ type link struct {
 	end  *endpoint
 	conn *ssh.Client
 	wire *deadlineConn
+	dirs *dirsync.Syncer
 
 	mu       sync.Mutex
 	channels []*channel

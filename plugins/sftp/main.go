@@ -67,7 +67,7 @@ func openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, err
 	return files.NewSink(files.Port{
 		Directory: p.Directory, Name: p.Name, Placement: p.Placement, TemporaryDirectory: p.TemporaryDirectory,
 		Server: p.Address, Address: "sftp://" + p.Address, Resume: p.Resume, TimePrecision: time.Second, // the resolution of SFTP timestamps
-		StagesAhead: true, TimedByWrite: true, DirectUpload: p.DirectUpload,
+		StagesAhead: true, TimedByWrite: true, DirectUpload: p.DirectUpload, SyncsAfterRename: true,
 	}, server, env), nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 
 	"github.com/fairlead-io/fairlead/internal/contract/logins"
+	"github.com/fairlead-io/fairlead/plugins/internal/dirsync"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
@@ -90,6 +91,7 @@ func (e *endpoint) connectWith(ctx context.Context, hostKeys []string) (*link, e
 		return nil, fmt.Errorf("connect to %s: %w", e.addr, err)
 	}
 	l := &link{end: e, wire: &deadlineConn{Conn: tcp, timeout: e.props.Timeout.D()}}
+	l.dirs = dirsync.New(l.openDirectory)
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })() // closing unblocks every call
 	// Bound the whole handshake, because a server could prolong it byte by byte.
 	defer time.AfterFunc(e.props.Timeout.D(), func() { _ = l.Close() }).Stop()

@@ -57,6 +57,7 @@ func openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, err
 	return files.NewSink(files.Port{
 		Directory: p.Directory, Name: p.Name, Placement: p.Placement, TemporaryDirectory: p.TemporaryDirectory,
 		Server: p.Address + " " + p.Share, Address: "smb://" + p.Address + "/" + p.Share, SizeIs: sdk.Exact,
+		SyncsAfterRename: true,
 	}, checkedNames{server}, env), nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/dirsync"
 	"github.com/fairlead-io/fairlead/plugins/smb/internal/dfs"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
@@ -83,7 +84,8 @@ func (m *mounts) mount(ctx context.Context, p dfs.Path) (*share, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open share %s on %s: %w", p.Share(), on.address, explain(err))
 	}
-	s := &share{mounted, on.tcp, fmt.Sprintf("%s as %s, share %s", on.address, m.user(), p.Share())}
+	s := &share{Share: mounted, tcp: on.tcp, about: fmt.Sprintf("%s as %s, share %s", on.address, m.user(), p.Share())}
+	s.dirs = dirsync.New(s.openDirectory)
 	return s, register(m, m.shares, key, s, s)
 }
 

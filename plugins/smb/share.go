@@ -13,6 +13,7 @@ import (
 
 	"github.com/cloudsoda/go-smb2"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/dirsync"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
@@ -21,6 +22,7 @@ type share struct {
 	*smb2.Share
 	tcp   net.Conn
 	about string // for [namespace.Describe]
+	dirs  *dirsync.Syncer
 }
 
 var _ files.FileSystem = (*share)(nil)

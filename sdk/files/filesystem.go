@@ -137,6 +137,7 @@ type UnsyncedCloser interface {
 // a crash of the process may skip.
 type DirectorySyncer interface {
 	// SyncDirectory makes earlier renames in the directory durable, whichever process made them.
+	// It returns errors.ErrUnsupported if the server cannot do that, which fails no delivery.
 	SyncDirectory(ctx context.Context, dir string) error
 }
 

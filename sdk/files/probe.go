@@ -111,10 +111,14 @@ func (k *sink) arrived(ctx context.Context, at place, m *sdk.Message, shared boo
 		target := path.Join(at.Directory, name)
 		there, err := k.hasContent(ctx, target, unique, m)
 		if there {
-			m.ReportWritten(target)
+			err = k.syncNames(ctx, at.Directory) // the attempt may have ended before its own sync
 		}
-		if there || err != nil {
-			return there, err
+		if err != nil {
+			return false, err
+		}
+		if there {
+			m.ReportWritten(target)
+			return true, nil
 		}
 	}
 	return false, nil

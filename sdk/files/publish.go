@@ -92,7 +92,7 @@ func (k *sink) publish(ctx context.Context, s *staged, m *sdk.Message, repeated 
 	var gone *goneError
 	switch {
 	case err == nil:
-		return sdk.Publication{Arrival: sdk.Arrived}, nil
+		return k.confirmRename(ctx, s)
 	case !errors.As(err, &gone) || gone.path != s.path:
 		return sdk.Publication{}, err
 	}
@@ -246,7 +246,7 @@ func (k *sink) completeRename(ctx context.Context, s *staged, found evidence) er
 	if err := k.cleanUpPublish(ctx, s, true); err != nil {
 		return err
 	}
-	return syncDirectory(ctx, k.server, s.Directory)
+	return k.syncNames(ctx, s.Directory)
 }
 
 // cleanUpPublish cleans up after an interrupted Publish. A file that was moved aside is deleted

@@ -56,6 +56,9 @@ type Port struct {
 	TimedByWrite bool
 	// DirectUpload writes each file under its final name; see [UploadMode].
 	DirectUpload bool
+	// SyncsAfterRename means that the server's Rename does not make the new name durable. The port then
+	// calls [DirectorySyncer] before it confirms a message.
+	SyncsAfterRename bool
 }
 
 // sink is a send port, or a send port on a single connection.
@@ -82,8 +85,8 @@ type port struct {
 	// each. noHash is set after a checksum request times out.
 	noTimes, noSums sync.Once
 	noHash          atomic.Bool
-	// noListing limits the warning about a refused listing to one.
-	noListing sync.Once
+	// noListing and noSync limit the warnings about a refused listing or sync to one each.
+	noListing, noSync sync.Once
 	// markerRefused is set while the server refuses to create markers. refusedReleases counts the
 	// consecutive markers that it has refused to delete.
 	markerRefused   atomic.Bool

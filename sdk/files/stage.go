@@ -92,6 +92,8 @@ func (k *sink) stage(ctx context.Context, s *staged, m *sdk.Message) error {
 	if err == nil && needsRename {
 		if err = beforeArrival(renameAside(ctx, k.server, s.path, s.stagedPath())); err == nil {
 			s.path = s.stagedPath()
+			// If a power cut undid this rename, the marker would count as proof of delivery.
+			err = beforeArrival(k.syncRename(ctx, s.temporary))
 		} else if errors.Is(err, fs.ErrNotExist) && isFree(ctx, k.server, s.path) == nil {
 			err = k.takenAway(ctx, s.path)
 		} else if errors.Is(err, fs.ErrExist) {
