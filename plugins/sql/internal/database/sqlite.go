@@ -28,7 +28,8 @@ func connectSQLite(_ context.Context, c Connection) (driver.Connector, error) {
 		"_txlock": {"immediate"},
 		// No stored text matches this layout, so the driver returns times exactly as they are stored.
 		"_timefmt": {"unparsed"},
-		"_pragma":  {fmt.Sprintf("busy_timeout(%d)", c.LockTimeout.D().Milliseconds()), "foreign_keys(1)", "synchronous(full)"},
+		// Deleting the rollback journal commits a transaction, and only "extra" syncs that.
+		"_pragma": {fmt.Sprintf("busy_timeout(%d)", c.LockTimeout.D().Milliseconds()), "foreign_keys(1)", "synchronous(extra)"},
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Options)) {
 		query.Add("_pragma", fmt.Sprintf("%s(%s)", name, c.Options[name]))
