@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/acl"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/internal/lib/filelock"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
@@ -139,7 +140,7 @@ func Open(ctx context.Context, dir string, opts ...Option) (*Lock, error) {
 }
 
 func lockDirectory(ctx context.Context, dir string, o options) (*Lock, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return nil, openError(err)
 	}
 	if err := errors.Join(acl.CheckOwner(dir), acl.Restrict(dir)); err != nil {

@@ -112,7 +112,7 @@ type entry struct {
 // Open creates the directory if necessary and indexes the stored items. budget is the maximum
 // total size of all items, in bytes.
 func Open(dir string, budget int64, log *slog.Logger) (*Store, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("kept content: %w", err)
 	}
 	found, err := os.ReadDir(dir)
