@@ -7,7 +7,8 @@
 // destinations run in the test process and outlive the node.
 //
 // The tests fail if a crash at any step loses or duplicates an item, for every pair of adapters
-// that can probe or deduplicate. They do not cover machine crashes, which lose unsynced writes.
+// that can probe or deduplicate. power_test.go repeats the crashes as power cuts, which also lose
+// unsynced writes, and needs root.
 // For more multi-node tests, see integration/adapters, integration/cluster and integration/netns.
 //
 // Run `make` first to build the adapters.

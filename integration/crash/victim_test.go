@@ -55,6 +55,19 @@ func newVictim(t testing.TB, adapters ...string) *victim {
 // newVictims writes the node files of a cluster and starts its nodes.
 func newVictims(t testing.TB, count int, adapters ...string) []*victim {
 	t.Helper()
+	nodes := configureVictims(t, count, adapters...)
+	for _, v := range nodes {
+		v.launch()
+	}
+	for _, v := range nodes {
+		v.expect(saysStarted)
+	}
+	return nodes
+}
+
+// configureVictims writes the node files of a cluster.
+func configureVictims(t testing.TB, count int, adapters ...string) []*victim {
+	t.Helper()
 	if count > 1 { // a lone node gets its hosts back after a missed lease
 		solo.Require(t)
 	}
@@ -88,10 +101,6 @@ cluster: {name: crash, bootstrap_expect: %d, join: [%s], profile: local}
 		if v.client, err = api.Dial("unix:" + v.socket()); err != nil {
 			t.Fatal(err)
 		}
-		v.launch()
-	}
-	for _, v := range nodes {
-		v.expect(saysStarted)
 	}
 	return nodes
 }

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
+	"github.com/fairlead-io/fairlead/internal/testkit/disks"
 	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 )
 
@@ -49,6 +50,7 @@ type Server struct {
 
 	name, scripts string
 	settings      []string
+	disk          *disks.Disk // nil until MoveToDisk
 }
 
 // Start starts a server, such as vsftpd, and stops it when the test ends. The settings, such as

@@ -21,8 +21,7 @@ func ServeFolders(t testing.TB, adapter string) func(name string) (properties, d
 	case "sftp":
 		s, login = StartSFTP(t)
 	case "smb":
-		s = Start(t, "samba")
-		login = fmt.Sprintf("address: %q, share: %s, user: %s, password: %s", s.Address(0), s.Info["share"], s.Info["user"], s.Info["password"])
+		s, login = StartSMB(t)
 	}
 	return func(name string) (string, string) {
 		if s == nil {
@@ -42,4 +41,11 @@ func StartSFTP(t testing.TB) (s *Server, endpoint string) {
 		t.Fatal(err)
 	}
 	return s, fmt.Sprintf("address: %q, user: %s, private_key: %q, host_keys: [%q]", s.Address(0), s.Info["user"], "${file:"+s.Info["key"]+"}", strings.TrimSpace(string(key)))
+}
+
+// StartSMB starts Samba and returns the endpoint properties for it.
+func StartSMB(t testing.TB) (s *Server, endpoint string) {
+	t.Helper()
+	s = Start(t, "samba")
+	return s, fmt.Sprintf("address: %q, share: %s, user: %s, password: %s", s.Address(0), s.Info["share"], s.Info["user"], s.Info["password"])
 }
