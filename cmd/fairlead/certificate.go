@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 )
 
 const maxCertificateDays = 3660
@@ -82,7 +83,16 @@ func writeNewPEM(path string, text []byte, mode fs.FileMode) error {
 		return err
 	}
 	_, err = f.Write(text)
-	return cmp.Or(err, f.Close())
+	return cmp.Or(err, syncNewFile(f), f.Close())
+}
+
+// syncNewFile makes a file that the user has named survive a power failure.
+func syncNewFile(f *os.File) error {
+	if err := f.Sync(); err != nil {
+		return err
+	}
+	_ = durable.Directory(filepath.Dir(f.Name())) // some shared folders cannot sync a directory
+	return nil
 }
 
 func renderIdentity(p *page, files identityFiles) {

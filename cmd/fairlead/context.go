@@ -213,7 +213,7 @@ func (c *cli) editContexts(result string, edit func(*savedContexts) error) error
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(c.contextsFile()), 0o700); err != nil {
+	if err := durable.MkdirAll(filepath.Dir(c.contextsFile()), 0o700); err != nil {
 		return err
 	}
 	if err := durable.Replace(c.contextsFile(), data); err != nil {

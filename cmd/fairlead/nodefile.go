@@ -13,6 +13,7 @@ import (
 	"text/template"
 
 	"github.com/fairlead-io/fairlead/internal/lib/acl"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -127,7 +128,7 @@ func replaceNodeFile(path string, text []byte) (earlier string, err error) {
 	if current, _ := os.ReadFile(path); bytes.Equal(current, text) {
 		return "", nil
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+	if err := durable.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return "", err
 	}
 	err = os.Rename(path, path+".old")
@@ -136,12 +137,12 @@ func replaceNodeFile(path string, text []byte) (earlier string, err error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	return earlier, os.WriteFile(path, text, 0o644)
+	return earlier, durable.WriteFile(path, text, 0o644)
 }
 
 // createDataDir ensures that the directory exists and that other users cannot read keys in it.
 func createDataDir(dir string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("create the data directory: %w", err)
 	}
 	return errors.Join(acl.CheckOwner(dir), acl.Restrict(dir))

@@ -19,6 +19,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/control/keptdump"
 	"github.com/fairlead-io/fairlead/internal/control/nodename"
 	"github.com/fairlead-io/fairlead/internal/control/rehearsal"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
@@ -355,7 +356,7 @@ func (b backup) restoreContent(ctx context.Context, cfg *config.Node) error {
 }
 
 func lockForRestore(ctx context.Context, dir string) (*datadir.Lock, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 	if err := ownedByCaller(dir); err != nil && os.Geteuid() != 0 {

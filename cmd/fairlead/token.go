@@ -153,7 +153,7 @@ func (c *cli) createCertificate(cmd *cobra.Command, name, path string, request a
 				return nil, err
 			}
 			_, err = file.WriteString(made.PEM + string(key))
-			if err = errors.Join(err, file.Sync()); err != nil {
+			if err = errors.Join(err, syncNewFile(file)); err != nil {
 				return nil, fmt.Errorf("%w; the certificate is unusable, so revoke it with `fairlead token revoke %s`", err, name)
 			}
 			written = true

@@ -10,12 +10,11 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"fmt"
 	"math/big"
 	"net"
-	"os"
-	"path/filepath"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 )
 
 // Certificate is a certificate with its key. Leaf is set.
@@ -69,10 +68,9 @@ func (c *Certificate) Write(certFile, keyFile string) error {
 	if err != nil {
 		return err
 	}
-	for path, data := range map[string][]byte{certFile: c.PEM(), keyFile: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})} {
-		if err := os.WriteFile(path, data, 0o600); err != nil {
-			return fmt.Errorf("%s: %w", filepath.Base(path), err)
-		}
+	// A crash between the writes leaves a pair that does not match, which fails to load.
+	if err := durable.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), 0o600); err != nil {
+		return err
 	}
-	return nil
+	return durable.WriteFile(certFile, c.PEM(), 0o600)
 }
