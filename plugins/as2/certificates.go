@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/cms"
+	"github.com/fairlead-io/fairlead/internal/lib/expiry"
 	"github.com/fairlead-io/fairlead/plugins/as2/internal/keys"
 	"github.com/fairlead-io/fairlead/sdk"
-	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
 
 // inventory loads the certificates of an endpoint, and reports on them.
@@ -67,15 +67,12 @@ func (v inventory) watch(ctx context.Context) {
 func (v inventory) expiryWarning(now time.Time) string {
 	var warnings []string
 	for _, c := range v {
-		if !netconf.ExpiresSoon(c.Certificate, now) {
+		valid := expiry.Of(c.Certificate)
+		if !valid.Due(now) {
 			continue
 		}
-		verb := "expires"
-		if now.After(c.NotAfter) {
-			verb = "expired"
-		}
 		when := c.NotAfter.UTC().Format("2006-01-02 15:04 MST")
-		warnings = append(warnings, fmt.Sprintf("certificate %q in %s %s on %s; %s", c.Subject, c.property, verb, when, c.remedy))
+		warnings = append(warnings, fmt.Sprintf("certificate %q in %s %s on %s; %s", c.Subject, c.property, valid.Verb(now), when, c.remedy))
 	}
 	return strings.Join(warnings, "; ")
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/partnercerts"
+	"github.com/fairlead-io/fairlead/internal/lib/expiry"
 )
 
 // maxHandPicked is the number of certificates above which a CA file is treated as a vendor's
@@ -18,7 +18,7 @@ const maxHandPicked = 10
 // ExpiresSoon reports whether a certificate is overdue for renewal: it has less than 30 days and
 // less than a quarter of its lifetime left. Automatic renewal usually starts with a third left.
 func ExpiresSoon(c *x509.Certificate, now time.Time) bool {
-	return partnercerts.ExpiresSoon(c, now)
+	return expiry.Of(c).Due(now)
 }
 
 // ExpiryWarning describes the certificates that expire soon or cannot be read, or returns "".
@@ -84,9 +84,5 @@ func expiring(property string, all []*x509.Certificate, now time.Time) []string 
 	if first == nil {
 		return nil
 	}
-	verb := "expires"
-	if now.After(first.NotAfter) {
-		verb = "expired"
-	}
-	return []string{fmt.Sprintf("certificate %q %s on %s; renew %s", first.Subject, verb, first.NotAfter.UTC().Format("2006-01-02 15:04 MST"), property)}
+	return []string{fmt.Sprintf("certificate %q %s on %s; renew %s", first.Subject, expiry.Of(first).Verb(now), first.NotAfter.UTC().Format("2006-01-02 15:04 MST"), property)}
 }

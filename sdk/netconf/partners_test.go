@@ -41,13 +41,14 @@ func TestServerCertificateIsAnnouncedUntilItIsRenewed(t *testing.T) {
 		{"automatic renewal has failed", 80 * day, 10 * day, 0, true},
 		{"short-lived, and renewed late", 6 * day, time.Hour, 0, false},
 		{"not seen since it was new", day, 89 * day, 88 * day, false},
-		{"not seen since it expired", 363 * day, 2 * day, 3 * day, false},
+		{"expired", 363 * day, 2 * day, 3 * day, true},
+		{"expired, and no longer in use", 363 * day, 2 * day, 33 * day, false},
 	} {
 		url := serve(t, issue(t, ca, c.age, c.left), http.NotFoundHandler())
 		_, err := netconf.NewDialer(endpoint, trusting(t, ca), time.Minute).HTTPClient().Head(url)
 		check(t, err)
 		got := partnercerts.From(endpoint).Warning(time.Now().Add(c.later))
-		if strings.Contains(got, "of server 127.0.0.1 expires on") != c.warns {
+		if strings.Contains(got, "of server 127.0.0.1 expire") != c.warns {
 			t.Errorf("%s: got %q", c.name, got)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/partnercerts"
+	"github.com/fairlead-io/fairlead/internal/lib/expiry"
 )
 
 const maxSharedWarnings = 1000
@@ -15,7 +16,7 @@ const maxSharedWarnings = 1000
 var serverRenewals = renewals{warned: map[serverUse]*x509.Certificate{}}
 
 // renewals passes a server's new certificate to the endpoints that still warn of its old one.
-// Otherwise an idle endpoint would warn until the expiry.
+// Otherwise an idle endpoint would keep warning.
 type renewals struct {
 	mu     sync.Mutex
 	warned map[serverUse]*x509.Certificate
@@ -43,7 +44,7 @@ func (r *renewals) record(use serverUse, chains [][]*x509.Certificate, now time.
 		}
 	}
 	maps.DeleteFunc(r.warned, func(_ serverUse, c *x509.Certificate) bool {
-		return now.After(c.NotAfter) || !ExpiresSoon(c, now)
+		return now.After(expiry.Of(c).InUseUntil(c.NotAfter)) || !ExpiresSoon(c, now)
 	})
 	if ExpiresSoon(leaf, now) && len(r.warned) < maxSharedWarnings {
 		r.warned[use] = leaf

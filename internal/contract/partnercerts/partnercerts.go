@@ -12,11 +12,11 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/expiry"
 )
 
 const (
-	// maxNotice is how long before its expiry a long-lived certificate raises an alert.
-	maxNotice = 30 * 24 * time.Hour
 	// shortLived is the lifetime up to which a partner is assumed to renew automatically. Such
 	// renewals can come late in every cycle.
 	shortLived = 10 * 24 * time.Hour
@@ -25,16 +25,16 @@ const (
 	maxNamed    = 3
 )
 
-// ExpiresSoon reports whether a certificate has less than 30 days and less than a quarter of its
-// lifetime left.
-func ExpiresSoon(c *x509.Certificate, now time.Time) bool {
-	return c.NotAfter.Sub(now) < min(maxNotice, c.NotAfter.Sub(c.NotBefore)/4)
-}
-
 // Tracker is safe for concurrent use. The zero value is ready to use.
 type Tracker struct {
 	mu       sync.Mutex
-	expiring map[string]*x509.Certificate // by partner
+	expiring map[string]sighting // by partner
+}
+
+// sighting is a certificate, and the last time that a partner connected with it.
+type sighting struct {
+	cert *x509.Certificate
+	at   time.Time
 }
 
 type trackerKey struct{}
@@ -59,14 +59,14 @@ func (t *Tracker) Record(partner string, chains [][]*x509.Certificate, now time.
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.expiring, partner)
-	if c == nil || c.NotAfter.Sub(c.NotBefore) <= shortLived || !ExpiresSoon(c, now) {
+	if c == nil || c.NotAfter.Sub(c.NotBefore) <= shortLived || !expiry.Of(c).Due(now) {
 		return
 	}
 	if t.expiring == nil {
-		t.expiring = map[string]*x509.Certificate{}
+		t.expiring = map[string]sighting{}
 	}
 	if len(t.expiring) < maxPartners {
-		t.expiring[partner] = c
+		t.expiring[partner] = sighting{c, now}
 	}
 }
 
@@ -85,23 +85,23 @@ func limiting(chains [][]*x509.Certificate) (last *x509.Certificate) {
 
 func byExpiry(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
 
-// Warning describes the certificates that expire soon, or returns "". It forgets expired ones, so that
-// a partner that never connects again does not leave a permanent alert.
+// Warning describes the certificates that expire soon or have expired, or returns "". It forgets those
+// that are no longer in use, so that a partner that never connects again leaves no permanent alert.
 func (t *Tracker) Warning(now time.Time) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.DeleteFunc(t.expiring, func(_ string, c *x509.Certificate) bool { return now.After(c.NotAfter) })
+	maps.DeleteFunc(t.expiring, func(_ string, s sighting) bool { return now.After(expiry.Of(s.cert).InUseUntil(s.at)) })
 	if len(t.expiring) == 0 {
 		return ""
 	}
 	partners := slices.SortedFunc(maps.Keys(t.expiring), func(a, b string) int {
-		return cmp.Or(byExpiry(t.expiring[a], t.expiring[b]), cmp.Compare(a, b))
+		return cmp.Or(byExpiry(t.expiring[a].cert, t.expiring[b].cert), cmp.Compare(a, b))
 	})
 	var clauses []string
 	for _, partner := range partners[:min(len(partners), maxNamed)] {
-		c := t.expiring[partner]
-		expiry := c.NotAfter.UTC().Format("2006-01-02 15:04 MST")
-		clauses = append(clauses, fmt.Sprintf("certificate %.100q of %.100s expires on %s", c.Subject, partner, expiry))
+		c := t.expiring[partner].cert
+		end := c.NotAfter.UTC().Format("2006-01-02 15:04 MST")
+		clauses = append(clauses, fmt.Sprintf("certificate %.100q of %.100s %s on %s", c.Subject, partner, expiry.Of(c).Verb(now), end))
 	}
 	if more := len(partners) - maxNamed; more > 0 {
 		clauses = append(clauses, fmt.Sprintf("and %d more", more))

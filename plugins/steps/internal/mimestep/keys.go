@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
+	"github.com/fairlead-io/fairlead/internal/lib/expiry"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -49,10 +50,10 @@ func checkValidity(certificates ...*x509.Certificate) error {
 	return nil
 }
 
-// Warnings reports the certificates that expire within 30 days.
+// Warnings reports the certificates that expire soon or have expired.
 func (k keys) Warnings(now time.Time) (all []string) {
 	for _, c := range append(slices.Clone(k.partners), k.own.Leaf) {
-		if c != nil && now.AddDate(0, 0, 30).After(c.NotAfter) {
+		if c != nil && expiry.Of(c).Due(now) {
 			all = append(all, fmt.Sprintf("certificate %s is not valid after %s; replace it", c.Subject, c.NotAfter.Format(time.DateOnly)))
 		}
 	}
