@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/transport"
@@ -62,7 +63,8 @@ ADDRESS is the listen.cluster address of any running node. To keep the token out
 list, use "-" as TOKEN and pass it on standard input.
 
 If the node already belongs to this cluster, the command succeeds without using the token, and
-reports that nothing changed.`,
+reports that nothing changed. If its certificate has expired, stop the node first. The command then
+renews the certificate, and keeps the node file and all data.`,
 		Example: "  fairlead cluster join 10.0.0.11:7947 fairlead_join_...",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -80,6 +82,12 @@ reports that nothing changed.`,
 			ctx, cancel := c.withTimeout(cmd, changeTimeout)
 			defer cancel()
 			if file := p.existingNode(); file != nil {
+				if nodecerts.HasExpired(file.TLS, time.Now()) {
+					if err := checkFlags(cmd.Flags(), p, file); err != nil {
+						return err
+					}
+					return c.renewCertificate(ctx, p, file, args[0], token)
+				}
 				if err := checkSameCluster(ctx, file, args[0], token); err != nil {
 					return err
 				}
@@ -101,33 +109,27 @@ reports that nothing changed.`,
 }
 
 func (p *nodeSetup) join(ctx context.Context, address string, token authority.Token, witness bool) (*setupResult, error) {
-	applicant := authority.Applicant{Node: p.node, Host: p.host, Protocol: transport.JoinProtocol}
-	admitted, host, key, err := applicant.Join(ctx, address, token)
-	switch {
-	case errors.Is(err, authority.ErrForeign):
-		return nil, fmt.Errorf("%w: check the address against the output of `fairlead cluster token create`", err)
-	case err != nil && strings.Contains(err.Error(), "no application protocol"):
-		return nil, fmt.Errorf("the node at %s does not accept join tokens: its cluster was not created with `fairlead cluster init`", address)
-	case err != nil:
-		return nil, fmt.Errorf("cannot join the cluster: %w", err)
+	admitted, key, err := p.requestAdmission(ctx, address, token)
+	if err != nil {
+		return nil, err
 	}
-	p.host = host
 	values := nodeFileValues{Cluster: admitted.Cluster, Profile: admitted.Profile, Join: admitted.Join, Witness: witness}
 	values.Unconfined = !admitted.ConfineCommands
 	return p.writeOnce(ctx, values, admitted.Credentials(key))
 }
 
-func newClusterRotateCommand(c *cli) *cobra.Command {
-	return &cobra.Command{
-		Use:   "rotate-keys",
-		Short: "Replace the cluster's CA, node certificates and gossip key",
-		Long: `Replace the certificate authority, the node certificates and the gossip key without downtime. Do
-this after removing a node whose disk someone else could read. All nodes must be running. If the
-rotation fails partway, it is safe to run it again.`,
-		Example: "  fairlead cluster rotate-keys",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return c.changeSecrets(cmd, "", "all nodes have new certificates and a new gossip key", func(ctx context.Context, n *api.Client) error { return n.RotateCredentials(ctx) })
-		},
+// requestAdmission uses the token, and sets the host if it was left open. It also returns the certificate's key.
+func (p *nodeSetup) requestAdmission(ctx context.Context, address string, token authority.Token) (*authority.Admission, []byte, error) {
+	applicant := authority.Applicant{Node: p.node, Host: p.host, Protocol: transport.JoinProtocol}
+	admitted, host, key, err := applicant.Join(ctx, address, token)
+	switch {
+	case errors.Is(err, authority.ErrForeign):
+		return nil, nil, fmt.Errorf("%w: check the address against the output of `fairlead cluster token create`", err)
+	case err != nil && strings.Contains(err.Error(), "no application protocol"):
+		return nil, nil, fmt.Errorf("the node at %s does not accept join tokens: its cluster was not created with `fairlead cluster init`", address)
+	case err != nil:
+		return nil, nil, fmt.Errorf("cannot join the cluster: %w", err)
 	}
+	p.host = host
+	return admitted, key, nil
 }

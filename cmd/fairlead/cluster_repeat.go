@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -62,8 +63,8 @@ func (p *nodeSetup) writeOnce(ctx context.Context, v nodeFileValues, c authority
 	return made, nil
 }
 
-// reportUnchanged succeeds if the existing node is what the given flags ask for.
-func (c *cli) reportUnchanged(flags *pflag.FlagSet, p *nodeSetup, file *config.Node) error {
+// checkFlags returns an error unless the existing node is what the given flags ask for.
+func checkFlags(flags *pflag.FlagSet, p *nodeSetup, file *config.Node) error {
 	bind, port, _ := net.SplitHostPort(file.Listen.Gossip) // validated with the file
 	for _, setting := range []struct{ flag, value string }{
 		{"node", file.Node.Name},
@@ -78,17 +79,30 @@ func (c *cli) reportUnchanged(flags *pflag.FlagSet, p *nodeSetup, file *config.N
 			return &usageError{fmt.Errorf("node %s is already set up with --%s=%s: correct the flag, or edit %s", file.Node.Name, setting.flag, setting.value, p.file)}
 		}
 	}
+	return nil
+}
+
+// resultFor describes an existing node.
+func (p *nodeSetup) resultFor(file *config.Node) (*setupResult, error) {
 	path, err := filepath.Abs(p.file)
+	return &setupResult{Node: file.Node.Name, Config: path, DataDir: file.Node.DataDir, Socket: file.Listen.Socket}, err
+}
+
+// reportUnchanged succeeds if the existing node is what the given flags ask for.
+func (c *cli) reportUnchanged(flags *pflag.FlagSet, p *nodeSetup, file *config.Node) error {
+	if err := checkFlags(flags, p, file); err != nil {
+		return err
+	}
+	result, err := p.resultFor(file)
 	if err != nil {
 		return err
 	}
 	// The first run may have been interrupted before this step, and then the node cannot have started.
-	if _, err := os.Stat(filepath.Join(file.Node.DataDir, "raft")); err != nil {
+	if !hasLedger(file.Node.DataDir) {
 		if err := giveToOwner(file.Node.DataDir); err != nil {
 			return err
 		}
 	}
-	result := &setupResult{Node: file.Node.Name, Config: path, DataDir: file.Node.DataDir, Socket: file.Listen.Socket}
 	return c.print(result, func(page *page) {
 		page.linef(good, "Node %s is already set up; nothing changed", result.Node)
 	})
@@ -101,6 +115,9 @@ func checkSameCluster(ctx context.Context, file *config.Node, address string, to
 		return err
 	}
 	refused, err := transport.Probe(ctx, address, secured)
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
+		return fmt.Errorf("the certificate of the node at %s is not valid now; check the clocks, and run `fairlead status` there: %w", address, err)
+	}
 	if refused {
 		return &usageError{fmt.Errorf("%s %w that was removed, or that belongs to another cluster than %s (%v). "+
 			"Run `fairlead status` on both nodes, and move this directory away only if the other node has the cluster that you want to keep",

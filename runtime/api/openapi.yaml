@@ -4312,7 +4312,7 @@ components:
         expiring_tokens:
           items: {$ref: '#/components/schemas/ExpiringToken'}
           type: array
-          description: '`expiring_tokens` are the tokens and client certificates that are in use and expire soon.'
+          description: '`expiring_tokens` are the tokens and client certificates that are in use, and expire soon or have expired.'
         upgrade_finishes:
           type: string
           format: date-time
@@ -5658,10 +5658,10 @@ components:
         certificate_expires:
           type: string
           format: date-time
-          description: '`certificate_expires` is when the node''s certificate expires; absent without TLS.'
+          description: '`certificate_expires` is when the node''s certificate or one of its CAs expires; absent without TLS.'
         certificate_late:
           type: boolean
-          description: '`certificate_late` is true if the certificate expires soon and has not been renewed.'
+          description: '`certificate_late` is true if the certificate expires soon or has expired.'
         ca_expiring:
           type: boolean
           description: '`ca_expiring` is true if the certificate cannot be renewed because the built-in CA expires with it.'

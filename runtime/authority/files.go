@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/acl"
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
 )
 
@@ -94,7 +95,8 @@ func (f Files) ReadGossipKey() ([]byte, error) {
 }
 
 // Write stores the credentials so that only their owner can read them. The first write is atomic:
-// after a crash, the node has either all of its credentials or none.
+// after a crash, the node has either all of its credentials or none. Later writes keep each file's
+// owner, and skip the parts that are empty.
 func (f Files) Write(c Credentials) error {
 	if f.Exist() {
 		return f.writeEach(c)
@@ -116,11 +118,18 @@ func (f Files) writeEach(c Credentials) error {
 	if err := os.MkdirAll(f.dir, 0o700); err != nil {
 		return err
 	}
-	for path, data := range map[string][]byte{f.CA(): c.CA, f.Node(): c.Node, f.GossipKey(): c.GossipKey, f.founding(): c.Founding} {
-		if len(data) == 0 {
+	if err := acl.Restrict(f.dir); err != nil {
+		return err
+	}
+	// The node's certificate comes last, so that an interrupted renewal is repeated.
+	for _, file := range []struct {
+		path string
+		data []byte
+	}{{f.CA(), c.CA}, {f.GossipKey(), c.GossipKey}, {f.founding(), c.Founding}, {f.Node(), c.Node}} {
+		if len(file.data) == 0 {
 			continue
 		}
-		if err := durable.Replace(path, data); err != nil {
+		if err := durable.WriteFile(file.path, file.data, 0o600); err != nil {
 			return err
 		}
 	}

@@ -9,15 +9,10 @@ import (
 	"os"
 	"time"
 
-	"github.com/fairlead-io/fairlead/runtime/authority"
+	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/transport"
 )
-
-// expiresSoon is how long before its expiry a certificate causes a warning.
-const expiresSoon = 21 * 24 * time.Hour
-
-const newCertificate = "replace the files with a new certificate; a running node reloads them automatically"
 
 // CertificateProblem runs Certificates as part of validating a node file.
 func CertificateProblem(n *config.Node) (problem, remedy string, certain bool) {
@@ -44,6 +39,11 @@ func Certificates(t config.TLSSection, clusterAddress string, now time.Time) []F
 	if err != nil {
 		return []Finding{{"certificate", Wrong, err.Error(), "check the paths in the node file's tls section, and that the service user can read them"}}
 	}
+	trusted, _ := os.ReadFile(t.CA) // LoadTLS has just read it
+	ends := nodecerts.OfNode(loaded, trusted).MostUrgent(now)
+	if ends.Expired(now) {
+		return []Finding{{"certificate", Wrong, ends.Describe("this node", now, time.UTC) + " UTC", ends.Remedy(now)}}
+	}
 	leaf := loaded.Certificates[0].Leaf
 	between := x509.NewCertPool()
 	for _, der := range loaded.Certificates[0].Certificate[1:] {
@@ -67,26 +67,13 @@ func Certificates(t config.TLSSection, clusterAddress string, now time.Time) []F
 		host = "any address"
 	}
 	f := Finding{About: "certificate", State: Fine, Text: fmt.Sprintf("issued to %s for %s, valid until %s", leaf.Subject.CommonName, host, leaf.NotAfter.UTC().Format(time.DateOnly))}
-	if leaf.NotAfter.Sub(now) < expiresSoon {
-		f.State, f.Remedy = Warning, newCertificate
-	}
-	if end := lastExpiry(t.CA); end.After(now) && end.Sub(now) < expiresSoon {
-		f.State = Warning
-		f.Text += "; its CA expires on " + end.UTC().Format(time.DateOnly)
-		f.Remedy = "replace the CA; for the built-in one, run `fairlead cluster rotate-keys`"
-	}
-	return []Finding{f}
-}
-
-// lastExpiry returns when the last certificate in a file expires, or the zero time.
-func lastExpiry(path string) (end time.Time) {
-	data, _ := os.ReadFile(path) // LoadTLS reports an unreadable file
-	for _, c := range authority.Certificates(data) {
-		if c.NotAfter.After(end) {
-			end = c.NotAfter
+	if ends.Due(now) {
+		f.State, f.Remedy = Warning, ends.Remedy(now)
+		if ends.CA != "" {
+			f.Text += "; its CA expires on " + ends.End.UTC().Format(time.DateOnly)
 		}
 	}
-	return end
+	return []Finding{f}
 }
 
 func remedyFor(err error, host string) string {
@@ -101,5 +88,5 @@ func remedyFor(err error, host string) string {
 	case errors.As(err, &invalid) && invalid.Reason == x509.IncompatibleUsage:
 		return "issue a certificate for both serverAuth and clientAuth, because nodes act as both server and client"
 	}
-	return newCertificate
+	return "check this machine's clock, or replace the files with a new certificate; a running node reloads them automatically"
 }

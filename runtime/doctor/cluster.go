@@ -29,7 +29,7 @@ func orUnknown(reason string) string {
 func quorum(s *api.Status) Finding {
 	switch {
 	case s.Cluster.Refused:
-		return Finding{"majority", Wrong, s.Cluster.QuorumText, "check the certificate with `fairlead validate`; if this node was removed or missed a key rotation, join it again"}
+		return Finding{"majority", Wrong, s.Cluster.QuorumText, "follow the alert in `fairlead status` on this node; if the node was removed or missed a key rotation, join it again"}
 	case !s.Cluster.Quorum:
 		return Finding{"majority", Wrong, "no quorum: " + orUnknown(s.Cluster.QuorumText), "run `fairlead status` on the other nodes, which may still have a quorum; then start or reconnect the missing ones"}
 	}

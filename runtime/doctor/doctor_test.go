@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -135,8 +136,35 @@ func TestExpiringCAIsNamed(t *testing.T) {
 	soon := func(c *x509.Certificate) { c.NotAfter = today.AddDate(0, 0, 9) }
 	signed(t, dir, "node", soon, signed(t, dir, "ca", soon, nil))
 	files := config.TLSSection{CA: filepath.Join(dir, "ca.pem"), Cert: filepath.Join(dir, "node.pem"), Key: filepath.Join(dir, "node.key")}
-	if got := Certificates(files, "10.0.0.1:7947", today); !strings.Contains(got[0].Remedy, "rotate-keys") {
+	if got := Certificates(files, "10.0.0.1:7947", today); !strings.Contains(got[0].Remedy, "add the new CA to tls.ca") {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestBuiltInCertificateRemedies(t *testing.T) {
+	const tenYears = 3650
+	for want, age := range map[string]struct{ ca, node int }{
+		"renews it automatically":         {100, 80},
+		"`fairlead cluster token create`": {100, 100},
+		"while all nodes are running":     {tenYears - 9, 1},
+		"`fairlead cluster recover`":      {tenYears + 1, 9},
+	} {
+		ca, err := authority.New("edi", today.AddDate(0, 0, -age.ca))
+		if err != nil {
+			t.Fatal(err)
+		}
+		files := authority.FilesIn(t.TempDir())
+		node, err := ca.Issue("a", "10.0.0.1", today.AddDate(0, 0, -age.node))
+		if err == nil {
+			err = files.Write(authority.Credentials{CA: ca.PEM(), Node: node})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := Certificates(config.TLSSection{CA: files.CA(), Cert: files.Node(), Key: files.Node()}, "10.0.0.1:7947", today)
+		if !strings.Contains(got[0].Remedy, want) {
+			t.Errorf("%+v: got %+v, want %q", age, got, want)
+		}
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/keptdump"
 	"github.com/fairlead-io/fairlead/internal/control/keptdump/keptdumppb"
+	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -80,7 +81,6 @@ type backend struct {
 	api.TrafficReader
 	node          *Node
 	configuration configurationCache
-	tokenUse      tokenUse
 	sessions      sessions.Shared
 	stored        *stored.Lister
 }
@@ -184,12 +184,12 @@ func (n *Node) openAPI(context.Context) error {
 	peerpb.RegisterTrafficServer(n.transport.Server(), traffic.Server{Store: n.traffic})
 	peerpb.RegisterAdaptersServer(n.transport.Server(), distribution.Server{Distributor: n.distributor})
 	sessionpb.RegisterSessionsServer(n.transport.Server(), sessionsync.Server{Sessions: &n.backend.sessions})
-	n.transport.Serve()
-
-	encrypted, err := n.httpTLS()
+	encrypted, err := n.httpTLS() // before other nodes can request a report, which describes the certificate
 	if err != nil {
 		return err
 	}
+	n.transport.Serve()
+
 	served := filteredBackend{access.New(&n.backend, n.peers, n.log), unfiltered{&n.backend}}
 	pages := &console{node: n, backend: served}
 	options := api.Options{
@@ -236,10 +236,12 @@ func (n *Node) httpCertificates() (func() []tls.Certificate, error) {
 		if err != nil {
 			return nil, err
 		}
+		n.consoleChain = func() nodecerts.Chain { return nodecerts.OfConsole(nodecerts.Console, own.Certificates()[0]) }
 		return own.Certificates, nil
 	}
 	if file := n.cfg.File; file.IsStandalone() {
 		cert, err := credentials.SelfSigned(file.Node.DataDir, file.Node.Name, time.Now())
+		n.consoleChain = func() nodecerts.Chain { return nodecerts.OfConsole(nodecerts.SelfSignedConsole, cert) }
 		return func() []tls.Certificate { return []tls.Certificate{cert} }, err
 	}
 	if n.credentials.TLS() == nil {

@@ -15,12 +15,15 @@ import (
 const waitLogInterval = 5 * time.Second
 
 // completeFile adds the values that a node file may leave open: the advertised address and, with
-// cluster.secret, the gossip key.
+// cluster.secret, the gossip key. It also obtains a missing or expired certificate.
 func (n *Node) completeFile(ctx context.Context) (err error) {
 	n.addressSource = advertise.SourceOf(n.cfg.File)
 	file := *n.cfg.File // the caller may use its copy for another start
 	n.cfg.File = &file
 	if file.Listen.Advertise, err = advertise.Await(ctx, &file, n.waitingFor("its address")); err != nil {
+		return err
+	}
+	if err := enroll.Renew(ctx, &file, n.log, n.waitingFor("a new certificate")); err != nil {
 		return err
 	}
 	if file.Cluster.Secret == "" {

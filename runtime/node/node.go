@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
+	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
 	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
@@ -119,7 +120,8 @@ type Node struct {
 	vault       *vault.Vault
 	identity    *secrets.Identity
 
-	addressSource advertise.Source // nil if the address is fixed
+	addressSource advertise.Source       // nil if the address is fixed
+	consoleChain  func() nodecerts.Chain // nil unless listen.http has its own certificate
 
 	// Ownership.
 	deployed    *deployed.Cache

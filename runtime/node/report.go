@@ -1,12 +1,9 @@
 package node
 
 import (
-	"crypto/x509"
-	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/telemetry"
 	"github.com/fairlead-io/fairlead/runtime/view"
 )
@@ -33,10 +30,9 @@ func (n *Node) report() view.Report {
 	if err := n.leaseHolder.Unfit(); err != nil {
 		s.Unfit = err.Error()
 	}
-	s.Expires, s.Late = n.credentials.Expiry(time.Now())
-	s.CAExpiring = s.Late && n.authorityEndsAt(*s.Expires)
+	n.reportCertificates(&s, time.Now())
 	s.ConnectErrors = n.connectErrors()
-	s.UsedTokens = n.backend.tokenUse.recent(time.Now())
+	s.UsedTokens = n.backend.UsedTokens(time.Now())
 	s.HistorySince = map[string]time.Time{}
 	for origin, stats := range n.replicas.Stats() {
 		s.HistorySince[origin] = stats.Oldest
@@ -52,11 +48,19 @@ func (n *Node) report() view.Report {
 	return s
 }
 
-// authorityEndsAt reports whether the built-in CA expires at the given time. It issues no
-// certificate beyond that.
-func (n *Node) authorityEndsAt(end time.Time) bool {
-	endsThen := func(ca *x509.Certificate) bool { return ca.NotAfter.Equal(end) }
-	return n.credentials.HasAuthority() && slices.ContainsFunc(authority.Certificates(n.credentials.CA()), endsThen)
+// reportCertificates adds the expiry of the node's certificate, and the certificates that are due.
+func (n *Node) reportCertificates(s *view.Report, now time.Time) {
+	if s.Expires, s.Late = n.credentials.Expiry(now); s.Late {
+		own := n.credentials.Chain().MostUrgent(now)
+		s.CAExpiring = own.IsBuiltInCA()
+		s.DueCertificates = append(s.DueCertificates, own)
+	}
+	if n.consoleChain == nil {
+		return
+	}
+	if console := n.consoleChain().MostUrgent(now); console.Due(now) {
+		s.DueCertificates = append(s.DueCertificates, console)
+	}
 }
 
 // connectErrors returns the error of the latest connection to each unreachable node.

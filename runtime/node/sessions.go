@@ -5,7 +5,6 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/internal/sessions"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/sessionsync"
@@ -13,11 +12,6 @@ import (
 
 // SharedSessions returns the console's sessions for the API server.
 func (b *backend) SharedSessions() *sessions.Shared { return &b.sessions }
-
-// TokenWithHash returns the token of such a session.
-func (b *backend) TokenWithHash(hash sessions.Hash) *api.Token {
-	return b.tokenUse.note(b.Admission.TokenWithHash(hash))
-}
 
 // followSessions leaves out witnesses, which are trusted less than members.
 func (n *Node) followSessions(ctx context.Context) {

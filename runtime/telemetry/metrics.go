@@ -66,7 +66,7 @@ var (
 	nodeLease = gauge("node_lease_seconds",
 		"Remaining time on this node's lease. At 0, the node stops acting for its groups. Normally between 75% and 100% of the lease duration; lower values indicate a slow network, disk or leader.")
 	nodeCertificate = gauge("node_certificate_end_timestamp_seconds",
-		"Expiry of this node's certificate, in Unix time. Absent without TLS.")
+		"Expiry of this node's certificate, or of its CA if that is earlier, in Unix time. Absent without TLS.")
 	nodeDiskFree = gauge("node_data_dir_free_bytes",
 		"Free space on the file system of this node's data directory. The node stops working at 0.")
 	nodeDiskSize = gauge("node_data_dir_size_bytes",

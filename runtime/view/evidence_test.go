@@ -38,15 +38,25 @@ func TestOnlyTokensInUseAreReportedAsExpiring(t *testing.T) {
 	token := func(age, left time.Duration) *pb.Token {
 		return &pb.Token{MadeAtMs: now.Add(-age).UnixMilli(), ExpiresAtMs: now.Add(left).UnixMilli()}
 	}
-	got := expiringTokens(map[string]*pb.Token{
-		"due":     token(720*time.Hour, 2*time.Hour),
-		"unused":  token(720*time.Hour, 2*time.Hour),
-		"new":     token(time.Minute, time.Hour),
-		"expired": token(720*time.Hour, -time.Hour),
-		"forever": {MadeAtMs: now.UnixMilli()},
-	}, map[string]Report{"a": {UsedTokens: []string{"due", "new", "expired", "forever"}}}, now)
-	if len(got) != 1 || got[0].Name != "due" {
-		t.Errorf("got %v, want only due", got)
+	forQueues := func(t *pb.Token) *pb.Token {
+		t.Queues = []string{"orders"}
+		return t
+	}
+	var got []string
+	for _, token := range expiringTokens(map[string]*pb.Token{
+		"due":             token(720*time.Hour, 2*time.Hour),
+		"unused":          token(720*time.Hour, 2*time.Hour),
+		"new":             token(time.Minute, time.Hour),
+		"expired":         token(720*time.Hour, -time.Hour),
+		"expired, unused": token(720*time.Hour, -time.Hour),
+		"forever":         {MadeAtMs: now.UnixMilli()},
+		"queue":           forQueues(token(720*time.Hour, -time.Hour)),
+		"queue, brief":    forQueues(token(3*time.Hour, -2*time.Hour)),
+	}, map[string]Report{"a": {UsedTokens: []string{"due", "new", "expired", "forever"}}}, now) {
+		got = append(got, token.Name)
+	}
+	if want := []string{"due", "expired", "queue"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

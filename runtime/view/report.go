@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -37,14 +38,16 @@ type Report struct {
 	MailsApplications bool `json:",omitempty"`
 	// Mute is the error of the node's last failed notification.
 	Mute string `json:",omitempty"`
-	// Expires is the expiry time of the node's certificate. Late is true if its renewal is overdue.
+	// Expires is when the node's certificate or one of its CAs expires. Late is true if its renewal is overdue.
 	Expires *time.Time `json:",omitempty"`
 	Late    bool       `json:",omitempty"`
 	// CAExpiring means that the certificate is late because the built-in CA expires with it.
 	CAExpiring bool `json:",omitempty"`
+	// DueCertificates are the node's certificates that must be replaced. It is nil for older versions.
+	DueCertificates []nodecerts.Expiry `json:",omitempty"`
 	// ConnectErrors has the error of the node's latest connection to each node that it cannot reach.
 	ConnectErrors map[string]string `json:",omitempty"`
-	// UsedTokens names the tokens that the node has accepted recently.
+	// UsedTokens names the tokens that clients have recently presented to the node.
 	UsedTokens []string `json:",omitempty"`
 	// HistorySince has the time of the oldest entry in each message history on the node, by the node
 	// that wrote it. It is nil for older versions.

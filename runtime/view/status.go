@@ -70,6 +70,7 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 	facts := v.alertFacts(ctx, undecided)
 	facts.Recorded = v.recordedAlerts()
 	facts.Recording = recording
+	addCertificates(&s.Cluster, &facts, v.cfg.Node, reports)
 	for _, report := range reports {
 		facts.Duplicates = append(facts.Duplicates, report.Duplicates...)
 		if h := report.ShortHistory; h != nil {

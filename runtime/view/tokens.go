@@ -5,15 +5,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/expiry"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// tokenNotice is how long before its expiry a token raises an alert. A short-lived token does so
-// only in the last quarter of its life.
-const tokenNotice = 14 * 24 * time.Hour
-
-// expiringTokens returns the tokens that are in use and expire soon.
+// expiringTokens returns the tokens that are in use, and expire soon or have expired.
 func expiringTokens(tokens map[string]*pb.Token, reports map[string]Report, now time.Time) (list []apitypes.ExpiringToken) {
 	used := map[string]bool{}
 	for _, r := range reports {
@@ -23,12 +20,14 @@ func expiringTokens(tokens map[string]*pb.Token, reports map[string]Report, now 
 	}
 	for _, name := range slices.Sorted(maps.Keys(tokens)) {
 		t := tokens[name]
-		expires := time.UnixMilli(t.GetExpiresAtMs()).UTC()
-		lifetime := expires.Sub(time.UnixMilli(t.GetMadeAtMs()))
-		soon := expires.After(now) && expires.Sub(now) < min(tokenNotice, lifetime/4)
-		inUse := used[name] || len(t.GetQueues()) > 0 // a queue client can stay connected for months
-		if soon && inUse {
-			list = append(list, apitypes.ExpiringToken{Name: name, Expires: expires})
+		if t.GetExpiresAtMs() == 0 {
+			continue
+		}
+		valid := expiry.Period{Start: time.UnixMilli(t.GetMadeAtMs()), End: time.UnixMilli(t.GetExpiresAtMs()).UTC()}
+		// Queue servers do not report their clients, so a queue token counts as presented until it expires.
+		usedByQueues := len(t.GetQueues()) > 0 && now.Before(valid.InUseUntil(valid.End))
+		if valid.Due(now) && (used[name] || usedByQueues) {
+			list = append(list, apitypes.ExpiringToken{Name: name, Expires: valid.End})
 		}
 	}
 	return list

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
 	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -44,6 +45,10 @@ type Facts struct {
 	ShortHistories []ShortHistory
 	// ShortOriginals and ShortOutputs are the same for its stored content.
 	ShortOriginals, ShortOutputs []ShortHistory
+	// DueCertificates has the certificates that must be replaced, by node.
+	DueCertificates map[string][]nodecerts.Expiry
+	// ExpiredCertificate is set if this node has no quorum and its certificate has expired.
+	ExpiredCertificate *nodecerts.Expiry
 	// Removed is the set of nodes that an operator has removed.
 	Removed map[string]bool
 	// Overloaded is the set of nodes that are quarantined only because of their load.
@@ -95,6 +100,11 @@ func NoQuorum(s *api.Status) api.Attention {
 	l := &list{s: &api.Status{Cluster: api.ClusterStatus{Name: s.Cluster.Name}, Nodes: s.Nodes}}
 	l.cluster()
 	a := l.alerts[0]
+	for _, rejected := range s.Attention {
+		if rejected.Type == typeCertificateRejected { // starting the other nodes would not help
+			a.Cause, a.Action, a.Order = rejected.Cause, rejected.Action, ""
+		}
+	}
 	if slices.ContainsFunc(s.Attention, func(other api.Attention) bool { return other.Type == typeClusterDuplicated }) {
 		// Without a quorum, that alert is not sent, and starting the missing nodes could duplicate messages.
 		a.Action = "a second cluster with this one's data is running; decide which to keep before you start any node"
@@ -127,7 +137,7 @@ func (l *list) collect() {
 	}
 	l.duplicateClusters()
 	l.clones()
-	l.expiringCA()
+	l.expiringCertificates()
 	for i := range s.Nodes {
 		l.node(&s.Nodes[i])
 	}
@@ -233,12 +243,14 @@ func (l *list) clusterSubject() subject { return subject{"cluster", l.s.Cluster.
 
 func (l *list) cluster() {
 	of := l.clusterSubject()
-	if c := l.s.Cluster; c.Refused {
+	if c := l.s.Cluster; l.facts.ExpiredCertificate != nil {
+		l.expiredCertificate(*l.facts.ExpiredCertificate)
+	} else if c.Refused {
 		l.add(of, alert{
 			typ: typeCertificateRejected, id: "quorum", applications: everyone,
 			title:  "the other nodes reject this node's certificate",
 			cause:  "the node was removed from the cluster, or its certificate is not valid there",
-			action: "if it was removed, create a join token on another node with `fairlead cluster token create` and join this node again; with cluster.secret, restart it with an empty data directory instead",
+			action: "run `fairlead doctor` on it. If it was removed, stop it, move only the raft and tls directories away, and join it again with a token from `fairlead cluster token create`; with cluster.secret, just start it",
 		})
 	} else if why := UnwritableVoters(l.s); !c.Quorum && why != "" {
 		l.add(of, alert{

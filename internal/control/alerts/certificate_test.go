@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
+	"github.com/fairlead-io/fairlead/internal/lib/expiry"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -25,6 +27,17 @@ func TestExpiringCARaisesOneAlert(t *testing.T) {
 	lines := Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Nodes: []api.NodeStatus{node, node}})
 	if len(lines) != 1 || lines[0].Order != "fairlead cluster rotate-keys" {
 		t.Errorf("got %+v, want one alert that names rotate-keys", lines)
+	}
+}
+
+func TestExpiredCertificateExplainsMissingQuorum(t *testing.T) {
+	e := nodecerts.Expiry{Period: expiry.Period{End: time.Now().Add(-time.Hour)}, Source: nodecerts.BuiltIn, CA: "CN=edi"}
+	s := &api.Status{Cluster: api.ClusterStatus{Refused: true}}
+	s.Attention = With(s, Facts{ExpiredCertificate: &e})
+	for _, a := range append(s.Attention, NoQuorum(s)) {
+		if !strings.Contains(a.Cause, "the cluster's CA expired on") || !strings.Contains(a.Action, "fairlead cluster recover") {
+			t.Errorf("got %q", a.Text)
+		}
 	}
 }
 

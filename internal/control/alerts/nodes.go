@@ -23,13 +23,6 @@ func (l *list) node(n *api.NodeStatus) {
 			action: "replace the file or secret named in the notify setting; the node reloads it automatically",
 		})
 	}
-	if n.CertificateLate && !n.CAExpiring {
-		l.add(of, alert{
-			typ: typeCertificateExpiring, id: "certificate",
-			title: "the certificate of node " + n.Name + " expires on " + dateTime(n.CertificateExpires, l.zone), cause: "it has not been renewed",
-			action: "replace the files named in the node's tls section; the node reloads them automatically",
-		})
-	}
 	for i := range n.Stuck {
 		l.stuck(n.Name, &n.Stuck[i])
 	}

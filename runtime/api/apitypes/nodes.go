@@ -19,9 +19,9 @@ type NodeStatus struct {
 	NotifyError string `json:"notify_error,omitempty"`
 	// NotifyWarning describes a certificate in the notify setting that expires soon or cannot be read.
 	NotifyWarning string `json:"notify_warning,omitempty"`
-	// CertificateExpires is when the node's certificate expires; nil without TLS.
+	// CertificateExpires is when the node's certificate or one of its CAs expires; nil without TLS.
 	CertificateExpires *time.Time `json:"certificate_expires,omitempty"`
-	// CertificateLate is true if the certificate expires soon and has not been renewed.
+	// CertificateLate is true if the certificate expires soon or has expired.
 	CertificateLate bool `json:"certificate_late,omitempty"`
 	// CAExpiring is true if the certificate cannot be renewed because the built-in CA expires with it.
 	CAExpiring bool `json:"ca_expiring,omitempty"`

@@ -90,7 +90,7 @@ type ClusterStatus struct {
 	Clones []Clone `json:"clones,omitempty"`
 	// AbsentNodes are the nodes that were admitted to the cluster but have never connected.
 	AbsentNodes []string `json:"absent_nodes,omitempty"`
-	// ExpiringTokens are the tokens and client certificates that are in use and expire soon.
+	// ExpiringTokens are the tokens and client certificates that are in use, and expire soon or have expired.
 	ExpiringTokens []ExpiringToken `json:"expiring_tokens,omitempty"`
 	// UpgradeFinishes is when an unfinished upgrade finishes by itself. Until then, the previous
 	// release can be put back. It is set only while every node runs the new release.

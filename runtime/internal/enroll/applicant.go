@@ -5,6 +5,8 @@
 // confirm that they know of no cluster, the one with the lowest name creates it. Otherwise the node
 // waits: a founder that does not answer may have the only copy of a cluster.
 //
+// [Renew] gives a node new credentials if its certificate has expired.
+//
 // The only durable step is one atomic write of the credentials, so a node may crash at any time.
 // The secret only authenticates these requests. No key of the cluster is derived from it.
 package enroll

@@ -81,6 +81,7 @@ type enrollment struct {
 	files   authority.Files
 	secured *tls.Config
 	log     *slog.Logger
+	request Request // without its certificate
 }
 
 func (e enrollment) applicant() *Applicant {
@@ -107,7 +108,8 @@ func (e enrollment) join(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	reply, err := call(ctx, e.secured, address, Request{Certificate: string(request)})
+	e.request.Certificate = string(request)
+	reply, err := call(ctx, e.secured, address, e.request)
 	if err != nil {
 		return err
 	}

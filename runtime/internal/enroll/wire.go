@@ -37,6 +37,10 @@ const (
 type Request struct {
 	// Certificate is a certificate request in PEM. Without it, only the status is returned.
 	Certificate string `json:"certificate,omitempty"`
+	// Renewal is set by a node whose certificate has expired. If the node has a ledger, LedgerCA has
+	// its trusted CAs in PEM, and only their cluster may admit it.
+	Renewal  bool   `json:"renewal,omitempty"`
+	LedgerCA string `json:"ledger_ca,omitempty"`
 }
 
 // Reply is the response to a Request.

@@ -89,7 +89,7 @@ func (a *Admission) admitNode(ctx context.Context, q authority.JoinRequest) (*au
 		return nil, fmt.Errorf("%q is not a valid node name: choose another with --node", request.Node)
 	}
 	if a.isRunning(request.Node) {
-		return nil, fmt.Errorf("a node named %s already exists: choose another name with --node", request.Node)
+		return nil, fmt.Errorf("a node named %s already exists: choose another name with --node, or stop that node and wait until the cluster has noticed", request.Node)
 	}
 	issuer, err := a.cfg.Credentials.AwaitAuthority(ctx)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -41,7 +42,10 @@ type Config struct {
 }
 
 // Admission manages the cluster's tokens and joins from one node. Safe for concurrent use.
-type Admission struct{ cfg Config }
+type Admission struct {
+	cfg       Config
+	usedUntil sync.Map // until when each token counts as in use, as a time.Time by name
+}
 
 // New returns an Admission.
 func New(cfg Config) *Admission { return &Admission{cfg: cfg} }
@@ -186,17 +190,23 @@ func (a *Admission) CertificateOf(cert *x509.Certificate) *api.Token {
 	return a.tokenWith(sha256.Sum256(cert.Raw), true)
 }
 
-// tokenWith finds the token for a secret or a certificate. A certificate is public, so it must
+// tokenWith finds the valid token for a secret or a certificate. A certificate is public, so it must
 // never be accepted as a secret.
 func (a *Admission) tokenWith(hash [sha256.Size]byte, certificate bool) (found *api.Token) {
-	now := time.Now().UnixMilli()
 	a.cfg.Ledger.View(func(s *pb.State) {
 		for name, t := range s.GetTokens() {
-			expired := t.GetExpiresAtMs() != 0 && now >= t.GetExpiresAtMs()
-			if t.GetCertificate() == certificate && subtle.ConstantTimeCompare(t.GetSha256(), hash[:]) == 1 && !expired {
+			if t.GetCertificate() == certificate && subtle.ConstantTimeCompare(t.GetSha256(), hash[:]) == 1 {
 				found = tokenOf(name, t)
 			}
 		}
 	})
+	if found == nil {
+		return nil
+	}
+	now := time.Now()
+	a.noteUse(found, now)
+	if found.Expires != nil && !now.Before(*found.Expires) {
+		return nil
+	}
 	return found
 }

@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -58,10 +59,11 @@ type Credentials struct {
 	// founding is the CA of the cluster that this node bootstraps, or nil.
 	founding []byte
 
-	current  atomic.Pointer[tls.Config] // nil without TLS
-	trusted  atomic.Pointer[[]byte]     // contents of the CA file
-	read     [][]byte                   // the files' contents; used by one goroutine
-	upToDate bool                       // see catchUp; used by the same goroutine
+	current  atomic.Pointer[tls.Config]      // nil without TLS
+	trusted  atomic.Pointer[[]byte]          // contents of the CA file
+	chain    atomic.Pointer[nodecerts.Chain] // of current
+	read     [][]byte                        // the files' contents; used by one goroutine
+	upToDate bool                            // see catchUp; used by the same goroutine
 }
 
 // Open reads the node's certificate files.
@@ -115,6 +117,7 @@ func (c *Credentials) use(secured *tls.Config, read [][]byte) {
 	c.read = read
 	c.trusted.Store(&read[0])
 	c.current.Store(secured)
+	c.chain.Store(new(nodecerts.OfNode(secured, read[0])))
 }
 
 func (c *Credentials) load() (*tls.Config, error) {
@@ -138,18 +141,22 @@ func (c *Credentials) leaf() *x509.Certificate {
 	return nil
 }
 
-// lateBefore is how long before its expiry a certificate raises an alert. Certificates that
-// renew automatically never get that close.
-const lateBefore = 21 * 24 * time.Hour
+// Chain returns the node's certificate and its CAs, or nil without TLS.
+func (c *Credentials) Chain() nodecerts.Chain {
+	if chain := c.chain.Load(); chain != nil {
+		return *chain
+	}
+	return nil
+}
 
-// Expiry returns when the node's certificate expires, and whether that is soon. end is nil
-// without TLS.
+// Expiry returns when the node's certificate or one of its CAs expires, and whether one of them is
+// due for renewal. end is nil without TLS.
 func (c *Credentials) Expiry(now time.Time) (end *time.Time, late bool) {
-	leaf := c.leaf()
-	if leaf == nil {
+	chain := c.Chain()
+	if chain == nil {
 		return nil, false
 	}
-	return &leaf.NotAfter, leaf.NotAfter.Sub(now) < lateBefore
+	return new(chain[0].End), chain.MostUrgent(now).Due(now)
 }
 
 // checkEvery is how often the files are checked.
@@ -244,7 +251,8 @@ func (c *Credentials) renew(now time.Time) error {
 	hosts := c.file.CertificateHosts()
 	same := a.Issued(leaf)
 	outdated := !same || !authority.HasNames(leaf, c.file.Node.Name, hosts)
-	if needed := same && authority.Due(leaf, now) || outdated && c.catchUp(); !needed {
+	due := authority.Due(leaf, now) && !c.Chain()[0].IsBuiltInCA() // no certificate outlasts its CA
+	if needed := same && due || outdated && c.catchUp(); !needed {
 		return nil
 	}
 	data, err := a.IssueFor(c.file.Node.Name, hosts, now)
@@ -290,7 +298,12 @@ const authorityWithin = 5 * time.Second
 
 // AwaitAuthority returns the cluster's built-in CA. In a new cluster, it waits until the CA is
 // stored.
-func (c *Credentials) AwaitAuthority(ctx context.Context) (a *authority.Authority, err error) {
+func (c *Credentials) AwaitAuthority(ctx context.Context) (*authority.Authority, error) {
+	return c.awaitAuthority(ctx, "manually give the new node a certificate from your own CA, and the gossip key")
+}
+
+// awaitAuthority puts the remedy in its error if the cluster has no built-in CA.
+func (c *Credentials) awaitAuthority(ctx context.Context, remedy string) (a *authority.Authority, err error) {
 	ctx, cancel := context.WithTimeout(ctx, authorityWithin)
 	defer cancel()
 	foreign := false // the certificates come from an external CA
@@ -301,7 +314,7 @@ func (c *Credentials) AwaitAuthority(ctx context.Context) (a *authority.Authorit
 	})
 	switch {
 	case foreign:
-		return nil, api.Conflict("this cluster's certificates were not created by `fairlead cluster init`: manually give the new node a certificate from your own CA, and the gossip key")
+		return nil, api.Conflict("this cluster's certificates were not created by `fairlead cluster init`: %s", remedy)
 	case late != nil:
 		if err == nil {
 			err = errors.New("the cluster is still being created")
@@ -312,14 +325,19 @@ func (c *Credentials) AwaitAuthority(ctx context.Context) (a *authority.Authorit
 }
 
 // Refuse returns an error for a peer certificate that has a trusted CA but is revoked, because
-// its node was removed after it was issued.
+// its node was removed and has not been admitted with this certificate since.
 func (c *Credentials) Refuse(cert *x509.Certificate) error {
 	if !c.serving.Load() {
 		return nil // the ledger is being opened
 	}
 	var until int64
-	c.cfg.Ledger.View(func(s *pb.State) { until = s.GetRevokedMs()[cert.Subject.CommonName] })
-	if until == 0 || authority.IssuedAt(cert).UnixMilli() > until {
+	var removed bool
+	c.cfg.Ledger.View(func(s *pb.State) {
+		until = s.GetRevokedMs()[cert.Subject.CommonName]
+		removed = s.GetNodes()[cert.Subject.CommonName].GetOrder() == pb.SetNode_REMOVE
+	})
+	// A member that does not know of its removal still renews its own certificate.
+	if until == 0 || !removed && authority.IssuedAt(cert).UnixMilli() > until {
 		return nil
 	}
 	return fmt.Errorf("the certificate of %s was revoked when the node was removed; to let it rejoin, run `fairlead cluster token create`", cert.Subject.CommonName)

@@ -105,7 +105,7 @@ const (
 // starts, so every node always accepts the credentials of every other. It is safe to retry after
 // a failure.
 func (c *Credentials) RotateCredentials(ctx context.Context) error {
-	old, err := c.AwaitAuthority(ctx)
+	old, err := c.awaitAuthority(ctx, "replace your own CA and certificates in the files of each node's tls section, and cluster.gossip_key while all nodes are stopped; see docs/security.md")
 	if err != nil {
 		return err
 	}
