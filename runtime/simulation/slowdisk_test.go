@@ -89,6 +89,11 @@ func TestLeaderWithSlowDiskHandsOver(t *testing.T) {
 					c.fail("the group has lost its lease under the new leader")
 				}
 				c.reportsSlow(slow.n)
+				for _, n := range c.nodes { // a witness must not pass the leadership back
+					if p := c.leader(); p != nil && p.ledger.Lags(n.name) != (n == slow.n) {
+						c.fail("the leader misjudges whether %s lags", n.name)
+					}
+				}
 				c.setWriteTime(0, slow.n)
 				time.Sleep(adaptBound)
 				c.reportsSlow()
