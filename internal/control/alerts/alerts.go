@@ -97,7 +97,8 @@ func WithSymptoms(s *api.Status, facts Facts) ([]api.Attention, []Symptom) {
 
 // NoQuorum returns the alert for a lost quorum, with the cause that the status shows.
 func NoQuorum(s *api.Status) api.Attention {
-	l := &list{s: &api.Status{Cluster: api.ClusterStatus{Name: s.Cluster.Name}, Nodes: s.Nodes}}
+	cluster := api.ClusterStatus{Name: s.Cluster.Name, Leader: s.Cluster.Leader, Voters: s.Cluster.Voters}
+	l := &list{s: &api.Status{Cluster: cluster, Nodes: s.Nodes}}
 	l.cluster()
 	a := l.alerts[0]
 	for _, rejected := range s.Attention {
@@ -257,6 +258,11 @@ func (l *list) cluster() {
 			typ: typeNoQuorum, id: "quorum", applications: everyone, title: "no quorum",
 			cause:  "the ledger cannot be written because " + why,
 			action: "free up space or repair the file system",
+		})
+	} else if why := SlowVoters(l.s); !c.Quorum && why != "" {
+		l.add(of, alert{
+			typ: typeNoQuorum, id: "quorum", applications: everyone, title: "no quorum",
+			cause: "leases are not renewed in time because " + why, action: slowDiskAction,
 		})
 	} else if !c.Quorum {
 		l.add(of, alert{

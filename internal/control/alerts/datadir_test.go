@@ -35,3 +35,27 @@ func TestDataDirAlerts(t *testing.T) {
 		}
 	}
 }
+
+func TestNoQuorumBlamesSlowDisksOnlyIfTheyExplainIt(t *testing.T) {
+	fast, slow := &api.DataDir{}, &api.DataDir{Path: "/data", SlowWriteMS: 2000}
+	for _, c := range []struct {
+		name, leader string
+		dirs         [3]*api.DataDir // nil if the node does not respond
+		want         string
+	}{
+		{"a slow leader", "a", [3]*api.DataDir{slow, fast, fast}, "the disk of node a is too slow"},
+		{"a slow majority", "", [3]*api.DataDir{fast, slow, slow}, "the disk of node c is too slow"},
+		{"a slow follower", "b", [3]*api.DataDir{slow, fast, fast}, "start or reconnect"},
+		{"a missing majority", "", [3]*api.DataDir{slow, nil, nil}, "start or reconnect"},
+	} {
+		s := &api.Status{Cluster: api.ClusterStatus{Leader: c.leader, Voters: []string{"a", "b", "c"}}}
+		for i, name := range s.Cluster.Voters {
+			s.Nodes = append(s.Nodes, api.NodeStatus{Name: name, State: "alive", Voter: true, DataDir: c.dirs[i]})
+		}
+		for _, text := range []string{Of(s)[0].Text, NoQuorum(s).Text} {
+			if !strings.Contains(text, c.want) || strings.Contains(text, "slow") == strings.Contains(text, "start") {
+				t.Errorf("%s: got %q, want %q", c.name, text, c.want)
+			}
+		}
+	}
+}
