@@ -1,13 +1,10 @@
 package natsstore
 
 import (
-	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"os"
 	"path/filepath"
-
-	"github.com/minio/highwayhash"
 
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
 )
@@ -28,14 +25,8 @@ func (d Dir) MakeStandalone(stream string) error {
 	if data, err = json.Marshal(config); err != nil {
 		return err
 	}
-	key := sha256.Sum256([]byte(stream))
-	sum, err := highwayhash.New64(key[:])
-	if err != nil {
-		return err
-	}
-	sum.Write(data)
 	if err := durable.Replace(file, data); err != nil {
 		return err
 	}
-	return durable.Replace(filepath.Join(d.StreamDir(stream), "meta.sum"), hex.AppendEncode(nil, sum.Sum(nil)))
+	return durable.Replace(filepath.Join(d.StreamDir(stream), "meta.sum"), hex.AppendEncode(nil, checksum(stream, data)))
 }

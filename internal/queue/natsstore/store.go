@@ -21,6 +21,8 @@ func (d Dir) streamsDir() string { return filepath.Join(d.Root(), "$G", "streams
 // StreamDir returns the directory of a stream in the global account.
 func (d Dir) StreamDir(name string) string { return filepath.Join(d.streamsDir(), name) }
 
+func (d Dir) isStream(dir string) bool { return filepath.Dir(dir) == d.streamsDir() }
+
 // WasClustered reports whether a clustered server has used the directory.
 func (d Dir) WasClustered() bool { return exists(d.ClusterDir()) }
 

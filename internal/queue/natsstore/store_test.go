@@ -87,6 +87,9 @@ func TestStoredQueuesOfEveryRelease(t *testing.T) {
 			if names, err := d.Streams(); !slices.Contains(names, "orders") {
 				t.Errorf("got the streams %v, %v, want orders among them", names, err)
 			}
+			if damage := check(t, d); len(damage) > 0 {
+				t.Errorf("got the damage %+v", damage)
+			}
 			stored, err := d.Consumer("orders", "fairlead")
 			must(t, err)
 			consumer, err := openAlone(t, d).Consumer(t.Context(), "fairlead")

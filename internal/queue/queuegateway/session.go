@@ -2,6 +2,7 @@ package queuegateway
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -146,6 +147,10 @@ func (s *session) publish(ctx context.Context, op operation) error {
 	header := make([]byte, op.header)
 	if _, err := io.ReadFull(s.fromClient, header); err != nil {
 		return err
+	}
+	// In a stored message, a header without its empty line would count as damage.
+	if len(header) > 0 && !bytes.HasSuffix(header, []byte("\r\n\r\n")) {
+		return errors.Join(errProtocol, s.refuse("Invalid Message Header"))
 	}
 	to, allowed := mayPublish(s.token.Rights, op.args[0])
 	if !allowed || len(op.args) > 1 && !inbox.MatchString(op.args[1]) || controlsServer(header) {

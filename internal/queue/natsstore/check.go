@@ -1,0 +1,163 @@
+package natsstore
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
+)
+
+func (d Dir) markFile() string { return filepath.Join(d.Root(), "damage.json") }
+
+// MarkDamaged records damage for Check, because a running server may erase the evidence.
+func (d Dir) MarkDamaged(damage []Damage) error {
+	data, err := json.Marshal(damage)
+	if err != nil {
+		return err
+	}
+	return durable.Replace(d.markFile(), data)
+}
+
+// Check returns the damage in a store, and completes its recovery from a crash. No server may be
+// running. A server skips damaged messages without an error, so it must not start on such a store.
+func (d Dir) Check(ctx context.Context) (damage []Damage, err error) {
+	if mark, err := os.ReadFile(d.markFile()); err == nil && json.Unmarshal(mark, &damage) != nil {
+		damage = []Damage{d.DamageAt(d.markFile(), "is corrupt")}
+	}
+	changed, err := d.compareWithSeal()
+	if err != nil {
+		return nil, err
+	}
+	damage = append(damage, changed...)
+	// The patterns are relative, because the store's path may contain wildcards.
+	streams, _ := fs.Glob(os.DirFS(d.Root()), "$G/streams/[^.]*/msgs")
+	groups, _ := fs.Glob(os.DirFS(d.Root()), "$SYS/_js_/*/msgs")
+	for _, blocks := range slices.Concat(groups, streams) {
+		found, err := d.checkLog(ctx, filepath.Join(d.Root(), filepath.Dir(blocks)))
+		if err != nil {
+			return nil, err
+		}
+		damage = append(found, damage...) // these have sequence numbers
+	}
+	slices.SortStableFunc(damage, func(a, b Damage) int { return strings.Compare(a.File, b.File) })
+	damage = slices.CompactFunc(damage, func(a, b Damage) bool { return a.File == b.File })
+	if len(damage) > 0 {
+		return damage, d.MarkDamaged(damage)
+	}
+	return nil, d.unseal()
+}
+
+// checkLog checks the directory of a stream or a Raft group.
+func (d Dir) checkLog(ctx context.Context, dir string) ([]Damage, error) {
+	scan, err := d.ScanBlocks(ctx, dir, func(int) {})
+	if err != nil {
+		return nil, err
+	}
+	snapshots, _ := fs.Glob(os.DirFS(dir), "snapshots/snap.*[0-9]")
+	for _, name := range snapshots {
+		path := filepath.Join(dir, name)
+		data, err := readSigned(path, filepath.Base(dir))
+		if err != nil && !errors.Is(err, syscall.EIO) {
+			return nil, err
+		}
+		if data == nil {
+			scan.Damage = append(scan.Damage, d.DamageAt(path, "is corrupt"))
+		}
+	}
+	scan.Damage = append(scan.Damage, d.checkConfig(dir, filepath.Base(dir))...)
+	readers, _ := os.ReadDir(filepath.Join(dir, "obs"))
+	for _, r := range readers {
+		scan.Damage = append(scan.Damage, d.checkConfig(filepath.Join(dir, "obs", r.Name()), filepath.Base(dir)+"/"+r.Name())...)
+	}
+	if len(scan.Damage) > 0 {
+		return scan.Damage, nil
+	}
+	// NATS truncates a torn record too, but then does not open the stream.
+	if scan.torn != "" {
+		if err := os.Truncate(filepath.Join(d.Root(), scan.torn), int64(scan.tornAt)); err != nil {
+			return nil, err
+		}
+	}
+	last := lastIndexed(dir)
+	switch {
+	case last <= scan.highest || !d.isStream(dir):
+		return nil, nil
+	case isReplicated(dir):
+		// A replica syncs its Raft log instead of its blocks, so a power cut can leave the index ahead.
+		// With that index, NATS would skip the missing messages instead of copying them again.
+		return nil, remove(indexFile(dir))
+	}
+	damage := d.DamageAt(dir, "lacks its newest messages")
+	damage.First, damage.Last = scan.highest+1, last
+	return []Damage{damage}, nil
+}
+
+// checkConfig compares the configuration of a stream or a consumer with its checksum. After a
+// mismatch, NATS only logs a warning and ignores the directory.
+func (d Dir) checkConfig(dir, owner string) []Damage {
+	configFile, sumFile := filepath.Join(dir, "meta.inf"), filepath.Join(dir, "meta.sum")
+	config, _ := os.ReadFile(configFile)
+	sum, err := os.ReadFile(sumFile)
+	if err != nil || string(sum) == hex.EncodeToString(checksum(owner, config)) {
+		return nil
+	}
+	if json.Valid(config) && modified(configFile).After(modified(sumFile)) { // a crash between the two writes
+		return nil
+	}
+	return []Damage{d.DamageAt(configFile, "does not match its checksum")}
+}
+
+func modified(path string) time.Time {
+	info, err := os.Stat(path)
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
+}
+
+func indexFile(dir string) string { return filepath.Join(dir, "msgs", "index.db") }
+
+// lastIndexed returns the last sequence number in a stream's index. It returns 0 if the stream was
+// empty, or if NATS will rebuild the index.
+func lastIndexed(dir string) uint64 {
+	data, _ := readSigned(indexFile(dir), filepath.Base(dir))
+	var fields [5]uint64 // messages, bytes, first sequence number, its time, last sequence number
+	at := 2              // after the magic number and the version
+	for i := 0; i < len(fields) && at < len(data); i++ {
+		value, n := binary.Uvarint(data[at:])
+		fields[i], at = value, at+max(n, 0)
+	}
+	if fields[0] == 0 {
+		return 0
+	}
+	return fields[4]
+}
+
+func isReplicated(dir string) bool {
+	var config struct {
+		Replicas int `json:"num_replicas"`
+	}
+	data, err := os.ReadFile(filepath.Join(dir, "meta.inf"))
+	return err == nil && json.Unmarshal(data, &config) == nil && config.Replicas > 1
+}
+
+// remove durably deletes a file, if it exists.
+func remove(path string) error {
+	err := os.Remove(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return durable.Directory(filepath.Dir(path))
+}

@@ -1,0 +1,127 @@
+package natsstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// Damage describes a file that does not contain what the server wrote.
+type Damage struct {
+	// File is relative to the store's Root.
+	File    string `json:"file"`
+	Problem string `json:"problem"`
+	// First and Last limit the sequence numbers of the affected entries. Each is 0 if unknown.
+	First uint64 `json:"first,omitempty"`
+	Last  uint64 `json:"last,omitempty"`
+}
+
+// Stream returns the name of the stream that owns the file, or "".
+func (d Damage) Stream() string {
+	rest, ok := strings.CutPrefix(filepath.ToSlash(d.File), "$G/streams/")
+	if !ok {
+		return ""
+	}
+	name, _, _ := strings.Cut(rest, "/")
+	return name
+}
+
+// DamageAt describes a damaged file or directory of the store.
+func (d Dir) DamageAt(path, problem string) Damage {
+	file, _ := filepath.Rel(d.Root(), path) // path is below Root
+	return Damage{File: file, Problem: problem}
+}
+
+// Scan is the result of reading all blocks of a stream or a Raft group.
+type Scan struct {
+	Damage []Damage
+	// Messages counts the intact messages, including deleted ones that still take up space.
+	Messages uint64
+
+	highest uint64 // sequence number
+	torn    string // the block that ends with an interrupted append, at tornAt
+	tornAt  int
+}
+
+// ScanBlocks verifies the blocks of the stream or Raft group in dir, and calls pace with the size of
+// each. If the server is running, a result with damage must be confirmed by a second scan.
+func (d Dir) ScanBlocks(ctx context.Context, dir string, pace func(bytes int)) (scan Scan, err error) {
+	paths, err := listBlocks(dir)
+	if err != nil {
+		return scan, err
+	}
+	for i, path := range paths {
+		b, err := readBlock(path)
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // the server has deleted it
+		case errors.Is(err, syscall.EIO):
+			scan.Damage = append(scan.Damage, d.DamageAt(path, "cannot be read"))
+		case err != nil || ctx.Err() != nil:
+			return scan, cmp.Or(err, ctx.Err())
+		case len(b.data) == 0 && d.isStream(dir): // truncating a Raft log can leave an empty block
+			scan.Damage = append(scan.Damage, d.DamageAt(path, "is empty"))
+		default:
+			scan.add(b, d.DamageAt(path, "has a corrupt record"), i == len(paths)-1)
+		}
+		pace(len(b.data))
+	}
+	return scan, nil
+}
+
+// add counts a block's records. It reports all of its bad spans as one damage.
+func (s *Scan) add(b block, damage Damage, isLast bool) {
+	damaged := false
+	for r := range b.spans {
+		switch {
+		case r.intact:
+			s.highest = max(s.highest, r.sequence)
+			if r.deleted {
+				continue
+			}
+			s.Messages++
+			if damaged && damage.Last == 0 {
+				damage.Last = r.sequence - 1
+			}
+		case isLast && b.isTorn(r):
+			s.torn, s.tornAt = damage.File, r.start
+		default:
+			if !damaged && s.highest > 0 {
+				damage.First = s.highest + 1
+			}
+			damaged, damage.Last = true, 0
+		}
+	}
+	if damage.Last < damage.First { // the record was a tombstone, or the last one
+		damage.Last = 0
+	}
+	if damaged {
+		s.Damage = append(s.Damage, damage)
+	}
+}
+
+// listBlocks returns the blocks in order. It omits empty ones at the end, which a crash can leave.
+func listBlocks(dir string) (paths []string, err error) {
+	entries, err := os.ReadDir(filepath.Join(dir, "msgs"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, e := range entries {
+		if filepath.Ext(e.Name()) == ".blk" {
+			paths = append(paths, filepath.Join(dir, "msgs", e.Name()))
+		}
+	}
+	slices.SortFunc(paths, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
+	for len(paths) > 0 {
+		if info, err := os.Stat(paths[len(paths)-1]); err == nil && info.Size() > 0 {
+			break
+		}
+		paths = paths[:len(paths)-1]
+	}
+	return paths, err
+}
