@@ -41,6 +41,7 @@ type janitor struct {
 	admin    *nats.Conn
 	js       jetstream.JetStream
 	quota    *quota
+	skips    *skipDetector
 	cancel   context.CancelFunc
 	task     sync.WaitGroup
 	paused   atomic.Bool // during an import, the streams are incomplete
@@ -70,6 +71,7 @@ func newJanitor(ns *server.Server, s queueserver.Settings, adminPassword string,
 	if k.js, err = jetstream.New(k.user); err != nil {
 		return nil, err
 	}
+	k.skips = &skipDetector{ns: ns, js: k.js, held: map[string]queueserver.Loss{}}
 	if k.quota, err = startQuota(ns, k.admin, s, log); err != nil {
 		k.user.Close()
 		k.admin.Close()
@@ -263,6 +265,16 @@ func (k *janitor) trim(ctx context.Context, info *jetstream.StreamInfo, now time
 	first, err := firstSince(ctx, stream, info.State.FirstSeq, settled+1, now.Add(-keep))
 	if err != nil || first == info.State.FirstSeq {
 		return q, err
+	}
+	// A skipped message counts as settled, and a purge would hide the skip.
+	if err := k.skips.check(ctx); err != nil && keep == retention {
+		return q, err
+	}
+	if keep == retention { // space is not short
+		first = min(first, k.skips.firstHeld(q.Name))
+	}
+	if first <= max(info.State.FirstSeq, 1) { // JetStream would treat 1 like 0, and purge everything
+		return q, nil
 	}
 	return q, stream.Purge(ctx, jetstream.WithPurgeSequence(first))
 }

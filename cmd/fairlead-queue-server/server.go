@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -28,12 +29,15 @@ type queues struct {
 	handover *handover
 	importer *importer
 	catchUp  *catchUp
+	scrubber *scrubber
 	trust    trust
 	swept    sweep
 	apps     *applications
 	// adminPassword is the password of the system account. It never leaves this process.
 	adminPassword string
-	log           *slog.Logger
+	// writeError is the first write that NATS could not complete.
+	writeError atomic.Pointer[string]
+	log        *slog.Logger
 }
 
 // serve starts the server, and returns when adapters can connect.
@@ -49,7 +53,7 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 		return nil, err
 	}
 	q.ns = ns
-	ns.SetLoggerV2(logger{log}, false, false, false)
+	ns.SetLoggerV2(logger{log, &q.writeError}, false, false, false)
 	ns.Start()
 	if !ns.ReadyForConnections(startTimeout) || !ns.JetStreamEnabled() {
 		ns.Shutdown()
@@ -63,7 +67,8 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 	q.catchUp = startCatchUp(q.janitor)
 	q.apps = newApplications(q)
 	q.importer = startImporter(q.janitor.js, s, log)
-	if err := servePending(q.janitor.user, natsstore.Dir(s.Dir)); err != nil {
+	q.scrubber, err = startScrubber(q.janitor)
+	if err := errors.Join(err, servePending(q.janitor.user, natsstore.Dir(s.Dir))); err != nil {
 		q.close()
 		return nil, err
 	}
@@ -71,6 +76,7 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 }
 
 func (q *queues) close() {
+	q.scrubber.close()
 	q.importer.close()
 	q.apps.gateway.Close()
 	q.catchUp.close()
@@ -87,6 +93,7 @@ func (q *queues) follow(changes <-chan queueserver.Settings, out *json.Encoder) 
 	for {
 		r := q.report()
 		r.ClientAddress, r.ClientProblem = q.apps.apply()
+		r.Losses = q.janitor.skips.take() // after the damage, because the node reads no further report
 		if err := out.Encode(r); err != nil {
 			return fmt.Errorf("report: %w", err)
 		}
@@ -99,6 +106,10 @@ func (q *queues) follow(changes <-chan queueserver.Settings, out *json.Encoder) 
 				q.log.Warn("cannot apply the new queue server settings; keeping the previous ones", "error", err)
 			}
 		case <-tick.C:
+			// NATS keeps serving readers from a replica that has stopped writing, until it restarts.
+			if text := q.writeError.Load(); text != nil {
+				return errors.New("restarting after a write error; check the disk: " + *text)
+			}
 			if !q.ns.Running() || !q.ns.JetStreamEnabled() {
 				return errors.New("the queues were closed after an error; see the preceding log lines")
 			}
@@ -134,6 +145,9 @@ func (q *queues) change(s queueserver.Settings) error {
 func (q *queues) report() queueserver.Report {
 	r := queueserver.Report{Address: q.ns.Addr().String(), MaxBytes: uint64(q.settings.MaxBytes)}
 	r.Queues, r.Positions, r.Deleted = q.janitor.list()
+	if damage := q.scrubber.damage.Load(); damage != nil {
+		r.Damage = *damage
+	}
 	r.Import = *q.importer.report.Load()
 	r.CatchingUp = len(q.settings.Routes) > 0 && !q.catchUp.done.Load()
 	info, err := q.ns.Jsz(&server.JSzOptions{})
@@ -160,15 +174,26 @@ func (q *queues) report() queueserver.Report {
 }
 
 // logger writes the server's log. Notices become debug messages.
-type logger struct{ log *slog.Logger }
+type logger struct {
+	log        *slog.Logger
+	writeError *atomic.Pointer[string]
+}
 
 var _ server.Logger = logger{}
 
 func (l logger) Noticef(format string, v ...any) { l.log.Debug(fmt.Sprintf(format, v...)) }
 func (l logger) Fatalf(format string, v ...any)  { l.log.Error(fmt.Sprintf(format, v...)) }
-func (l logger) Errorf(format string, v ...any)  { l.log.Error(fmt.Sprintf(format, v...)) }
 func (l logger) Debugf(string, ...any)           {}
 func (l logger) Tracef(string, ...any)           {}
+
+// Errorf records write errors. The server's health check omits those of queues with one replica.
+func (l logger) Errorf(format string, v ...any) {
+	text := fmt.Sprintf(format, v...)
+	l.log.Error(text)
+	if strings.Contains(strings.ToLower(format), "critical write error") {
+		l.writeError.CompareAndSwap(nil, &text)
+	}
+}
 
 func (l logger) Warnf(format string, v ...any) {
 	// The passwords are random, valid for this process only, and not in a configuration file.

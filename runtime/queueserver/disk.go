@@ -45,17 +45,28 @@ func DiskID(dir, ledgerDisk string) (string, error) {
 	id := ledgerDisk
 	switch {
 	case !Storage(dir).WasUsed():
-		made := make([]byte, 6)
-		_, _ = rand.Read(made) // never fails
-		id = hex.EncodeToString(made)
+		id = newDiskID()
 	case id == "": // the ledger predates disk IDs
 		return "", nil
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}
-	if err := durable.Replace(path, []byte(id+"\n")); err != nil {
-		return "", fmt.Errorf("write queue disk ID: %w", err)
+	if err := writeDiskID(dir, id); err != nil {
+		return "", err
 	}
 	return id, nil
+}
+
+func newDiskID() string {
+	id := make([]byte, 6)
+	_, _ = rand.Read(id) // never fails
+	return hex.EncodeToString(id)
+}
+
+func writeDiskID(dir, id string) error {
+	if err := durable.Replace(filepath.Join(dir, diskFile), []byte(id+"\n")); err != nil {
+		return fmt.Errorf("write queue disk ID: %w", err)
+	}
+	return durable.Directory(filepath.Dir(dir)) // dir may be new
 }

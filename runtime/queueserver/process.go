@@ -140,20 +140,22 @@ func (p *process) exitError() error {
 }
 
 // stop shuts the program down, and kills it if that takes longer than within.
-func (p *process) stop(within time.Duration) {
+func (p *process) stop(within time.Duration) (exited bool) {
 	close(p.stopped)
 	_ = p.stdin.Close()
 	limit := time.NewTimer(within)
 	defer limit.Stop()
 	select {
 	case <-p.ended:
-		return
+		return true
 	case <-limit.C:
 	}
 	_ = p.cmd.Process.Kill()
 	select {
 	case <-p.ended:
+		return true
 	case <-time.After(stopTimeout): // stuck in the kernel
 		p.log.Error("queue server did not exit after being killed", "pid", p.cmd.Process.Pid)
+		return false
 	}
 }

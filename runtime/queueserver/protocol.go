@@ -1,6 +1,10 @@
 package queueserver
 
-import "time"
+import (
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
+)
 
 // Settings are sent to the program's standard input as one line of JSON, at startup and whenever
 // routes, members or credentials change. The program exits at EOF.
@@ -85,6 +89,21 @@ type Report struct {
 	// ClientAddress is the open port for applications. ClientProblem is why it cannot be opened.
 	ClientAddress string `json:"client_address,omitempty"`
 	ClientProblem string `json:"client_problem,omitempty"`
+	// Damage lists the damaged files. The node stops a server that reports any.
+	Damage []natsstore.Damage `json:"damage,omitempty"`
+	// Losses are reported once by the program. In a Status, they are those of the last ResetReportedFor.
+	Losses []Loss `json:"losses,omitempty"`
+}
+
+// Loss is a range of messages, some of which may be gone from a queue, or were skipped by one reader.
+type Loss struct {
+	Queue string `json:"queue"`
+	// Reader is empty if the messages are gone.
+	Reader string `json:"reader,omitempty"`
+	// First and Last are sequence numbers, or 0 if unknown.
+	First    uint64    `json:"first,omitempty"`
+	Last     uint64    `json:"last,omitempty"`
+	Detected time.Time `json:"detected"`
 }
 
 // Position is the range of sequence numbers in a queue, with the times at which those messages were

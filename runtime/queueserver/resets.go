@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
@@ -38,6 +39,7 @@ type resetDetector struct {
 
 	Positions map[string]Position  `json:"positions"`
 	Resets    map[string]time.Time `json:"resets"`
+	Losses    []Loss               `json:"losses,omitempty"`
 }
 
 func openResetDetector(path string, log *slog.Logger) *resetDetector {
@@ -90,6 +92,31 @@ func (d *resetDetector) observe(positions map[string]Position, now time.Time) ma
 		}
 	}
 	return maps.Clone(d.Resets)
+}
+
+// maxLosses limits the recorded losses. The log has all of them.
+const maxLosses = 100
+
+// record durably adds the losses that are new.
+func (d *resetDetector) record(losses []Loss) error {
+	if len(losses) == 0 {
+		return nil
+	}
+	d.Losses = d.recentLosses()
+	for _, loss := range losses {
+		d.log.Error("queue may have lost messages", "queue", loss.Queue, "reader", loss.Reader, "first", loss.First, "last", loss.Last)
+		d.Losses = slices.DeleteFunc(d.Losses, func(known Loss) bool {
+			known.Detected = loss.Detected
+			return known == loss
+		})
+		d.Losses = append(d.Losses, loss)
+	}
+	d.Losses = d.Losses[max(len(d.Losses)-maxLosses, 0):]
+	return d.save()
+}
+
+func (d *resetDetector) recentLosses() []Loss {
+	return slices.DeleteFunc(slices.Clone(d.Losses), func(l Loss) bool { return time.Since(l.Detected) >= ResetReportedFor })
 }
 
 func (d *resetDetector) save() error {

@@ -138,6 +138,7 @@ func (s *Server) setAccess(a protocol.QueueAccess) {
 }
 
 func (s *Server) set(st Status) {
+	st.Losses = s.resets.recentLosses()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.status = st
@@ -202,14 +203,23 @@ func (s *Server) runOnce(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := s.checkStore(ctx); err != nil {
+		return err
+	}
 	p, err := start(path, settings, s.cfg.Log)
 	if err != nil {
 		return err
 	}
 	defer func() {
-		p.stop(stopTimeout)
+		exited := p.stop(stopTimeout)
 		_ = os.Remove(s.AccessFile())
 		s.setAccess(protocol.QueueAccess{})
+		if !exited {
+			return
+		}
+		if err := Storage(s.cfg.Dir).store().Seal(); err != nil {
+			s.cfg.Log.Warn("cannot record the checksums of the queue files", "error", err)
+		}
 	}()
 	return s.supervise(ctx, p, settings)
 }
@@ -230,6 +240,12 @@ func (s *Server) supervise(ctx context.Context, p *process, settings Settings) e
 			heard = time.Now()
 			if s.program == nil {
 				s.saveProgram(p.cmd.Path)
+			}
+			if err := s.resets.record(r.Losses); err != nil {
+				s.cfg.Log.Warn("cannot save the lost messages", "error", err)
+			}
+			if len(r.Damage) > 0 {
+				return Storage(s.cfg.Dir).markDamaged(r.Damage)
 			}
 			if settings.Import.Pending {
 				settings.Replicas = s.replicasFor(r)

@@ -25,6 +25,8 @@ import (
 //	import/jetstream/  this node's store from before a recovery
 //	import/dump/       the streams to import, from that store or from a backup
 //	replaced-TIME/     the store of an earlier generation, which only an operator deletes
+//	damaged/           the last damaged store that was replaced
+//	damaged-files/     the originals of damaged files that had no other copy
 //
 // The import directory exists until the import is complete, and every step can be repeated.
 type Storage string

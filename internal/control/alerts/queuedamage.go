@@ -20,7 +20,7 @@ func (l *list) queueDamage(n *api.NodeStatus) {
 	} else if q.DamagedCopy != "" {
 		l.add(of, alert{
 			typ: typeQueueRepaired, id: "replaced queue storage", title: "node " + n.Name + " has replaced its damaged queue replicas",
-			cause:  "its disk did not return what was written",
+			cause:  "their files were corrupt or incomplete",
 			action: "check the disk, then delete " + q.DamagedCopy + "; otherwise this alert clears after 24 hours",
 		})
 	}
@@ -47,18 +47,16 @@ func (l *list) queueLosses() {
 	}
 }
 
-// explains reports whether a is a more precise report of the loss b.
+// explains reports whether a is a more precise report of the skip b.
 func explains(a, b apitypes.QueueLoss) bool {
-	if a.Queue != b.Queue {
+	if a.Queue != b.Queue || b.Reader == "" {
 		return false
 	}
-	if a.Reader == "" && b.Reader != "" { // the skipped messages cannot be fetched
+	if a.Reader == "" { // the skipped messages cannot be fetched
 		return a.First <= b.Last && (a.Last == 0 || b.First <= a.Last)
 	}
-	if a.Reader != b.Reader || a.First == b.First && a.Last == b.Last {
-		return false
-	}
-	return b.First <= a.First && (b.Last == 0 || a.Last != 0 && a.Last <= b.Last)
+	isWithin := b.First <= a.First && a.Last <= b.Last
+	return a.Reader == b.Reader && isWithin && a.Last-a.First < b.Last-b.First
 }
 
 func lossAlert(loss apitypes.QueueLoss) alert {

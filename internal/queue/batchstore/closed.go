@@ -101,12 +101,25 @@ func damagedIfMissing(err error) error {
 	return err
 }
 
-// Read copies each member's content, in order, to the writer that next returns for it.
+// Read copies each member's content, in order, to the writer that next returns for it. It returns
+// ErrDamaged only if no other replica can help.
 func (s *Store) Read(ctx context.Context, b Batch, next func(name string) (io.Writer, error)) error {
 	var from stream
 	if err := s.current(ctx, func() error { from = s.stream; return nil }); err != nil {
 		return err
 	}
+	err := s.readFrom(ctx, from, b, next)
+	if !errors.Is(err, ErrDamaged) {
+		return err
+	}
+	if unverified := from.verify(ctx); unverified != nil {
+		_ = s.current(ctx, func() error { s.disconnect(); return nil }) // the next connection finds the new leader
+		return unverified
+	}
+	return err
+}
+
+func (s *Store) readFrom(ctx context.Context, from stream, b Batch, next func(name string) (io.Writer, error)) error {
 	count := 0
 	for _, sequence := range b.entries {
 		m, err := from.next(ctx, s.names.batch(b.ID), sequence)

@@ -17,6 +17,9 @@ type state struct {
 	// garbage lists removed batches whose content may still be stored.
 	garbage            []*batch
 	gathering, backlog usage // of the open and the closed batches
+	// verified is true once the replica that served the first replay, replayedFrom, has proved intact.
+	verified     bool
+	replayedFrom string
 }
 
 // slot is what the members of a batch have in common. A slot has at most one open batch.

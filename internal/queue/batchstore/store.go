@@ -128,9 +128,11 @@ func (s *Store) claim(ctx context.Context) (err error) {
 	} else if err != nil {
 		return err
 	}
-	if string(previous.Data) != s.writer { // another writer may have purged entries that this one missed
+	// Another writer may have purged entries that this one missed, and a damaged replica skips entries.
+	if string(previous.Data) != s.writer || !s.state.verified && s.state.replayedFrom != s.stream.leader() {
 		s.state, s.swept = newState(), false
 	}
+	s.state.replayedFrom = s.stream.leader()
 	if s.owner, err = s.stream.publish(ctx, s.names.owner(), []byte(s.writer), jetstream.WithExpectLastSequencePerSubject(previous.Sequence)); err != nil {
 		return err
 	}
@@ -145,6 +147,12 @@ func (s *Store) claim(ctx context.Context) (err error) {
 		if err := s.state.apply(s.names, m.Subject, m.Sequence, m.Data); err != nil {
 			return err
 		}
+	}
+	if !s.state.verified {
+		if err := s.stream.verify(ctx); err != nil {
+			return err
+		}
+		s.state.verified = true
 	}
 	if err := s.closeAll(ctx, ByRestore, s.isRestored); err != nil {
 		return err

@@ -26,6 +26,12 @@ type stream interface {
 	// purge deletes the messages before a sequence number, or all if that is 0.
 	purge(ctx context.Context, subject string, before uint64) error
 	subjects(ctx context.Context, filter string) ([]string, error)
+	// leader returns the server that led the replicas when the connection was opened. It is empty if
+	// there is only one replica.
+	leader() string
+	// verify returns nil if all reads on this connection were served by an intact replica. NATS treats a
+	// damaged message as missing.
+	verify(ctx context.Context) error
 	created() time.Time
 	// lastRestored returns the sequence number of the last entry that came from a backup, or 0.
 	lastRestored() uint64
@@ -59,6 +65,31 @@ func connect(ctx context.Context, a protocol.QueueAccess, names subjects) (strea
 		return nil, err
 	}
 	return c, nil
+}
+
+func (c connection) leader() string { return leaderOf(c.stream.CachedInfo()) }
+
+func leaderOf(info *jetstream.StreamInfo) string {
+	if info.Cluster == nil || info.Config.Replicas < 2 {
+		return ""
+	}
+	return info.Cluster.Leader
+}
+
+func (c connection) verify(ctx context.Context) error {
+	name := c.stream.CachedInfo().Config.Name
+	if c.leader() != "" {
+		if err := queuestore.Verify(ctx, c.js.Conn(), c.leader(), name); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	now, err := c.js.Stream(ctx, name)
+	if err == nil && leaderOf(now.CachedInfo()) != c.leader() {
+		return errors.New("another queue server has taken over; retrying")
+	}
+	return err
 }
 
 func (c connection) created() time.Time { return c.stream.CachedInfo().Created }

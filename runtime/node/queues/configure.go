@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -51,6 +52,8 @@ func (q *Queues) Start() (stop func(context.Context) error) {
 
 func (q *Queues) supervise(ctx context.Context) {
 	section, stop := q.cfg.File.QueueServer, q.runServer(ctx)
+	repair := time.NewTicker(repairInterval)
+	defer repair.Stop()
 	for {
 		select {
 		case <-ctx.Done():
@@ -65,6 +68,18 @@ func (q *Queues) supervise(ctx context.Context) {
 				stop = q.runServer(ctx)
 			}
 			q.misfit.Store(&update.problem)
+		case <-repair.C:
+			if !q.mayRepair(ctx) {
+				continue
+			}
+			stop()
+			q.replaceStore()
+			update := sectionUpdate{section: section}
+			if !q.replaceServer(&update) { // announces the new disk ID
+				section = config.QueueServerSection{}
+				q.misfit.Store(&update.problem)
+			}
+			stop = q.runServer(ctx)
 		}
 	}
 }

@@ -50,6 +50,8 @@ type Queues struct {
 	updates  chan sectionUpdate
 	misfit   atomic.Pointer[string] // why the cluster's settings do not apply here
 	caughtUp atomic.Bool            // see admittedTokens
+	// repairObstacle is the last reason why a damaged store was not replaced.
+	repairObstacle atomic.Pointer[error]
 }
 
 // New returns a Queues. Start runs its server.
@@ -185,6 +187,7 @@ func (q *Queues) Status() *api.QueueServer {
 	out.Queues, out.ClientAddress, out.ClientProblem = describeQueues(st.Queues, q.usage, time.Now()), st.ClientAddress, st.ClientProblem
 	out.Servers = st.Servers
 	out.RebuiltFrom = q.rebuiltFrom()
+	q.describeDamage(st, out)
 	resets := q.resets(st.Resets)
 	for _, name := range slices.Sorted(maps.Keys(resets)) {
 		out.Resets = append(out.Resets, api.QueueReset{Queue: name, Detected: resets[name]})
