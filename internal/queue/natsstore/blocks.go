@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
-	"fmt"
+	"hash"
 	"os"
 	"path/filepath"
 	"strings"
@@ -26,14 +26,17 @@ const (
 	maxSequence = 1 << 48
 )
 
-// checksum is NATS's checksum. Its key is derived from the name of the file's owner.
-func checksum(owner string, parts ...[]byte) []byte {
+// newHash returns NATS's checksum function. Its key is derived from the name of the file's owner.
+func newHash(owner string) hash.Hash64 {
 	key := sha256.Sum256([]byte(owner))
-	sum, _ := highwayhash.New64(key[:]) // fails only for a key of another length
-	for _, part := range parts {
-		sum.Write(part)
-	}
-	return sum.Sum(nil)
+	h, _ := highwayhash.New64(key[:]) // fails only for a key of another length
+	return h
+}
+
+func checksum(owner string, data []byte) []byte {
+	h := newHash(owner)
+	h.Write(data)
+	return h.Sum(nil)
 }
 
 // readSigned returns the content of a file that ends with its checksum, or nil if that does not match.
@@ -48,14 +51,14 @@ func readSigned(path, owner string) ([]byte, error) {
 
 // block is the content of OWNER/msgs/NUMBER.blk.
 type block struct {
-	key  string
+	hash hash.Hash64
 	data []byte
 }
 
 func readBlock(path string) (block, error) {
 	owner := filepath.Base(filepath.Dir(filepath.Dir(path)))
 	data, err := os.ReadFile(path)
-	return block{fmt.Sprintf("%s-%s", owner, strings.TrimSuffix(filepath.Base(path), ".blk")), data}, err
+	return block{newHash(owner + "-" + strings.TrimSuffix(filepath.Base(path), ".blk")), data}, err
 }
 
 // span is an intact record, or the bytes between two intact records.
@@ -98,7 +101,11 @@ func (b block) recordAt(at int) span {
 	if length > len(r) || body > end || sequence&^deletedBits >= maxSequence {
 		return bad
 	}
-	if !bytes.Equal(r[end:length], checksum(b.key, r[4:20], r[recordHeader:subjectEnd], r[body:end])) {
+	b.hash.Reset()
+	b.hash.Write(r[4:20])
+	b.hash.Write(r[recordHeader:subjectEnd])
+	b.hash.Write(r[body:end])
+	if b.hash.Sum64() != le.Uint64(r[end:]) {
 		return bad
 	}
 	if hasHeader && isHeaderLengthFlipped(r[body:end], le.Uint32(r[subjectEnd:])) {

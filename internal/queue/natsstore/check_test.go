@@ -78,7 +78,7 @@ func TestEveryFlippedBitAndCutInABlockIsFound(t *testing.T) {
 	must(t, err)
 	isFound := func(data []byte) bool {
 		var scan Scan
-		scan.add(block{whole.key, data}, Damage{}, true)
+		scan.add(block{whole.hash, data}, Damage{}, true)
 		return len(scan.Damage) > 0 || scan.highest < lastIndexed(d.StreamDir("orders"))
 	}
 	if isFound(whole.data) {
