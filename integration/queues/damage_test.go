@@ -51,6 +51,9 @@ func TestDamageToEachKindOfFile(t *testing.T) {
 					t.Fatalf("found only these kinds of files: %q", kinds)
 				}
 				for _, kind := range kinds {
+					if stop == "killed" && name == "flip" && filepath.Base(kind) == "o.dat" {
+						continue // see TestPositionDamagedAfterACrashIsReported
+					}
 					if stop == "killed" {
 						s.start(victim)
 						s.checkServedBy(victim)
@@ -69,6 +72,23 @@ func TestDamageToEachKindOfFile(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A reader's position has no checksum, and a killed node leaves no seal.
+func TestPositionDamagedAfterACrashIsReported(t *testing.T) {
+	t.Parallel()
+	s := newDamageSite(t, 3)
+	victim := s.Nodes[2]
+	s.Stop(t, victim)
+	files := filesByKind(t, victim)
+	s.must(os.Remove(files[".snap-staging/seal"]))
+	s.damage(files["$G/streams/orders/obs/test/o.dat"], "", func(data []byte, _ int) []byte {
+		const lastDelivered = 5 // offset
+		data[lastDelivered] ^= 4
+		return data
+	})
+	s.start(victim)
+	s.awaitAlert("queue-loss", "reader test of queue orders may have skipped")
 }
 
 func TestDamageWhileRunningIsRepaired(t *testing.T) {
