@@ -15,7 +15,11 @@ func checkInterval(cfg Config) time.Duration {
 // reviewProgress asks another voter to start an election if this leader commits nothing.
 func (l *Ledger) reviewProgress() {
 	// Replication over a slow link counts as progress, even before it commits anything.
-	if advances := l.replicationAdvances(); advances && !l.fitness.replicaStalled.Load() {
+	advances := l.replicationAdvances()
+	// So does a slow write. Whether another leader would be faster is for reviewFitness to decide.
+	wrote, slow := l.fitness.disk.latest()
+	writesSlowly := slow && time.Since(wrote) <= checkInterval(l.cfg)
+	if (advances || writesSlowly) && !l.fitness.replicaStalled.Load() {
 		l.stalls.Record(nil)
 	}
 	giveUp, attempts := l.stalls.Check(l.Leading(), !l.pending.none())

@@ -31,6 +31,7 @@ type writeTimer struct {
 
 	mu       sync.Mutex
 	writes   []slowWrite   // within slowWindow
+	lastEnd  time.Time     // of the latest write
 	lastSlow bool          // the latest write exceeded the limit
 	average  time.Duration // 0 unless the disk is slow
 }
@@ -51,8 +52,9 @@ func (t *writeTimer) observe(began time.Time) {
 	defer t.mu.Unlock()
 	t.expireLocked(now)
 	if t.lastSlow && len(t.writes) > 0 {
-		w.span = now.Sub(t.writes[len(t.writes)-1].ended)
+		w.span = now.Sub(t.lastEnd)
 	}
+	t.lastEnd = now
 	t.lastSlow = w.took > t.limit
 	if !t.lastSlow {
 		return
@@ -74,6 +76,13 @@ func (t *writeTimer) expireLocked(now time.Time) {
 	if len(t.writes) == 0 {
 		t.average = 0
 	}
+}
+
+// latest returns when the latest write ended, and whether it was slow.
+func (t *writeTimer) latest() (ended time.Time, slow bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.lastEnd, t.lastSlow
 }
 
 // slow implements Ledger.SlowDisk.

@@ -14,7 +14,9 @@ func (l *Ledger) watchDisk() {
 			return
 		case <-tick.C:
 			waiting := l.Leading() && !l.pending.none()
-			hangs := waiting && !l.transport.RaftResponds(min(every, raftRPCTimeout))
+			wrote, _ := l.fitness.disk.latest()
+			writing := time.Since(wrote) < every // a slow disk also keeps raft from responding
+			hangs := waiting && !writing && !l.transport.RaftResponds(min(every, raftRPCTimeout))
 			if silent := l.pending.stuck(hangs); silent > 0 && l.cfg.OnStuck != nil {
 				l.cfg.OnStuck(silent)
 			}

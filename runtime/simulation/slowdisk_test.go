@@ -121,6 +121,21 @@ func TestSlowLeaderStaysUnlessTheOthersAreAFastMajority(t *testing.T) {
 	}
 }
 
+// No election could finish, so the leader must neither ask for one nor exit.
+func TestLeaderStaysIfAllDisksAreFarTooSlow(t *testing.T) {
+	for _, heartbeats := range []float64{1.4, 2.5} {
+		t.Run(fmt.Sprint(heartbeats, " heartbeats"), func(t *testing.T) {
+			eachProfile(t, 3, 3, func(c slowCluster) {
+				c.setWriteTime(time.Duration(heartbeats*float64(c.heartbeat)), c.nodes...)
+				c.keepsLeader(c.leader(), time.Minute)
+				c.reportsSlow(c.nodes...)
+				c.setWriteTime(0, c.nodes...)
+				c.until(adaptBound, "the group at work", func() bool { return c.allRunning(0) })
+			})
+		})
+	}
+}
+
 func TestLeadershipDoesNotCircleAmongDisksNearTheLimit(t *testing.T) {
 	eachProfile(t, 3, 3, func(c slowCluster) {
 		c.setWriteTime(c.heartbeat*3/4, c.nodes...)
