@@ -141,8 +141,11 @@ func (l *Ledger) demote(ctx context.Context, s Server) error {
 }
 
 func (l *Ledger) reconfigure(ctx context.Context, what string, start func() raft.Future) error {
-	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
-	defer cancel()
+	if _, limited := ctx.Deadline(); !limited { // a leader with a slow disk allows more time
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, changeTimeout)
+		defer cancel()
+	}
 	err := l.propose(ctx, start)
 	switch {
 	case err == nil:
