@@ -21,7 +21,7 @@
 //	connections   shared connection properties and certificate renewal
 //	console       the web console in a browser
 //	container     the container image
-//	crash         a crash at every step of a delivery
+//	crash         a crash or power cut at every step of a delivery, and damaged files
 //	develop       fairlead init, dev and test
 //	kubernetes    the Helm chart
 //	listeners     HTTP locations with curl and nginx
