@@ -165,7 +165,7 @@ func (l *list) notices(p *api.PortStatus) {
 	}
 	if n := p.PossibleDuplicates; n != nil {
 		add(typePossibleDuplicate, api.NoticePossibleDuplicate, n, "may have delivered "+Count(n.Messages, "message")+" twice",
-			"check the destination for duplicates")
+			"check the destination for duplicates and partial copies")
 	}
 	if n := p.ReplacedFiles; n != nil {
 		add(typeFileReplaced, api.NoticeFileReplaced, n, "has overwritten "+Count(n.Messages, "unconsumed file"),
