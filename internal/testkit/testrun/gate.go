@@ -21,6 +21,28 @@ var gateTests = []test{
 	{"integration/crash", "TestNodeCrashAtAnyStepDeliversOnce/file_to_ftp"},
 	{"integration/crash", "TestHandlerCrashAtAnyStepDeliversOnce/ftp_to_file,_delivery"},
 
+	// Power cuts: one test for each sync.
+	{"internal/testkit/disks", "TestCutLosesOnlyWhatWasNotSynced"},
+	{"internal/testkit/disks", "TestOtherFileSystemsAreRefused"},
+	{"internal/lib/durable", "TestWritesSurviveAPowerCut"},
+	{"runtime/kept", "TestEachChangeSurvivesAPowerCut"},
+	{"runtime/internal/bincopy", "TestPushedProgramSurvivesAPowerCut"},
+	{"runtime/tracking", "TestPowerCutAfterCloseLosesNothing"},
+	{"runtime/tracking", "TestStepsAreSyncedInTheBackground"},
+	{"plugins/as2", "TestProofSurvivesAPowerCut"},
+	{"plugins/sql/internal/database", "TestSQLiteCommitSurvivesAPowerCut"},
+	{"integration/crash", "TestPowerCutAfterTheLastMessageLosesNothing/ext4/file_to_file"},
+	{"integration/crash", "TestPowerCutAfterTheLastMessageLosesNothing/ext4/file_to_sftp"},
+	{"integration/crash", "TestPowerCutAfterTheLastMessageLosesNothing/xfs/file_to_smb"},
+	{"integration/crash", "TestPowerCutAtAnyStepDeliversOnce/xfs/file_to_file"},
+	{"integration/crash", "TestCommandsSurviveAPowerCut/xfs"},
+	{"integration/crash", "TestQueuedMessageSurvivesAPowerCut/xfs"},
+
+	// Sick disks and expired credentials.
+	{"integration/queues", "TestDamagedBatchIsReadFromAnotherReplica"},
+	{"cmd/fairlead", "TestTokenRenewsExpiredCertificateInPlace"},
+	{"runtime/node", "TestCAAndConsoleCertificateAlertUntilReplaced"},
+
 	// One real server per protocol. The short tests have NATS and SQLite.
 	{"plugins/ftp", "TestInteropReceive/servers/vsftpd_explicit"},
 	{"plugins/ftp", "TestInteropSendAndProbe/servers/vsftpd_explicit"},
