@@ -60,6 +60,7 @@ var actions = map[string]func(*run, event) error{
 	"restore":  (*run).restore,
 	// Machines.
 	"kill": (*run).kill,
+	"cut":  (*run).cutPower,
 	"fill": (*run).fillDisk,
 	"free": (*run).freeDisk,
 }
@@ -466,6 +467,11 @@ func (r *run) kill(e event) error {
 		return fmt.Errorf("%s still runs %v after SIGKILL", n.Name, commandWithin)
 	}
 	defer r.noteCrash(time.Time{})
+	if d := r.nodeDisks[n.Name]; d != nil && e.Part == "" {
+		if err := d.PowerCycle(); err != nil {
+			return err
+		}
+	}
 	if e.LosesContent {
 		if err := os.RemoveAll(filepath.Join(n.Dir, "data", "kept")); err != nil {
 			return err

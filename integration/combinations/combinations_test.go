@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/disks"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/testsize"
 )
@@ -73,6 +74,9 @@ func chosen(t *testing.T) (s scenario, ok bool) {
 // check runs a scenario, and keeps the evidence if it fails.
 func check(t *testing.T, s scenario, o options) {
 	t.Helper()
+	if s.Disks != "" {
+		disks.Require(t)
+	}
 	testcluster.Reserve(t, s.lease)
 	o.stores = startStores(t, s)
 	result := execute(t.Context(), s, o)

@@ -14,7 +14,7 @@
 // Some ranges also check names and encodings, and that no input waits for an unrelated one.
 // The sender of a request must get a final answer that matches what the destinations did.
 //
-// The tests run on Linux and need `make` to have built the binaries. Filling a disk needs root.
+// The tests run on Linux and need `make` to have built the binaries. Filling a disk and cutting its power need root.
 //
 // # Running
 //

@@ -22,6 +22,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
+	"github.com/fairlead-io/fairlead/internal/testkit/disks"
 )
 
 const (
@@ -120,6 +121,9 @@ type folder struct {
 	account account
 	// disk, if set, replaces root when the FTP server next starts.
 	disk afero.Fs
+	// power is set if the folder has a disk whose power can be cut.
+	power   *disks.Disk
+	lastCut time.Time
 	// doneFile is the done_file of the locations that read the folder.
 	doneFile string
 
@@ -152,7 +156,9 @@ func newFolder(root, adapter string, onStep func(string)) (*folder, error) {
 	return f, f.setDown(false)
 }
 
-func (f *folder) addMarker() error { return os.WriteFile(filepath.Join(f.dir, markerFile), nil, 0o600) }
+func (f *folder) addMarker() error {
+	return errors.Join(os.WriteFile(filepath.Join(f.dir, markerFile), nil, 0o600), f.sync())
+}
 
 func (f *folder) configure(e tree) { f.doneFile = cmp.Or(text(e, "endpoint", "done_file"), f.doneFile) }
 
@@ -169,6 +175,9 @@ func (f *folder) close() {
 		_ = f.setDown(true)
 		f.release()
 	}
+	if f.power != nil {
+		_ = f.power.Close()
+	}
 }
 
 func (f *folder) setDown(down bool) (err error) {
@@ -181,7 +190,7 @@ func (f *folder) setDown(down bool) (err error) {
 			f.dir += ".unmounted"
 		}
 		if from != f.dir {
-			err = os.Rename(from, f.dir)
+			err = errors.Join(os.Rename(from, f.dir), f.sync())
 		}
 	case f.sftp != nil:
 		err = f.sftp.setDown(down)
@@ -234,7 +243,7 @@ func (f *folder) put(inputs []*input, doneFiles bool) error {
 			return err
 		}
 	}
-	return nil
+	return f.sync()
 }
 
 func (f *folder) has(name string) bool {
@@ -242,10 +251,19 @@ func (f *folder) has(name string) bool {
 	return err == nil
 }
 
-// present identifies files by content, because a claim changes the name. It scans twice, because
-// one pass can miss a file that is being renamed.
 func (f *folder) present() (map[int]bool, error) {
+	files, err := f.files()
 	found := map[int]bool{}
+	for number := range files {
+		found[number] = true
+	}
+	return found, err
+}
+
+// files identifies files by content, because a claim changes the name. It scans twice, because
+// one pass can miss a file that is being renamed.
+func (f *folder) files() (map[int]string, error) {
+	found := map[int]string{}
 	for range 2 {
 		for _, name := range filesIn(f.dir) {
 			file, err := os.Open(name)
@@ -258,7 +276,7 @@ func (f *folder) present() (map[int]bool, error) {
 			_, _ = file.Read(head)
 			file.Close()
 			if number, err := strconv.Atoi(string(withoutHL7(head)[1:len("#000000")])); err == nil {
-				found[number] = true
+				found[number] = name
 			}
 		}
 	}
@@ -281,7 +299,11 @@ var temporary = regexp.MustCompile(`^\.|\.part$|\.TMP$`)
 func (f *folder) take() ([]taken, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.takeFrom("")
+	got, err := f.takeFrom("")
+	if len(got) > 0 {
+		err = errors.Join(err, f.sync())
+	}
+	return got, err
 }
 
 func (f *folder) takeFrom(subdirectory string) (got []taken, err error) {
@@ -378,7 +400,7 @@ func (f *folder) announce(name string) error {
 		return nil
 	}
 	f.occupied[name] = true
-	return err
+	return errors.Join(err, f.sync())
 }
 
 // leftovers returns the temporary files and claims, or with all set, every file.

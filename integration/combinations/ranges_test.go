@@ -29,6 +29,7 @@ const (
 	versionSeeds     = 36000
 	lookupSeeds      = 38000
 	restoreSeeds     = 40000
+	powerSeeds       = 42000
 )
 
 const (
@@ -155,6 +156,13 @@ var seedRanges = []seedRange{
 		first:    restoreSeeds,
 		generate: generateRestores,
 		sample:   []uint64{0, 2, 3, 9}, // the last one has a batch that grows after the backup
+	},
+	{
+		name:     "power",
+		about:    "a basic or batches scenario on ext4 (even seeds) or XFS, with power cuts at nodes, folders and source servers; needs root",
+		first:    powerSeeds,
+		generate: generatePowerCuts,
+		sample:   []uint64{0, 5, 7}, // the second cuts an FTP source, and the third has batches on three nodes
 	},
 }
 

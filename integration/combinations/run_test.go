@@ -18,6 +18,7 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/disks"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -77,6 +78,8 @@ type run struct {
 	// smallDisk is the data directory if it is on a file system that can be filled.
 	smallDisk string
 	diskFull  bool
+	// nodeDisks has the data directories by node, if the scenario has Disks.
+	nodeDisks map[string]*disks.Disk
 	// lastEvent is the index of the newest event that has been read.
 	lastEvent uint64
 	// saved is the latest backup, or nil.
@@ -158,6 +161,9 @@ func (r *run) startCluster() error {
 	if r.s.has("fill") {
 		r.mountSmallDisk()
 	}
+	if err := r.mountNodeDisks(); err != nil {
+		return err
+	}
 	// The names of places start with their adapter. Installing the others would only slow the start.
 	source := r.s.String()
 	build, err := testcluster.BuildIn(r.bin).Filter(filepath.Join(r.dir, "adapters"), func(adapter string) bool {
@@ -220,6 +226,9 @@ func (r *run) close() {
 		}
 	}
 	r.world.close()
+	for _, d := range r.nodeDisks {
+		_ = d.Close()
+	}
 	if r.smallDisk != "" {
 		_ = syscall.Unmount(r.smallDisk, syscall.MNT_DETACH)
 	}

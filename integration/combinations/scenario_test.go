@@ -29,6 +29,9 @@ type scenario struct {
 	// Lazy are the destinations whose consumer takes files only during a settle event. The
 	// other consumers take each file as it appears.
 	Lazy []string `yaml:"lazy,omitempty,flow"`
+	// Disks is a kind of file system, such as xfs. The nodes and the folders then have disks of that
+	// kind, whose power a cut event can cut. It needs root.
+	Disks string `yaml:"disks,omitempty"`
 	// Backlog is put into the sources before the first deployment.
 	Backlog []event `yaml:"backlog,omitempty"`
 	// Deployment is a deployment file with some abbreviations; see render.
@@ -67,8 +70,9 @@ type event struct {
 	// Set has the changes of a deploy, by dotted path. A null value removes the key.
 	Set tree `yaml:"set,omitempty"`
 
-	// Part is what a kill hits: "runtime", "adapters", or by default the whole node. Step is a
-	// protocol command, such as RNTO, after which the kill happens and before the reply is sent.
+	// Part is what a kill hits: "runtime", "adapters", or by default the whole node, which
+	// is a power cut if the scenario has Disks. Step is a protocol command, such as RNTO, after which the
+	// kill happens and before the reply is sent.
 	Part string `yaml:"part,omitempty"`
 	Step string `yaml:"step,omitempty"`
 	// Failover keeps a killed node down until another one owns the host.

@@ -541,7 +541,7 @@ func (r *run) unfinished(v view) *violation {
 		kept := anyLocation(r.deployment(), func(l tree) bool { return l["at"] == name && plan{location: l}.keeps() })
 		// After a crash, the content of a claim that was already consumed can be written again.
 		emptied := strings.Contains(name, storeRole) && !kept && !r.anyDiscarded() && !r.faultSince(r.began, isCrash)
-		files := r.withoutAbandoned(name, f.leftovers(emptied))
+		files := r.withoutAbandoned(name, slices.DeleteFunc(f.leftovers(emptied), f.isReturnedMarker))
 		if !r.faultSince(r.began, interruptsAt(name)) { // which can come between a file and its done file
 			done, _ := filepath.Glob(filepath.Join(f.dir, "*"+okSuffix))
 			files = append(files, done...)

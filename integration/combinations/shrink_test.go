@@ -140,7 +140,7 @@ func (s *scenario) tidy() {
 	words := strings.FieldsFunc(rest.String(), func(c rune) bool { return strings.ContainsRune(" \n,:{}[]", c) })
 	idle := func(name string) bool { return name != mainHost && !slices.Contains(words, name) }
 	gone := func(e event) bool {
-		return e.Do == "" || e.Do == "deploy" && len(e.Set) == 0 || e.At != "" && e.Do != "kill" && e.Do != "restart" && idle(e.At)
+		return e.Do == "" || e.Do == "deploy" && len(e.Set) == 0 || e.At != "" && e.Do != "kill" && e.Do != "cut" && e.Do != "restart" && idle(e.At)
 	}
 	s.Backlog, s.Events, s.Lazy = slices.DeleteFunc(s.Backlog, gone), slices.DeleteFunc(s.Events, gone), slices.DeleteFunc(s.Lazy, idle)
 }

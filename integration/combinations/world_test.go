@@ -3,6 +3,7 @@
 package combinations
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -24,6 +25,7 @@ type world struct {
 	root   string
 	lazy   []string
 	nodes  int
+	disks  string // the scenario's kind of file system, or ""
 	stores map[string]*servers.ObjectStore
 	// arrived counts the messages that consumers have taken.
 	arrived atomic.Int64
@@ -43,7 +45,7 @@ type world struct {
 
 func newWorld(root string, s scenario) *world {
 	w := &world{
-		root: root, lazy: s.Lazy, nodes: max(s.Nodes, 1), stopCh: make(chan struct{}),
+		root: root, lazy: s.Lazy, disks: s.Disks, nodes: max(s.Nodes, 1), stopCh: make(chan struct{}),
 		places: map[string]place{}, destinations: map[string]destination{}, consumed: map[string][]taken{},
 	}
 	w.consumer.Go(func() {
@@ -85,7 +87,7 @@ func (w *world) open(name string) (p place, err error) {
 	case "queue":
 		return nil, nil
 	case "file", "ftp", "sftp":
-		p, err = newFolder(filepath.Join(w.root, name), adapter, w.step)
+		p, err = w.newFolderOnDisk(name, adapter)
 	case fragile, fragileBroker:
 		p, err = newFolder(filepath.Join(w.root, name), "file", w.step)
 	case "s3", "azureblob":
@@ -131,7 +133,7 @@ func (w *world) prepare(d tree) error {
 				err = f.addMarker()
 			}
 			if f, ok := p.(*folder); ok && err == nil && strings.Contains(at, "/") {
-				err = os.MkdirAll(f.dir+sectionOf(at), 0o700)
+				err = errors.Join(os.MkdirAll(f.dir+sectionOf(at), 0o700), f.sync())
 			}
 			if err != nil {
 				return err

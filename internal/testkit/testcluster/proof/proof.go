@@ -44,6 +44,8 @@ type Truth struct {
 	Finished []string
 	// Crashed means that a process was killed or lost its lease, or that the cluster was restored.
 	Crashed bool
+	// LostPower means that all nodes lost power at once, and with it the last second of their histories.
+	LostPower bool
 	// Restored means that the ledger has forgotten deliveries, so an operator may have discarded
 	// a message that had arrived.
 	Restored bool
