@@ -330,14 +330,12 @@ func (c *Credentials) Refuse(cert *x509.Certificate) error {
 	if !c.serving.Load() {
 		return nil // the ledger is being opened
 	}
-	var until int64
-	var removed bool
+	r := revocation{node: cert.Subject.CommonName}
 	c.cfg.Ledger.View(func(s *pb.State) {
-		until = s.GetRevokedMs()[cert.Subject.CommonName]
-		removed = s.GetNodes()[cert.Subject.CommonName].GetOrder() == pb.SetNode_REMOVE
+		r.untilMs = s.GetRevokedMs()[r.node]
+		r.removed = s.GetNodes()[r.node].GetOrder() == pb.SetNode_REMOVE
 	})
-	// A member that does not know of its removal still renews its own certificate.
-	if until == 0 || !removed && authority.IssuedAt(cert).UnixMilli() > until {
+	if !r.covers(authority.IssuedAt(cert), c.cfg.Ledger.Leader()) {
 		return nil
 	}
 	return fmt.Errorf("the certificate of %s was revoked when the node was removed; to let it rejoin, run `fairlead cluster token create`", cert.Subject.CommonName)
