@@ -53,9 +53,10 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 		return nil, err
 	}
 	q.ns = ns
-	ns.SetLoggerV2(logger{log, &q.writeError}, false, false, false)
+	var fatal atomic.Bool // Start returns no error
+	ns.SetLoggerV2(logger{log, &q.writeError, &fatal}, false, false, false)
 	ns.Start()
-	if !ns.ReadyForConnections(startTimeout) || !ns.JetStreamEnabled() {
+	if fatal.Load() || !ns.ReadyForConnections(startTimeout) || !ns.JetStreamEnabled() {
 		ns.Shutdown()
 		return nil, errors.New("cannot open the queues; see the preceding log lines")
 	}
@@ -177,14 +178,19 @@ func (q *queues) report() queueserver.Report {
 type logger struct {
 	log        *slog.Logger
 	writeError *atomic.Pointer[string]
+	fatal      *atomic.Bool
 }
 
 var _ server.Logger = logger{}
 
 func (l logger) Noticef(format string, v ...any) { l.log.Debug(fmt.Sprintf(format, v...)) }
-func (l logger) Fatalf(format string, v ...any)  { l.log.Error(fmt.Sprintf(format, v...)) }
 func (l logger) Debugf(string, ...any)           {}
 func (l logger) Tracef(string, ...any)           {}
+
+func (l logger) Fatalf(format string, v ...any) {
+	l.log.Error(fmt.Sprintf(format, v...))
+	l.fatal.Store(true)
+}
 
 // Errorf records write errors. The server's health check omits those of queues with one replica.
 func (l logger) Errorf(format string, v ...any) {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -120,6 +122,26 @@ func makeQueue(t *testing.T, js jetstream.JetStream, name string, replicas int) 
 		return ""
 	})
 	return stream
+}
+
+func TestServerThatCannotOpenItsStoreExitsPromptly(t *testing.T) {
+	s := settingsOf(t, "a")
+	if err := os.WriteFile(filepath.Join(s.Dir, "jetstream"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	failed := make(chan error, 1)
+	go func() {
+		_, err := serve(s, slog.New(slog.DiscardHandler))
+		failed <- err
+	}()
+	select {
+	case err := <-failed:
+		if err == nil {
+			t.Error("the server started")
+		}
+	case <-time.After(startTimeout / 5):
+		t.Error("the server waits for its startup timeout")
+	}
 }
 
 func TestAcknowledgedMessagesSurvivePermanentServerLoss(t *testing.T) {
