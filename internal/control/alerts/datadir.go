@@ -84,10 +84,14 @@ func (l *list) dataDir(n *api.NodeStatus) {
 		})
 	}
 	if d.SlowWriteMS > 0 {
+		action := slowDiskAction
+		if len(l.s.Nodes) > 1 && l.s.Cluster.Quorum {
+			action += "; if another member's disk is fast, move the hosts there with `fairlead node drain " + n.Name + "`"
+		}
 		l.add(of, alert{
 			typ: typeDiskSlow, id: "disk slow", title: "the disk of node " + n.Name + " is too slow",
 			cause:  fmt.Sprintf("ledger writes to data_dir %s take %d ms, which puts leases at risk", d.Path, d.SlowWriteMS),
-			action: slowDiskAction,
+			action: action,
 		})
 	}
 	if c := d.Copy; c != nil && c.Alert {

@@ -94,10 +94,13 @@ func checkOtherCopies(self string, local []string, others map[string]*api.QueueS
 	}
 	isOther := func(node string) bool { return node != self }
 	copied := map[string]bool{queuestore.DeletionsStream: true} // it has no messages, and is not reported
-	for _, node := range slices.Sorted(maps.Keys(others)) {
+	nodes := slices.Sorted(maps.Keys(others))
+	// This comes first, because a second damaged server also takes the quorum from the intact ones.
+	if i := slices.IndexFunc(nodes, func(node string) bool { return others[node].Damaged }); i >= 0 {
+		return fmt.Errorf("node %s is damaged too", nodes[i])
+	}
+	for _, node := range nodes {
 		switch server := others[node]; {
-		case server.Damaged:
-			return fmt.Errorf("node %s is damaged too", node)
 		case server.State != "running":
 			return fmt.Errorf("the queue server of node %s is not running", node)
 		case server.Servers > len(others)+1:

@@ -1,6 +1,7 @@
 package queues
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -27,5 +28,12 @@ func TestRepairNeedsWholeCopiesOnTheOthers(t *testing.T) {
 		if err := checkOtherCopies("a", []string{"orders"}, others); (err == nil) != (name == "") {
 			t.Errorf("%q: got %v", name, err)
 		}
+	}
+}
+
+func TestSecondDamagedNodeIsNamedBeforeTheIntactOne(t *testing.T) {
+	others := map[string]*api.QueueServer{"a": {State: "starting"}, "b": {State: "failed", Damaged: true}}
+	if err := checkOtherCopies("c", nil, others); err == nil || !strings.Contains(err.Error(), "node b is damaged") {
+		t.Errorf("got %v", err)
 	}
 }
