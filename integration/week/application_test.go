@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/disks"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/proof"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -26,6 +27,7 @@ type application struct {
 	flow
 	week             *week
 	dir              string
+	disk             *disks.Disk // has the local folders, if there are any
 	locations, ports []*endpoint
 	secrets          map[string]string
 	oracle           *oracle

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/testkit/delayproxy"
+	"github.com/fairlead-io/fairlead/internal/testkit/disks"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/proof"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -44,6 +45,12 @@ type endpoint struct {
 	pauses, versions bool
 	// atLeastOnce means that the destination may get a reported duplicate after a crash.
 	atLeastOnce bool
+
+	// disk is set for a folder that can lose power, and server if that folder is remote.
+	disk   *disks.Disk
+	server *servers.Server
+	// returned has the files that the last cut has brought back to a source.
+	returned []string
 
 	setDown func(bool)
 	proxy   *delayproxy.Proxy

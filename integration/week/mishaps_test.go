@@ -48,6 +48,7 @@ var mishaps = []mishap{
 	{name: "password", run: changePasswords, applies: has(func(e *endpoint) bool { return e.changePassword != nil })},
 	{name: "drain", runCluster: drainNodes, extraLookups: nodes},
 	{name: "kill", runCluster: killNodes, crashes: true, extraCalls: nodes, inDoubt: func(e *endpoint) bool { return e.atLeastOnce }},
+	{name: "power-cut", runCluster: cutPower, crashes: true, extraCalls: 1, inDoubt: func(e *endpoint) bool { return e.atLeastOnce }},
 	{name: "restore", runCluster: restoreBackup, crashes: true, extraCalls: 1, inDoubt: func(*endpoint) bool { return true }, suspends: true},
 }
 
@@ -197,6 +198,7 @@ func drainNodes(t *testing.T, w *week) {
 func killNodes(t *testing.T, w *week) {
 	disruptEachNode(t, w, func(n *cluster.Node) {
 		must(t, n.Kill())
+		w.nodeDisks[n.Name].Cut(t)
 		w.awaitHosts(t, n.Name)
 		w.cluster.Restart(t, n)
 		w.awaitCluster(t)
@@ -242,7 +244,10 @@ func restoreBackup(t *testing.T, w *week) {
 
 	for _, n := range w.cluster.Nodes {
 		must(t, n.Kill())
-		must(t, os.RemoveAll(filepath.Join(n.Dir, "data")))
+		files, _ := filepath.Glob(filepath.Join(n.Dir, "data", "*")) // the directory is a mount point
+		for _, file := range files {
+			must(t, os.RemoveAll(file))
+		}
 	}
 	stopped := time.Now()
 	// FTP reports whole seconds, so a file from the same second would be in doubt.

@@ -27,7 +27,8 @@ import (
 )
 
 func connectFile(t *testing.T, e *endpoint) {
-	dir := filepath.Join(e.app.dir, e.property("directory"))
+	e.disk = e.app.localDisk(t)
+	dir := filepath.Join(e.disk.Dir, e.property("directory"))
 	e.values["directory"] = dir
 	dir, _, templated := strings.Cut(dir, "{{")
 	e.useFolder(t, dir)
@@ -39,7 +40,7 @@ func connectFile(t *testing.T, e *endpoint) {
 		if down {
 			from, to = to, from
 		}
-		if err := os.Rename(from, to); err != nil {
+		if err := errors.Join(os.Rename(from, to), e.sync()); err != nil {
 			t.Error(err)
 		}
 	}
@@ -54,6 +55,7 @@ func connectFTP(t *testing.T, e *endpoint) {
 
 func connectSMB(t *testing.T, e *endpoint) {
 	s := servers.Start(t, "samba")
+	e.moveToDisk(t, s)
 	e.values["address"] = s.Address(0)
 	e.values["share"] = s.Info["share"]
 	e.usePassword(t, s)
@@ -62,6 +64,7 @@ func connectSMB(t *testing.T, e *endpoint) {
 
 func connectSFTP(t *testing.T, e *endpoint) {
 	s := servers.Start(t, "sshd")
+	e.moveToDisk(t, s)
 	address := e.via(t, s.Address(0))
 	e.values["address"] = address
 	e.useFolder(t, filepath.Join(s.Data, e.property("directory")))
@@ -93,14 +96,21 @@ func connectSFTP(t *testing.T, e *endpoint) {
 func (e *endpoint) useFolder(t *testing.T, dir string) {
 	must(t, os.MkdirAll(dir, 0o755))
 	must(t, testserver.Chown(dir))
+	must(t, e.sync())
 	e.pauses, e.versions = true, true
-	e.take = func() ([]arrival, error) { return takeFiles(dir) }
+	e.take = func() ([]arrival, error) {
+		taken, err := takeFiles(dir)
+		if len(taken) > 0 {
+			err = errors.Join(err, e.sync())
+		}
+		return taken, err
+	}
 	e.put = func(it *item) error {
 		f, err := os.Create(filepath.Join(dir, it.name))
 		if err != nil {
 			return err
 		}
-		return errors.Join(testserver.Chown(f.Name()), upload(f, it), f.Close())
+		return errors.Join(testserver.Chown(f.Name()), upload(f, it), f.Close(), e.sync())
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/disks"
 	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -39,6 +40,7 @@ func TestWeek(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs real nodes and servers in real time")
 	}
+	disks.Require(t)
 	solo.Require(t) // on a saturated machine, leases expire and add failovers to every mishap
 	known := readKnownFailures(t)
 	chosen := selected(t, "FAIRLEAD_MISHAPS", mishaps, func(m mishap) string { return m.name })
@@ -92,6 +94,9 @@ type week struct {
 	// certificate identifies the servers that run in the test's process.
 	certificate *certificates.Certificate
 	statusCalls singleflight.Group
+	nodeDisks   map[string]*disks.Disk
+	// disksMade counts the disks, which alternate between the kinds.
+	disksMade int
 }
 
 func start(t *testing.T, flows []flow) *week {
@@ -107,6 +112,7 @@ func start(t *testing.T, flows []flow) *week {
 		w.applications = append(w.applications, newApplication(t, w, f))
 	}
 
+	w.mountNodeDisks(t)
 	w.cluster = testcluster.Start(t, nodes, testcluster.TLS, testcluster.QueueServers, testcluster.InDir(w.dir), func(cfg *cluster.Config) {
 		cfg.Wrap = func(_ int, command []string) []string {
 			return append([]string{"env", "SSL_CERT_DIR=" + trusted, "FAIRLEAD_SECRETS__COMMAND_DIR=" + commands}, command...)
