@@ -2,8 +2,9 @@ package ledger
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 )
 
 func TestWriteTimerReportsOnlySustainedSlowness(t *testing.T) {
@@ -22,7 +23,7 @@ func TestWriteTimerReportsOnlySustainedSlowness(t *testing.T) {
 		{"every other write", 10, s, 0, true, s},
 		{"rare writes, all slow", 5, s, 10 * s, false, s},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		race.Synctest(t, func(t *testing.T) {
 			timer := writeTimer{limit: s / 2}
 			for range c.writes {
 				began := time.Now()
