@@ -188,8 +188,10 @@ secrets:
 
 # Retention of the message history. Usually set for all nodes with `fairlead cluster set`.
 # history:
-#   # How long a message can be found and resent. Default: 90d, or 7d in a cluster created before 0.7.0.
+#   # How long a message can be found. Default: 90d, or 7d in a cluster created before 0.7.0.
 #   max_age: 720h
+#   # How long its stored content can be read and resent. Default: max_age.
+#   content_max_age: 72h
 #   # Disk space for this node's history, and for each of its replicas of other nodes'. Default: 256 MiB.
 #   max_bytes: 1073741824
 

@@ -407,4 +407,7 @@ func (c *nodeCheck) history() {
 	if age := time.Duration(c.node.History.MaxAge); age != 0 && age < time.Hour {
 		c.errorf(keyPath{"history", "max_age"}, "use at least 1h, or set track: none on the locations", "is too short")
 	}
+	if age := time.Duration(c.node.History.ContentMaxAge); age != 0 && age < time.Hour {
+		c.errorf(keyPath{"history", "content_max_age"}, "use at least 1h, or remove track: content from the locations", "is too short")
+	}
 }

@@ -56,9 +56,11 @@ func (d *document) normalize(t *tree, p keyPath) {
 // normalizeLimits rewrites the durations and sizes of a node's settings, from any layer.
 func (d *document) normalizeLimits(k *koanf.Koanf) error {
 	var errs []error
-	if text, ok := k.Get("history.max_age").(string); ok {
-		if age, ok := normalizeDuration(strings.TrimSpace(text)); ok {
-			errs = append(errs, k.Set("history.max_age", age))
+	for _, key := range []string{"history.max_age", "history.content_max_age"} {
+		if text, ok := k.Get(key).(string); ok {
+			if age, ok := normalizeDuration(strings.TrimSpace(text)); ok {
+				errs = append(errs, k.Set(key, age))
+			}
 		}
 	}
 	for _, key := range []string{"history.max_bytes", "queue_server.max_bytes"} {

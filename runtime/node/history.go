@@ -24,6 +24,7 @@ import (
 func (n *Node) openHistory(budget *datadir.Budget) (err error) {
 	dir, retention := n.cfg.File.Node.DataDir, n.settings.Current().History
 	cfg := tracking.Config{Dir: filepath.Join(dir, "history"), MaxBytes: retention.MaxBytes, MaxAge: historyAge(retention, nil), Disk: budget, Log: n.log}
+	cfg.ContentMaxAge = time.Duration(retention.ContentMaxAge)
 	if n.history, err = tracking.Open(cfg); err != nil {
 		return fmt.Errorf("open the message history: %w", err)
 	}
@@ -102,10 +103,15 @@ func (n *Node) shortHistory(since time.Time) *alerts.ShortHistory {
 }
 
 func (n *Node) storedCopies(r tracking.ContentReach) alerts.StoredCopies {
-	return alerts.StoredCopies{Oldest: r.Oldest, Short: n.shortHistory(r.CutShort)}
+	short := n.shortHistory(r.CutShort)
+	if short != nil {
+		short.MaxAge = r.MaxAge
+	}
+	return alerts.StoredCopies{Oldest: r.Oldest, MaxAge: r.MaxAge, Short: short}
 }
 
 func (n *Node) setRetention(h config.HistorySection) {
+	n.history.SetContentMaxAge(time.Duration(h.ContentMaxAge))
 	age := n.maxAge(h)
 	if err := errors.Join(n.history.SetRetention(h.MaxBytes, age), n.replicas.SetRetention(h.MaxBytes, age)); err != nil {
 		n.log.Error("cannot apply the history settings", "error", err)

@@ -70,13 +70,14 @@ func TestSearchExportAndRetention(t *testing.T) {
 	if _, err := n.backend.EditSettings(t.Context(), api.SettingsEdit{Set: map[string]string{"history.max_age": "1m"}}); err == nil || !strings.Contains(fmt.Sprintf("%v %#v", err, err), "at least 1h") {
 		t.Errorf("a retention of one minute: %v", err)
 	}
-	if _, err := n.backend.EditSettings(t.Context(), api.SettingsEdit{Set: map[string]string{"history.max_bytes": "1048576", "history.max_age": "720h"}}); err != nil {
+	if _, err := n.backend.EditSettings(t.Context(), api.SettingsEdit{Set: map[string]string{"history.max_bytes": "1048576", "history.max_age": "720h", "history.content_max_age": "3d"}}); err != nil {
 		t.Fatal(err)
 	}
 	until(t, "the history shrinks", func() bool { return n.history.Stats().Bytes <= 1<<20 })
 	if got := time.Duration(n.settings.Current().History.MaxAge); got != 720*time.Hour {
 		t.Errorf("history.max_age is %v", got)
 	}
+	until(t, "the report has the content's period", func() bool { return n.report().Originals.MaxAge == 72*time.Hour })
 }
 
 func TestSearchByChecksumReportsMessagesWithoutOne(t *testing.T) {

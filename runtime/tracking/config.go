@@ -29,6 +29,8 @@ type Config struct {
 	// MaxAge is the retention period for steps and content. Queries never return older entries,
 	// although they may stay on disk for up to a sixteenth longer. Default [DefaultMaxAge].
 	MaxAge time.Duration
+	// ContentMaxAge, if set, is a shorter retention period for content.
+	ContentMaxAge time.Duration
 	// Disk, if set, stops the history from growing before MaxBytes when disk space is short.
 	Disk *datadir.Budget
 	// Log receives the store's warnings. Default: none are logged.

@@ -24,6 +24,22 @@ func (s *Store) SetRetention(maxBytes int64, maxAge time.Duration) error {
 	return nil
 }
 
+// SetContentMaxAge changes [Config.ContentMaxAge]. Like [Store.SetRetention], it does not block.
+func (s *Store) SetContentMaxAge(age time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.cfg.ContentMaxAge = age
+	notify(s.buf.full)
+}
+
+// contentAgeLocked returns the retention period of content.
+func (s *Store) contentAgeLocked() time.Duration {
+	if s.cfg.ContentMaxAge > 0 {
+		return min(s.cfg.ContentMaxAge, s.cfg.MaxAge)
+	}
+	return s.cfg.MaxAge
+}
+
 // applyRetention applies the limits from SetRetention, if there are new ones.
 func (w *writer) applyRetention() {
 	r := w.retention.Swap(nil)

@@ -28,7 +28,8 @@ var ErrClosed = errors.New("the history is closed")
 
 // Store is the history of one node. Safe for concurrent use.
 type Store struct {
-	// Only the writer changes cfg's limits, maxBytes and segmentBytes, while it holds mu.
+	// Only the writer changes cfg's limits, maxBytes and segmentBytes, while it holds mu. The exception
+	// is cfg.ContentMaxAge, which mu alone guards.
 	cfg          Config
 	maxBytes     int64 // cfg.MaxBytes, or less if disk space is short
 	segmentBytes int64
@@ -205,6 +206,8 @@ type ContentReach struct {
 	Oldest time.Time
 	// CutShort is like [Stats.CutShort].
 	CutShort time.Time
+	// MaxAge is the copies' retention period.
+	MaxAge time.Duration
 }
 
 // Stats returns the current statistics. They exclude steps that are still buffered.
@@ -218,11 +221,18 @@ func (s *Store) Stats() Stats {
 		st.Steps, st.Oldest, st.Newest = all.n, time.Unix(0, all.oldest).UTC(), time.Unix(0, all.newest).UTC()
 	}
 	st.CutShort = s.cutShortLocked(eviction{Until: s.coverage.Removed, Limit: s.coverage.Limit})
-	st.Originals.CutShort = s.cutShortLocked(s.coverage.Originals)
-	st.Outputs.CutShort = s.cutShortLocked(s.coverage.Outputs)
-	_, st.Originals.Oldest = s.content.oldest(&s.content.originals)
-	_, st.Outputs.Oldest = s.content.oldest(&s.content.outputs)
+	st.Originals = s.reachLocked(&s.content.originals, s.coverage.Originals)
+	st.Outputs = s.reachLocked(&s.content.outputs, s.coverage.Outputs)
 	return st
+}
+
+func (s *Store) reachLocked(t *tier, evicted eviction) ContentReach {
+	r := ContentReach{MaxAge: s.contentAgeLocked()}
+	_, r.Oldest = s.content.oldest(t)
+	if s.cfg.Now().Sub(evicted.Until) < r.MaxAge {
+		r.CutShort = s.cutShortLocked(evicted)
+	}
+	return r
 }
 
 // Lost returns how many steps since Open could not be stored.

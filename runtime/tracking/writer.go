@@ -198,8 +198,9 @@ func (s *Store) clean() {
 	for len(s.segments) > 0 && s.segments[0].closed && s.segments[0].newest < expired.UnixNano() {
 		s.dropOldestLocked()
 	}
-	s.expireContentLocked(&s.content.originals, expired)
-	s.expireContentLocked(&s.content.outputs, expired)
+	contentExpired := now.Add(-s.contentAgeLocked())
+	s.expireContentLocked(&s.content.originals, contentExpired)
+	s.expireContentLocked(&s.content.outputs, contentExpired)
 	s.evictContentLocked()
 	s.evictLocked()
 }

@@ -19,6 +19,8 @@ type ShortHistory struct {
 type StoredCopies struct {
 	// Oldest is zero without copies.
 	Oldest time.Time `json:",omitzero"`
+	// MaxAge is their retention period. Nodes up to release 0.7.0 report none.
+	MaxAge time.Duration `json:",omitempty"`
 	// Short is set if the size limit cuts their period short.
 	Short *ShortHistory `json:",omitempty"`
 }
@@ -30,7 +32,7 @@ const largestHistory = 64 << 30
 func (l *list) shortHistory() {
 	if len(l.facts.ShortHistories) > 0 {
 		h := shortest(l.facts.ShortHistories)
-		l.addShort(h, alert{
+		l.addShort(h, "history.max_age", alert{
 			typ: typeHistoryShort, id: "history",
 			title:  "the message history reaches back only to " + dateTime(&h.Since, l.zone),
 			cause:  fmt.Sprintf("node %s has reached history.max_bytes, which is %s", h.Node, binarySize(h.MaxBytes)),
@@ -45,11 +47,11 @@ func (l *list) shortHistory() {
 	}
 	if len(short) > 0 {
 		h := shortest(short)
-		l.addShort(h, alert{
+		l.addShort(h, "history.content_max_age", alert{
 			typ: typeHistoryShort, id: "history-content",
 			title:  fmt.Sprintf(title, dateTime(&h.Since, l.zone)),
 			cause:  fmt.Sprintf("the copies on node %s have filled their half of history.max_bytes, which is %s", h.Node, binarySize(h.MaxBytes)),
-			action: "raise history.max_bytes, lower history.max_age, or store the content of fewer locations",
+			action: "raise history.max_bytes, lower history.content_max_age, or store the content of fewer locations",
 		})
 	}
 }
@@ -59,12 +61,12 @@ func shortest(all []ShortHistory) ShortHistory {
 }
 
 // addShort adds a note, with the limit that would hold the whole period if there is one.
-func (l *list) addShort(h ShortHistory, a alert) {
+func (l *list) addShort(h ShortHistory, ageKey string, a alert) {
 	// The margin allows for busier days.
 	needed := 1.25 * float64(h.MaxBytes) * h.MaxAge.Seconds() / max(h.Reach, time.Second).Seconds()
 	for size := int64(1 << 20); size <= largestHistory; size *= 2 {
 		if float64(size) >= needed {
-			a.action = "lower history.max_age, or raise the limit to keep " + period(h.MaxAge) + " at the current rate"
+			a.action = "lower " + ageKey + ", or raise the limit to keep " + period(h.MaxAge) + " at the current rate"
 			a.command = "fairlead cluster set history.max_bytes=" + binarySize(size)
 			break
 		}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -73,7 +74,20 @@ func (f *Finder) explainMissing(ctx context.Context, m *api.Message) string {
 		return "its content is too large to keep; " + copiesLimit
 	}
 	node, report := f.reportFor(ctx, m)
+	if hasExpired(m.Received, report.Originals) {
+		return explainExpired(node, report.Originals)
+	}
 	return "its content was not kept at the time, or was deleted to make room; " + describeReach("originals", node, report.Originals.Oldest)
+}
+
+// hasExpired reports whether a copy from the given time, which may be nil, is past its retention period.
+func hasExpired(stored *time.Time, copies alerts.StoredCopies) bool {
+	return stored != nil && copies.MaxAge > 0 && time.Since(*stored) > copies.MaxAge
+}
+
+func explainExpired(node string, copies alerts.StoredCopies) string {
+	since := time.Now().Add(-copies.MaxAge).UTC().Format(time.DateTime)
+	return fmt.Sprintf("it has expired; node %s keeps no content from before %s UTC; to keep content longer, raise history.content_max_age", node, since)
 }
 
 // describeReach says how far back a node's copies reach, if that is known, and what limits them.

@@ -9,6 +9,7 @@ import (
 	"hash"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -60,7 +61,7 @@ func (f *Finder) Output(ctx context.Context, id string, s api.OutputSelector) (*
 		return nil, api.NotFound("message %s: %v", m.ID, err)
 	}
 	if found == nil {
-		return nil, api.NotFound("the %s port %s is not available: %s", what, s.Port, f.explainNoOutput(ctx, m, s))
+		return nil, api.NotFound("the %s port %s is not available: %s", what, s.Port, f.explainNoOutput(ctx, m, s, receipt.At))
 	}
 	found.Parts = len(sums)
 	found.Name = cmp.Or(receipt.Name, m.Name, m.Key)
@@ -109,7 +110,7 @@ func (f *Finder) outputWith(ctx context.Context, m *api.Message, sum apitypes.Ch
 	return nil, failures
 }
 
-func (f *Finder) explainNoOutput(ctx context.Context, m *api.Message, s api.OutputSelector) string {
+func (f *Finder) explainNoOutput(ctx context.Context, m *api.Message, s api.OutputSelector, sent time.Time) string {
 	var d *config.Deployment
 	f.cfg.Deployed.View(func(state *pb.State) { d = f.cfg.Deployed.Of(state) })
 	why := "no copy was kept; to keep copies, set track: content on location " + m.Location
@@ -120,6 +121,9 @@ func (f *Finder) explainNoOutput(ctx context.Context, m *api.Message, s api.Outp
 		}
 		node, report := f.reportFor(ctx, m)
 		why = "it was not kept at the time, or the originals left no room for it; " + describeReach("outputs", node, report.Outputs.Oldest)
+		if hasExpired(&sent, report.Outputs) {
+			why = explainExpired(node, report.Outputs)
+		}
 	}
 	if down := f.explainDownNodes(); down != "" {
 		why = down + "; otherwise " + why
