@@ -5291,7 +5291,7 @@ components:
       properties:
         field:
           type: string
-          description: '`field` is name, id, key, from, subject, written, answer, sha256, error, or the name of a property.'
+          description: '`field` is name, id, key, from, subject, written, address, answer, sha256, remark, error, or the name of a property.'
         value:
           type: string
           description: '`value` is the field''s whole value, with credentials masked.'

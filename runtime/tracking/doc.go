@@ -20,7 +20,7 @@
 // # On disk
 //
 //	DIR/00000001.steps    segments: steps in the order in which they were noted
-//	DIR/00000001.v3.text  the searchable text of a closed segment
+//	DIR/00000001.v4.text  the searchable text of a closed segment
 //	DIR/00000002.steps
 //	DIR/coverage.json     what was removed or lost; see [Coverage]
 //	DIR/content/…         one file for each copied part

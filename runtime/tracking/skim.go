@@ -48,6 +48,9 @@ func (s *skimmer) skimFacts(facts string) Facts {
 		s.parts = append(s.parts, apitypes.Checksum{SHA256: between(part, `"sha256":"`, `"`)})
 	}
 	s.receipt = apitypes.DeliveryReceipt{Address: between(facts, `"address":"`, `"`), Answer: between(facts, `"answer":"`, `"`), Parts: s.parts}
+	if response := between(facts, `"response":{`, "}"); response != "" {
+		s.receipt.Response = &apitypes.Checksum{SHA256: between(response, `"sha256":"`, `"`)}
+	}
 	return Facts{Receipt: &s.receipt}
 }
 

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/internal/searchable"
 )
 
@@ -29,7 +30,7 @@ import (
 // only makes searches slower.
 const (
 	// textSuffix has the version of the format, so that each release rebuilds the indexes of others.
-	textSuffix   = ".v3.text"
+	textSuffix   = ".v4.text"
 	offsetDigits = 8
 	// noChecksum starts the line of a step that lacks one. No encoded field has this byte.
 	noChecksum = "\x01"
@@ -42,7 +43,13 @@ const (
 func introduces(kind string) bool { return kind == Received || kind == Suspended }
 
 // addsText reports whether a later step of this kind can have searchable text.
-func addsText(kind string) bool { return kind == Processed || kind == Sent || kind == Failed }
+func addsText(kind string) bool {
+	return kind == Processed || kind == Sent || kind == Failed || hasRemark(kind)
+}
+
+func hasRemark(kind string) bool {
+	return kind == Dropped || kind == Discarded || kind == apitypes.StepAcknowledged
+}
 
 // kindOf returns the kind of an encoded step, or nil if its head is damaged.
 func kindOf(payload []byte) []byte {

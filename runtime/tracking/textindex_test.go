@@ -105,3 +105,19 @@ func TestSearchByReceipt(t *testing.T) {
 		}
 	}
 }
+
+func TestIndexHasDisplayedValues(t *testing.T) {
+	const address, changed = "https://erp.example:8443/in?kind=order", "2027-01-02 03:04:05"
+	w := newWorld(t, nil)
+	w.noteAll("other")
+	w.note("m1", Received, named("a.csv", map[string]string{"sql.column.changed": changed}))
+	w.note("m1", apitypes.StepAcknowledged, func(e *Entry) { e.Text = "MDN 4711" })
+	w.note("m1", Sent, func(e *Entry) {
+		e.Receipt = &apitypes.DeliveryReceipt{Address: address, Response: &apitypes.Checksum{SHA256: "5e5e"}}
+	})
+	for _, text := range []string{address, "erp.example:8443", changed, "MDN 4711", "5e5e"} {
+		if got := messages(w.query(Query{Search: text})); got != "m1" {
+			t.Errorf("%q finds %q", text, got)
+		}
+	}
+}

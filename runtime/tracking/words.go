@@ -73,9 +73,15 @@ func (e *Entry) addFields(fields *searchable.Fields) {
 	if e.Kind == Failed || e.Kind == Suspended {
 		fields.Error(e.Text)
 	}
+	if hasRemark(e.Kind) {
+		fields.Remark(e.Text)
+	}
 	if e.Receipt != nil {
 		fields.Delivery("", e.Receipt.Answer)
 		fields.Address(e.Receipt.Address)
+	}
+	if e.Receipt != nil && e.Receipt.Response != nil {
+		fields.Checksum(e.Receipt.Response.SHA256)
 	}
 	for _, part := range e.checksums() {
 		fields.Checksum(part.SHA256)

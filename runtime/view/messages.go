@@ -78,6 +78,9 @@ func (x *items) selectFromLedger(ctx context.Context, s *selection, skip map[str
 		if filter.Outcome != "" {
 			x.addLedgerOutcomes(ctx, batch)
 		}
+		if filter.Port != "" {
+			x.addRenamedPorts(ctx, batch)
+		}
 		for i := range batch {
 			if ok, err := s.add(batch[i]); err != nil {
 				return err

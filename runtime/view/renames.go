@@ -1,6 +1,7 @@
 package view
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"time"
@@ -37,6 +38,21 @@ func isCommandStep(kind string) bool {
 // isFormerName reports whether the last location with the name now has another one.
 func isFormerName(name string, renames ledger.Renames) bool {
 	return renames.Follow(name, time.Now()) != name
+}
+
+// addRenamedPorts lets a filter find the ledger's messages by the current names of their ports.
+func (x *items) addRenamedPorts(ctx context.Context, messages []api.Message) {
+	isRenamed := func(port string) bool { return x.currentName(port) != "" }
+	for i := range messages {
+		m := &messages[i]
+		if !slices.ContainsFunc(m.Pending, isRenamed) && !slices.ContainsFunc(m.Delivered, isRenamed) {
+			continue
+		}
+		x.addLedgerOutcomes(ctx, messages[i:i+1])
+		for j := range m.Ports {
+			m.Ports[j].RenamedTo = x.currentName(m.Ports[j].Port)
+		}
+	}
 }
 
 // historyMatcher matches the messages that the nodes find in their histories. These have their

@@ -16,6 +16,8 @@ import (
 type Query struct {
 	terms    []term
 	literals []literal
+	// whole is the entire search, for fields of kind Whole. A pasted value may have spaces, quotes and wildcards.
+	whole string
 }
 
 // term is a word or a phrase.
@@ -31,9 +33,9 @@ type literal struct {
 }
 
 // Parse splits text into terms. A term is a word, in which * stands for any text and ? for one
-// character, or a literal phrase in double quotes.
+// character, or a literal phrase in double quotes. The query also matches a field whose value is the entire text.
 func Parse(text string) Query {
-	var q Query
+	q := Query{whole: wholeOf(fold(text))}
 	for i, section := range strings.Split(fold(text), `"`) {
 		if quoted := i%2 == 1; quoted {
 			q.addPhrase(section)
@@ -41,6 +43,12 @@ func Parse(text string) Query {
 		}
 		for word := range strings.FieldsSeq(section) {
 			q.addWord(word)
+		}
+	}
+	digest := string(appendDigest(nil, q.whole))
+	for i := range q.literals {
+		if l := &q.literals[i]; q.whole != "" && !slices.Contains(l.needles, digest) {
+			l.needles = append(l.needles, digest)
 		}
 	}
 	slices.SortStableFunc(q.literals, func(a, b literal) int { return cmp.Compare(len(b.text), len(a.text)) })
@@ -124,13 +132,22 @@ func (q Query) Find(fields []Field) (found []Field, ok bool) {
 			return t.pattern.Match(encoded)
 		})
 		if i < 0 {
-			return nil, false
+			return q.findWhole(fields)
 		}
 		if !slices.Contains(found, fields[i]) {
 			found = append(found, fields[i])
 		}
 	}
 	return found, true
+}
+
+func (q Query) findWhole(fields []Field) (found []Field, ok bool) {
+	for _, f := range fields {
+		if q.whole != "" && f.Kind == Whole && q.whole == wholeOf(fold(f.Value)) {
+			return []Field{f}, true
+		}
+	}
+	return nil, false
 }
 
 // Matches reports whether each term matches at least one of the fields, ignoring case.

@@ -250,18 +250,27 @@ func (m *MessageMatcher) evalWhere(msg *Message) (bool, error) {
 
 // involves reports whether the message has anything to do with the port.
 func (m *Message) involves(port string) bool {
-	if slices.Contains(m.Pending, port) || slices.Contains(m.Delivered, port) || m.OutcomeAt(port) != "" {
+	isPort := m.isPort(port)
+	if slices.ContainsFunc(m.Pending, isPort) || slices.ContainsFunc(m.Delivered, isPort) || m.OutcomeAt(port) != "" {
 		return true
 	}
-	attempted := slices.ContainsFunc(m.Attempts, func(a Attempt) bool { return a.Port == port })
-	inHistory := slices.ContainsFunc(m.History, func(s Step) bool { return s.Port == port })
-	noticed := slices.ContainsFunc(m.Notices, func(n Notice) bool { return n.Port == port })
+	attempted := slices.ContainsFunc(m.Attempts, func(a Attempt) bool { return isPort(a.Port) })
+	inHistory := slices.ContainsFunc(m.History, func(s Step) bool { return isPort(s.Port) })
+	noticed := slices.ContainsFunc(m.Notices, func(n Notice) bool { return isPort(n.Port) })
 	return attempted || inHistory || noticed
+}
+
+// isPort returns a function that reports whether a recorded name is that of the port, which may have been renamed.
+func (m *Message) isPort(port string) func(recorded string) bool {
+	return func(recorded string) bool {
+		isRenamed := func(p PortOutcome) bool { return p.Port == recorded && p.RenamedTo == port }
+		return recorded == port || slices.ContainsFunc(m.Ports, isRenamed)
+	}
 }
 
 // hasNotice reports whether the message has a notice of the kind. An empty port matches any.
 func (m *Message) hasNotice(kind, port string) bool {
-	return slices.ContainsFunc(m.Notices, func(n Notice) bool { return n.Kind == kind && (port == "" || n.Port == port) })
+	return slices.ContainsFunc(m.Notices, func(n Notice) bool { return n.Kind == kind && (port == "" || m.isPort(port)(n.Port)) })
 }
 
 // whereEnv is built once, because that takes several milliseconds.

@@ -13,7 +13,7 @@ import (
 
 // Match is a field of a message in which a search found a word.
 type Match struct {
-	// Field is name, id, key, from, subject, written, answer, sha256, error, or the name of a property.
+	// Field is name, id, key, from, subject, written, address, answer, sha256, remark, error, or the name of a property.
 	Field string `json:"field"`
 	// Value is the field's whole value, with credentials masked.
 	Value string `json:"value"`
@@ -74,11 +74,17 @@ func (m *Message) fields() (fields searchable.Fields) {
 		if step.Kind == StepProcessed {
 			addProcessed(&fields, step.Text)
 		}
+		if step.Kind == StepDropped || step.Kind == StepDiscarded || step.Kind == StepAcknowledged {
+			fields.Remark(step.Text)
+		}
 	}
 	for _, port := range m.Ports {
 		for _, r := range port.Receipts {
 			fields.Delivery(r.Name, r.Answer)
 			fields.Address(r.Address)
+			if r.Response != nil {
+				fields.Checksum(r.Response.SHA256)
+			}
 		}
 	}
 	for _, sum := range m.checksums() {

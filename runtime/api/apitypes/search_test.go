@@ -106,6 +106,40 @@ func TestSearchFindsWhatPeopleKnow(t *testing.T) {
 	}
 }
 
+func TestDisplayedValuesFindTheirMessage(t *testing.T) {
+	const address, key, sum = "https://erp.example:8443/in?kind=order", "/in/order 7.csv|12|2027-01-02T03:04:05Z", "5e5e5e5e"
+	properties := map[string]string{"mail.date": "Sat, 02 Jan 2027 03:04:05 +0000", "http.etag": `W/"a b"`, "sql.column.changed": "2027-01-02 03:04:05"}
+	m := &Message{
+		Name: "order", Key: key, Context: properties,
+		History: []Step{{Kind: StepAcknowledged, Text: "MDN 4711"}, {Kind: StepDropped, Text: "step 2 (filter): no match"}},
+		Ports:   []PortOutcome{{Receipts: []DeliveryReceipt{{Address: address, Response: &Checksum{SHA256: sum}}}}},
+	}
+	want := map[string]bool{address: true, "erp.example:8443": true, key: true, sum: true, "MDN 4711": true, "step 2 (filter): no match": true}
+	want["8443"], want["4711"], want["erp.example:844"] = false, false, false
+	for _, value := range properties {
+		want[value] = true
+	}
+	for text, want := range want {
+		for _, filter := range []MessageFilter{{Text: text}, {Search: text}} {
+			matcher, _ := filter.Matcher()
+			if got, _ := matcher.Matches(m); got != want {
+				t.Errorf("text %q, search %q: got %t", filter.Text, filter.Search, got)
+			}
+		}
+	}
+}
+
+func TestFilterAcceptsTheNewNameOfAPort(t *testing.T) {
+	ports := []PortOutcome{{Port: "old", RenamedTo: "new"}}
+	m := &Message{Pending: []string{"old"}, Ports: ports, Notices: []Notice{{Kind: NoticeFileReplaced, Port: "old"}}}
+	for port, want := range map[string]bool{"old": true, "new": true, "other": false} {
+		matcher, _ := MessageFilter{Port: port, Notice: NoticeFileReplaced}.Matcher()
+		if got, _ := matcher.Matches(m); got != want {
+			t.Errorf("port %s: got %t", port, got)
+		}
+	}
+}
+
 func TestOnlyTheReadablePartOfAKeyMatches(t *testing.T) {
 	const stream, file, mail = "ORDERS:4711:1798859045204711853", "/in/eu/a.csv:4711:1798859045204711853#2", "17:4711:INBOX"
 	for _, c := range []struct {

@@ -73,15 +73,30 @@ func (f *Fields) Delivery(written, answer string) {
 	f.add("answer", answer, search.Text)
 }
 
-// Address adds where a message was sent, without the port number.
+// Address adds where a message was sent. A port number matches only with its host, or in the whole address.
 func (f *Fields) Address(address string) {
-	if strings.Contains(address, ":") {
-		address = portNumber.ReplaceAllString(address, "")
+	if !strings.Contains(address, ":") || !portNumber.MatchString(address) {
+		f.add("address", address, search.Text)
+		return
 	}
-	f.add("address", address, search.Text)
+	f.add("address", portNumber.ReplaceAllString(address, ""), search.Text)
+	f.add("address", address, search.Whole)
+	f.add("address", hostAndPort.FindString(address), search.Whole)
 }
 
-var portNumber = regexp.MustCompile(`:\d+\b`)
+var (
+	portNumber  = regexp.MustCompile(`:\d+\b`)
+	hostAndPort = regexp.MustCompile(`[^/@\s]+:\d+\b`)
+)
+
+// Remark adds a text that is displayed for a message, such as its sender's receipt or why a port did not get it.
+// It matches only as a whole, because it may name an operator or another message.
+func (f *Fields) Remark(text string) {
+	f.add("remark", text, search.Whole)
+	if shown := errtext.Readable(text); shown != text {
+		f.add("remark", shown, search.Whole)
+	}
+}
 
 // Checksum adds the SHA-256 of content that was received or sent.
 func (f *Fields) Checksum(sha256 string) { f.add("sha256", sha256, search.Whole) }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/membership"
 )
 
@@ -16,6 +17,15 @@ func TestUnavailableContentSaysWhereItIs(t *testing.T) {
 	for _, want := range []string{"pay.dead", "node n1", "try again"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}
+
+func TestReceiptIsFoundByBothNamesOfItsPort(t *testing.T) {
+	m := &api.Message{Ports: []apitypes.PortOutcome{{Port: "old", RenamedTo: "new", Receipts: make([]apitypes.DeliveryReceipt, 1)}}}
+	for _, port := range []string{"old", "new"} {
+		if _, err := receiptOf(m, api.OutputSelector{Port: port}); err != nil {
+			t.Error(err)
 		}
 	}
 }

@@ -72,8 +72,8 @@ func (f *Finder) Output(ctx context.Context, id string, s api.OutputSelector) (*
 }
 
 func receiptOf(m *api.Message, s api.OutputSelector) (*apitypes.DeliveryReceipt, error) {
-	i := slices.IndexFunc(m.Ports, func(p apitypes.PortOutcome) bool { return p.Port == s.Port })
-	if i < 0 || len(m.Ports[i].Receipts) == 0 {
+	i := slices.IndexFunc(m.Ports, func(p apitypes.PortOutcome) bool { return p.HasName(s.Port) && len(p.Receipts) > 0 })
+	if i < 0 {
 		return nil, api.NotFound("message %s has no receipt from port %s; `fairlead message show` lists its ports, and their refusals and errors", m.ID, s.Port)
 	}
 	receipts := m.Ports[i].Receipts
