@@ -126,7 +126,7 @@ func seedsFromEnv(t *testing.T) []uint64 {
 	return seeds
 }
 
-// TestSeeds runs generated scenarios.
+// TestSeeds runs generated scenarios. Its subtests are named RANGE/SEED, so that .ci/groups.yaml can select a range.
 func TestSeeds(t *testing.T) {
 	t.Parallel()
 	o := optionsFromEnv(t)
@@ -134,7 +134,7 @@ func TestSeeds(t *testing.T) {
 		t.Skip("one scenario is selected, so only TestReplay runs")
 	}
 	for _, seed := range seedsFromEnv(t) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+		t.Run(fmt.Sprint(rangeOf(seed).name, "/", seed), func(t *testing.T) {
 			t.Parallel()
 			check(t, generate(seed), o)
 		})
