@@ -37,14 +37,14 @@ TOOLCHAIN := GOGC=400 $(GO)
 LDFLAGS   := -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)'
 BUILD     := $(TOOLCHAIN) build $(LDFLAGS)
 
-# internal/testkit/testrun chooses the tests, and gotestsum runs them. `make lint` runs vet.
+# .ci/groups.yaml names the tests of each target, and internal/testkit/testrun runs them. `make lint` runs vet.
 export GOTESTSUM := $(TOOLS)/gotestsum-$(GOTESTSUM_VERSION)
 TESTRUN := GO=$(GO) $(GO) run ./internal/testkit/testrun $(TESTFLAGS)
 
 .DEFAULT_GOAL := all
 .PHONY: all packages demo compile-demo bench bench-report vuln generate fuzz chaos soak clean servers gate-servers bin/fairlead
 .PHONY: image check-tag publish test-server test-kubernetes test-image test-ansible
-.PHONY: check test test-short test-gate test-all test-long test-protocol1 test-race lint lint-go lint-java lint-python lint-workflows
+.PHONY: check test test-short test-gate test-all test-parts edited-parts test-long test-protocol1 test-race lint lint-go lint-java lint-python lint-workflows
 
 # all: bin/fairlead, and in bin/adapters one fairlead-adapter-NAME per folder in plugins/, the queue
 # server and the demo
@@ -89,7 +89,8 @@ compile-demo:
 # The failover test runs these programs. The short tests build what they need themselves.
 TEST_PROGRAMS := bin/fairlead bin/adapters/fairlead-adapter-file
 
-# test: the quick tests and one failover of real processes; needs no root and installs nothing
+# test: ownership, the ledger, the exchange, the SDK, the FTP, POP3 and queue adapters, and one failover
+# of real processes; needs no root and installs nothing
 test: $(TEST_PROGRAMS) $(GOTESTSUM)
 	@$(TESTRUN) quick
 
@@ -101,7 +102,7 @@ test-short: $(TEST_PROGRAMS) $(GOTESTSUM)
 test-race: $(TEST_PROGRAMS) $(GOTESTSUM)
 	@$(TESTRUN) -race short
 
-# test-gate: what .ci/run tests in addition to `make test`; see internal/testkit/testrun/gate.go
+# test-gate: what .ci/run tests in addition to `make test`
 test-gate: all gate-servers $(GOTESTSUM)
 	@$(TESTRUN) gate
 
@@ -111,17 +112,28 @@ test-long: all $(GOTESTSUM)
 
 # test-protocol1: the boundary between runtime and adapters, with version 1 of the adapter protocol
 test-protocol1: $(GOTESTSUM)
-	@$(TESTRUN) protocol1
+	@$(TESTRUN) part protocol1
 
-# test-all: the full suite: test-race, the tests that it skipped or shortened, and test-protocol1. It also
-# builds every release to confirm its recorded outputs. The generated tests add seeds that follow from
-# SUITE_SEED, which is new in every run unless it is set.
+# test-all: the parts of the full suite that PARTS names, or all of them. The generated tests add seeds
+# that follow from SUITE_SEED, which is new in every run unless it is set.
 SUITE_SEED ?= $(shell date +%s)
 test-all: export FAIRLEAD_FULL_SUITE := 1
 test-all: export FAIRLEAD_SUITE_SEED := $(SUITE_SEED)
 test-all: all servers $(GOTESTSUM)
 	@echo "make test-all SUITE_SEED=$$FAIRLEAD_SUITE_SEED repeats this run's seeds"
-	@$(TESTRUN) -race short long protocol1
+	@all=$$($(TESTRUN) parts) || exit; failed=; \
+	for part in $(or $(PARTS),$$(echo "$$all" | cut -d' ' -f1)); do \
+		echo "Part $$part"; $(TESTRUN) part $$part || failed="$$failed $$part"; \
+	done; \
+	[ -z "$$failed" ] || { echo "Failed parts:$$failed" >&2; exit 1; }
+
+# test-parts: list the parts that test-all runs
+test-parts:
+	@$(TESTRUN) parts
+
+# edited-parts: list the parts that test the packages edited since BASE (HEAD)
+edited-parts:
+	@$(TESTRUN) -base $(BASE) edited-parts
 
 # test-server: the tests of ADAPTER on the server that the YAML file ENDPOINT describes; see docs/reference/tested.md
 SERVER_TESTS_sql       := ./plugins/sql/internal/receive ./plugins/sql/internal/send ./plugins/sql/internal/database

@@ -8,6 +8,9 @@
 // Tests run in parallel with each other and with other packages, so they use no fixed ports or paths
 // outside their own namespaces.
 //
+// A new suite needs an entry in a part of the full suite, in .ci/groups.yaml. A new test joins its
+// suite's part.
+//
 // Add a test to the suite for its subject:
 //
 //	access        credentials, rights and the protection of secrets

@@ -22,11 +22,13 @@ const execCommand = "exec"
 type execPlan struct {
 	Job, Root string
 	Round     solo.Round
-	Filters   map[string]string
+	// Filters has the flags for each package's test binary. The flags of go test itself would apply to
+	// all packages, which have tests of the same name.
+	Filters map[string][]string
 }
 
 // execFlag saves a job's plan and returns the flag that makes go test use it.
-func execFlag(j job) (string, error) {
+func execFlag(results string, j job) (string, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return "", err
@@ -35,11 +37,15 @@ func execFlag(j job) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	plan, err := json.Marshal(execPlan{Job: j.name, Root: root, Round: j.round, Filters: j.filters})
+	filters := map[string][]string{}
+	for _, dir := range j.dirs {
+		filters[dir] = slices.Concat(filter("run", namesIn(dir, j.run)), filter("skip", namesIn(dir, j.skip)))
+	}
+	plan, err := json.Marshal(execPlan{Job: j.name, Root: root, Round: j.round, Filters: filters})
 	if err != nil {
 		return "", err
 	}
-	file := filepath.Join(root, resultsDir, "plan")
+	file := filepath.Join(root, results, "plan")
 	return fmt.Sprintf(`-exec="%s" %s "%s"`, self, execCommand, file), os.WriteFile(file, plan, 0o644)
 }
 
@@ -66,10 +72,7 @@ func runTestBinary(planFile string, command []string) error {
 		return err
 	}
 	dir = filepath.ToSlash(strings.TrimPrefix(dir, plan.Root+string(filepath.Separator)))
-	if filter := plan.Filters[dir]; filter != "" {
-		command = append(command, filter)
-	}
-	cmd := exec.Command(command[0], command[1:]...)
+	cmd := exec.Command(command[0], slices.Concat(command[1:], plan.Filters[dir])...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	// Only the race detector needs cgo. Programs that tests build share make's compiled packages.
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", solo.Env+"="+string(plan.Round))
@@ -88,11 +91,14 @@ func runTestBinary(planFile string, command []string) error {
 	return errors.Join(exit, err, times.Close())
 }
 
-// pattern returns a value for -run or -skip that matches exactly these tests and their subtests.
-func pattern(tests []string) string {
+// filter returns the flag -run or -skip for exactly these tests and their subtests, or nothing without tests.
+func filter(flag string, tests []string) []string {
+	if len(tests) == 0 {
+		return nil
+	}
 	alternatives := make([]string, len(tests))
 	for i, name := range tests {
 		alternatives[i] = "^" + strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^") + "$"
 	}
-	return strings.Join(alternatives, "|")
+	return []string{"-test." + flag + "=" + strings.Join(alternatives, "|")}
 }

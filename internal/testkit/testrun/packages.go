@@ -8,8 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -17,12 +15,10 @@ import (
 
 // pkg is a package of this module, as `go list` describes it.
 type pkg struct {
-	ImportPath, Dir                 string
+	ImportPath                      string
 	Module                          struct{ Path string }
 	Deps, TestImports, XTestImports []string
 	TestGoFiles, XTestGoFiles       []string
-
-	tests int // the number of top-level tests
 }
 
 // dir returns the package's directory, relative to the module's root.
@@ -31,32 +27,16 @@ func (p pkg) dir() string { return strings.TrimPrefix(p.ImportPath, p.Module.Pat
 type packages []pkg
 
 func listPackages() (packages, error) {
-	out, err := output(goTool(), "list", "-e", "-json=ImportPath,Dir,Module,Deps,TestImports,XTestImports,TestGoFiles,XTestGoFiles", "./...")
+	out, err := output(goTool(), "list", "-e", "-json=ImportPath,Module,Deps,TestImports,XTestImports,TestGoFiles,XTestGoFiles", "./...")
 	var all packages
 	for d := json.NewDecoder(bytes.NewReader(out)); err == nil && d.More(); {
 		var p pkg
 		if err := d.Decode(&p); err != nil {
 			return nil, err
 		}
-		p.tests, err = countTests(p)
 		all = append(all, p)
 	}
 	return all, err
-}
-
-var testFunc = regexp.MustCompile(`\nfunc (Test|Fuzz)\w*\(\w+ \*testing\.[TF]\)`)
-
-// countTests reads the source, because go test -list would compile and link the package.
-func countTests(p pkg) (int, error) {
-	count := 0
-	for _, file := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
-		source, err := os.ReadFile(filepath.Join(p.Dir, file))
-		if err != nil {
-			return 0, err
-		}
-		count += len(testFunc.FindAllIndex(source, -1))
-	}
-	return count, nil
 }
 
 func (ps packages) filter(keep func(pkg) bool) packages {
@@ -64,10 +44,10 @@ func (ps packages) filter(keep func(pkg) bool) packages {
 }
 
 func (ps packages) unit() packages {
-	return ps.filter(func(p pkg) bool { return !isIntegration(p.dir()) })
+	return ps.filter(func(p pkg) bool { return !within(p.dir(), "integration") })
 }
 
-// dirs returns the directories of the packages that have tests, the slowest first.
+// dirs returns the directories of the packages that have tests.
 func (ps packages) dirs() []string {
 	var dirs []string
 	for _, p := range ps {
@@ -75,12 +55,6 @@ func (ps packages) dirs() []string {
 			dirs = append(dirs, p.dir())
 		}
 	}
-	return slowestFirst(dirs)
-}
-
-func slowestFirst(dirs []string) []string {
-	order := slices.Concat(slowest, dirs)
-	slices.SortFunc(dirs, func(a, b string) int { return slices.Index(order, a) - slices.Index(order, b) })
 	return dirs
 }
 

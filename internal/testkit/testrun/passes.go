@@ -3,64 +3,51 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 )
 
-// slowest lists the packages to start first, so that none of them runs by itself at the end.
-var slowest = []string{
-	"integration/netns", "integration/crash", "runtime/simulation", "plugins/queue", "integration/adapters", "plugins/ftp",
-	"integration/combinations", "integration/regression", "integration/upgrade", "integration/cluster", "integration/queues",
-	"runtime/ownership", "runtime/ledger", "runtime/exchange", "runtime/handler", "sdk/files",
-	"cmd/fairlead", "integration/windows", "runtime/node", "runtime/web", "plugins/smb", "plugins/sftp", "runtime/membership",
-	"plugins/queue/kafka", "plugins/queue/internal/natsjs",
-}
-
-// shortJob has the short tests, the compatibility checks and the week suite's checks of its own tables.
-func shortJob(all packages) job {
-	selected := all.filter(func(p pkg) bool {
-		return !isIntegration(p.dir()) || p.dir() == "integration/compat" || p.dir() == "integration/week"
-	})
-	return job{name: "short", dirs: selected.dirs(), flags: []string{"-short"}}
-}
-
-// shortPass runs all short tests.
-func shortPass(r *runner, all packages, race bool) error {
-	short := shortJob(all)
-	short.race = race
-	return runWithFailover(r, short)
-}
-
-// runWithFailover runs a job, and then one failover of real processes.
-func runWithFailover(r *runner, j job) error {
-	failover := test{"integration/crash", "TestANewOwnerKnowsWhatWasDone"}
+// shortPass runs the wanted short groups, and then one failover of real processes.
+func (s suite) shortPass(r *runner, all packages, wanted func(group) bool, race bool) error {
 	return errors.Join(
-		r.run(j),
-		r.require(job{name: "failover", round: solo.Alone}, []test{failover}),
+		r.run(s.Short.choose("short", all, wanted).short(race)),
+		r.require(job{name: "failover", round: solo.Alone}, s.Long.tests(inPass("quick"))),
 	)
 }
 
-// longPass runs, without -short, the tests that no earlier pass has completed.
-func longPass(r *runner, selected packages) error {
-	long := job{name: "long", filters: map[string]string{}}
-	for _, dir := range selected.dirs() {
-		done, all := r.results.completed(dir)
-		// The earlier passes run only a part of integration/.
-		if all && !isIntegration(dir) {
-			continue
-		}
-		long.dirs = append(long.dirs, dir)
-		long.filters[dir] = "-test.skip=" + pattern(done)
-	}
-	return r.run(long)
+// gatePass runs the tests that a change must pass in addition to the quick pass.
+func (s suite) gatePass(r *runner, all packages) error {
+	return errors.Join(
+		r.run(s.Short.choose("remaining-short", all, inPass("gate")).short(false)),
+		r.run(s.Short.choose("race", all, inPass("race")).short(true)),
+		r.require(job{name: "gate"}, s.Long.tests(inPass("gate"))),
+	)
 }
 
-// protocol1Pass tests the boundary between runtime and adapters with version 1 of the protocol.
-func protocol1Pass(r *runner) error {
-	return r.run(job{
-		name: "protocol1", dirs: []string{"runtime/handler", "runtime/host", "sdk/..."},
-		env: []string{"FAIRLEAD_ADAPTER_PROTOCOL=1"},
-	})
+// partPass runs one part of the full suite.
+func (s suite) partPass(r *runner, all packages, name string) error {
+	part := s.Parts[slices.IndexFunc(s.Parts, named(name))]
+	j := s.Parts.choose("race", all, named(name))
+	j.env = part.Env
+	if part.Race {
+		if err := r.run(j.short(true)); err != nil {
+			return err
+		}
+	}
+	return longPass(r, j)
+}
+
+// longPass runs, without -short, the job's tests that no earlier job has completed.
+func longPass(r *runner, j job) error {
+	long := job{name: "long", env: j.env, run: j.run, skip: slices.Clone(j.skip)}
+	for _, dir := range j.dirs {
+		if done, all := r.results.completed(dir); !all {
+			long.dirs = append(long.dirs, dir)
+			long.skip = append(long.skip, done...)
+		}
+	}
+	return r.run(long)
 }
 
 // affectedPass repeats the short tests of all affected packages under the race detector, then runs
@@ -72,10 +59,6 @@ func affectedPass(r *runner, all packages, base string, count int) error {
 	}
 	edited, affected := all.affectedBy(files)
 	fmt.Fprintf(r.out, "Changes since %s affect %d packages.\n", base, len(affected))
-	return errors.Join(
-		r.run(job{name: "affected", dirs: affected.unit().dirs(), race: true, flags: []string{"-short", fmt.Sprint("-count=", count)}}),
-		longPass(r, edited),
-	)
+	repeated := job{name: "affected", dirs: affected.unit().dirs(), flags: []string{fmt.Sprint("-count=", count)}}
+	return errors.Join(r.run(repeated.short(true)), longPass(r, job{dirs: edited.dirs()}))
 }
-
-func isIntegration(dir string) bool { return within(dir, "integration") }

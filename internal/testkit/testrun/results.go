@@ -182,7 +182,7 @@ func (rs *results) outstanding(t test) bool {
 
 // completed returns the outermost tests of a package that need not run again, and whether that is
 // all of them.
-func (rs *results) completed(dir string) (names []string, all bool) {
+func (rs *results) completed(dir string) (done []test, all bool) {
 	open := map[string]bool{} // outstanding tests and their parents
 	for t := range rs.tests {
 		if t.dir == dir && rs.outstanding(t) {
@@ -198,10 +198,10 @@ func (rs *results) completed(dir string) (names []string, all bool) {
 	}
 	for t := range rs.tests {
 		if t.dir == dir && t.name != "" && !open[t.name] && !slices.ContainsFunc(parents(t.name), decides) {
-			names = append(names, t.name)
+			done = append(done, t)
 		}
 	}
-	return names, len(open) == 0 && rs.tests[test{dir: dir}].outcome >= passed
+	return done, len(open) == 0 && rs.tests[test{dir: dir}].outcome >= passed
 }
 
 func parents(name string) []string {

@@ -60,7 +60,7 @@ func TestOnlyTimeoutsRunAgain(t *testing.T) {
 	needGotestsum(t)
 	all := module(t, map[string]string{"solo/solo.go": read(t, "../solo/solo.go"), "p/p_test.go": postponing})
 	var out strings.Builder
-	r, err := newRunner(&out, all, nil, false)
+	r, err := newRunner(&out, resultsDir, all, nil, false)
 	must(t, err)
 	must(t, r.run(job{name: "sample", dirs: []string{"p"}, race: true}))
 
@@ -79,7 +79,7 @@ func TestOnlyTimeoutsRunAgain(t *testing.T) {
 		t.Errorf("got failures %q, want %q", failures, want)
 	}
 	out.Reset()
-	summarize(&out, r.results, false, 0)
+	summarize(&out, resultsDir, r.results, false, 0)
 	for _, want := range []string{"timed out, and ran once more", "p TestSlowOnce\n", "p TestSlowAlone\n", "the node is not ready"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the summary lacks %q:\n%s", want, &out)
@@ -89,7 +89,7 @@ func TestOnlyTimeoutsRunAgain(t *testing.T) {
 
 func TestRequiredTestFailsIfMissingOrSkipped(t *testing.T) {
 	needGotestsum(t)
-	r, err := newRunner(t.Output(), module(t, map[string]string{"p/p_test.go": endings}), nil, false)
+	r, err := newRunner(t.Output(), resultsDir, module(t, map[string]string{"p/p_test.go": endings}), nil, false)
 	must(t, err)
 	must(t, r.require(job{name: "sample"}, []test{{"p", "TestPass"}, {"p", "TestPass/gone"}, {"p", "TestSkipA"}}))
 	if got, want := r.results.failures(), []string{"p TestPass/gone", "p TestSkipA"}; !slices.Equal(got, want) {
@@ -100,7 +100,7 @@ func TestRequiredTestFailsIfMissingOrSkipped(t *testing.T) {
 func TestPostponedParentRunsOnlyTheListedSubtests(t *testing.T) {
 	listed := job{}.only([]test{{"p", "TestA/x"}, {"p", "TestB"}, {"p", "TestC"}})
 	later := listed.only([]test{{"p", "TestA"}, {"p", "TestB/y"}})
-	if got, want := later.filters["p"], "-test.run=^TestA$/^x$|^TestB$/^y$"; got != want {
+	if got, want := filter("run", namesIn("p", later.run))[0], "-test.run=^TestA$/^x$|^TestB$/^y$"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,66 +22,75 @@ type job struct {
 	name             string
 	dirs, flags, env []string
 	race             bool
-	// filters holds a flag for the test binary of each directory. The flags of go test itself
-	// would apply to all packages, which have tests of the same name.
-	filters map[string]string
-	// tests is the result of only, or nil.
-	tests []test
+	// run limits a package to these tests, if it has any of them. skip leaves tests out.
+	run, skip []test
 	// round is the first round to run, by default solo.Shared.
 	round solo.Round
+}
+
+// short returns the job with -short.
+func (j job) short(race bool) job {
+	j.race, j.flags = race, slices.Concat(j.flags, []string{"-short"})
+	return j
 }
 
 // only narrows a job to some tests. A test of which the job runs only some subtests keeps that limit.
 func (j job) only(tests []test) job {
 	var narrowed []test
 	for _, t := range tests {
-		subtests := slices.DeleteFunc(slices.Clone(j.tests), func(listed test) bool { return !t.includes(listed) })
+		subtests := slices.DeleteFunc(slices.Clone(j.run), func(listed test) bool { return !t.includes(listed) })
 		if len(subtests) == 0 {
 			subtests = []test{t}
 		}
 		narrowed = append(narrowed, subtests...)
 	}
-	j.tests = narrowed
-	names := namesByDir(j.tests)
-	j.dirs, j.filters = slowestFirst(slices.Sorted(maps.Keys(names))), map[string]string{}
-	for dir := range names {
-		j.filters[dir] = "-test.run=" + pattern(names[dir])
+	j.run, j.dirs = narrowed, nil
+	for _, t := range narrowed {
+		if !slices.Contains(j.dirs, t.dir) {
+			j.dirs = append(j.dirs, t.dir)
+		}
 	}
 	return j
 }
 
-func namesByDir(tests []test) map[string][]string {
-	names := map[string][]string{}
+// namesIn returns the names of a package's tests. They are sorted, because go test ignores a pattern
+// for -skip that follows one for its subtest.
+func namesIn(dir string, tests []test) (names []string) {
 	for _, t := range tests {
-		names[t.dir] = append(names[t.dir], t.name)
+		if t.dir == dir {
+			names = append(names, t.name)
+		}
 	}
+	slices.Sort(names)
 	return names
 }
 
-// runner runs jobs and collects their results, which it keeps in resultsDir.
+// runner runs jobs and collects their results, which it keeps in dir.
 type runner struct {
-	out     io.Writer
-	results *results
-	jobs    int
+	out        io.Writer
+	dir        string
+	startFirst []string
+	results    *results
+	jobs       int
 }
 
-func newRunner(out io.Writer, all packages, allowed skipRules, resume bool) (*runner, error) {
+func newRunner(out io.Writer, dir string, all packages, allowed skipRules, resume bool) (*runner, error) {
 	if len(all) == 0 {
 		return nil, errors.New("no packages found; run this in the root of the module")
 	}
 	if !resume {
-		if err := os.RemoveAll(resultsDir); err != nil {
+		if err := os.RemoveAll(dir); err != nil {
 			return nil, err
 		}
 	}
-	earlier, _ := filepath.Glob(resultsDir + "/*.json") // the pattern is valid
-	r := &runner{out: out, results: newResults(all[0].Module.Path, allowed), jobs: len(earlier)}
+	earlier, _ := filepath.Glob(dir + "/*.json") // the pattern is valid
+	r := &runner{out: out, dir: dir, results: newResults(all[0].Module.Path, allowed), jobs: len(earlier)}
 	for _, file := range earlier {
 		if _, err := r.results.read(file); err != nil {
 			return nil, err
 		}
 	}
-	return r, os.MkdirAll(resultsDir, 0o755)
+	return r, os.MkdirAll(dir, 0o755)
 }
 
 // run runs a job's tests side by side. It then runs, one at a time, the tests that need the machine to
@@ -106,14 +114,30 @@ func (r *runner) run(j job) error {
 	return nil
 }
 
+// require runs the listed tests, and fails those that are missing or skipped.
+func (r *runner) require(j job, tests []test) error {
+	err := r.run(j.only(tests))
+	for _, listed := range tests {
+		if _, ok := r.results.tests[listed]; !ok {
+			r.results.add(listed, result{outcome: failed, tail: []string{"does not exist; update " + groupsFile}})
+		}
+		for _, t := range r.results.with(skipped) {
+			if listed.includes(t) && r.results.outstanding(t) {
+				r.results.add(t, result{outcome: failed, tail: []string{"was skipped: " + r.results.tests[t].reason}})
+			}
+		}
+	}
+	return err
+}
+
 // runRound runs go test once.
 func (r *runner) runRound(j job) error {
 	if len(j.dirs) == 0 {
 		return nil
 	}
 	r.jobs++
-	events := fmt.Sprintf("%s/%02d-%s.json", resultsDir, r.jobs, j.name)
-	wrapper, err := execFlag(j)
+	events := fmt.Sprintf("%s/%02d-%s.json", r.dir, r.jobs, j.name)
+	wrapper, err := execFlag(r.dir, j)
 	if err != nil {
 		return err
 	}
@@ -135,7 +159,9 @@ func (r *runner) runRound(j job) error {
 		env = append(env, "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0")
 	}
 	args = append(args, j.flags...)
-	for _, dir := range j.dirs {
+	order := slices.Concat(r.startFirst, j.dirs)
+	byOrder := func(a, b string) int { return slices.Index(order, a) - slices.Index(order, b) }
+	for _, dir := range slices.SortedFunc(slices.Values(j.dirs), byOrder) {
 		args = append(args, "./"+dir)
 	}
 	fmt.Fprintf(r.out, "\n-- %s tests\n", j.name)

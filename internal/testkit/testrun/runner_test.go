@@ -87,10 +87,10 @@ func TestEveryEndingIsReported(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var out strings.Builder
-			r, err := newRunner(&out, all, allowed, false)
+			r, err := newRunner(&out, resultsDir, all, allowed, false)
 			must(t, err)
 			must(t, r.run(job{name: "sample", dirs: []string{"p"}, flags: strings.Fields(c.flags)}))
-			if err := summarize(&out, r.results, true, 0); (err == nil) != c.ok {
+			if err := summarize(&out, resultsDir, r.results, true, 0); (err == nil) != c.ok {
 				t.Errorf("got %v, want success to be %v", err, c.ok)
 			}
 			for _, want := range c.want {
@@ -137,12 +137,12 @@ func TestSized(t *testing.T) { if testing.Short() { t.Attr("shortened", "true") 
 func TestAlone(t *testing.T) { if !testing.Short() && os.Getenv("FAIRLEAD_TEST_ROUND") == "shared" { t.Attr("solo", "required"); t.SkipNow() }; slow(t) }
 func TestA(t *testing.T)     { slow(t) }`,
 	})
-	r, err := newRunner(t.Output(), all, nil, false)
+	r, err := newRunner(t.Output(), resultsDir, all, nil, false)
 	must(t, err)
 	must(t, r.run(job{name: "short", dirs: all.dirs(), flags: []string{"-short"}}))
-	r, err = newRunner(t.Output(), all, nil, true)
+	r, err = newRunner(t.Output(), resultsDir, all, nil, true)
 	must(t, err)
-	must(t, longPass(r, all))
+	must(t, longPass(r, job{dirs: all.dirs()}))
 	for file, want := range map[string]string{
 		"a/ran": "TestA:true TestFails:true TestMixed/x/(y|[:true TestMixed/z:true TestSized/sub:true TestAB:false TestMixed/z#01:false TestSized/sub:false",
 		"b/ran": "TestA:false TestAlone:false",
@@ -156,7 +156,7 @@ func TestA(t *testing.T)     { slow(t) }`,
 	}
 }
 
-func TestResumedRunFailsOnlyOnItsOwnFailures(t *testing.T) {
+func TestResumedRunAddsToTheResults(t *testing.T) {
 	needGotestsum(t)
 	all := module(t, map[string]string{"p/p_test.go": endings})
 	for i, c := range []struct {
@@ -164,16 +164,15 @@ func TestResumedRunFailsOnlyOnItsOwnFailures(t *testing.T) {
 		strict bool
 		want   string
 	}{
-		{"Fail|SkipB", false, "FAIL: 0 passed, 2 failed"},
+		{"SkipB|Pass", false, "PASS: 1 passed, 0 failed, 1 skipped"},
+		{"Fail", false, "FAIL: 1 passed, 2 failed"},
 		{"Pass", true, "FAIL: 1 passed, 3 failed"}, // the skip was tolerated until now
-		{"Pass", true, "No new failures: 1 passed, 3 failed"},
-		{"Fail", true, "FAIL: 1 passed"},
 	} {
 		var out strings.Builder
-		r, err := newRunner(&out, all, nil, i > 0)
+		r, err := newRunner(&out, resultsDir, all, nil, i > 0)
 		must(t, err)
 		must(t, r.run(job{name: "sample", dirs: []string{"p"}, flags: []string{"-run=" + c.run}}))
-		err = summarize(&out, r.results, c.strict, 0)
+		err = summarize(&out, resultsDir, r.results, c.strict, 0)
 		if (err != nil) != strings.HasPrefix(c.want, "FAIL") || !strings.Contains(out.String(), c.want) {
 			t.Errorf("run %d: got %v, want %q:\n%s", i+1, err, c.want, &out)
 		}
@@ -190,7 +189,7 @@ func TestSummaryIsShortAndDetailsGoToFiles(t *testing.T) {
 		rs.add(test{"p", fmt.Sprint("Skip", i)}, result{outcome: skipped, reason: "needs a server"})
 	}
 	var out strings.Builder
-	if err := summarize(&out, rs, false, 0); !errors.Is(err, errFailed) || strings.Count(out.String(), "\n") > 10 {
+	if err := summarize(&out, resultsDir, rs, false, 0); !errors.Is(err, errFailed) || strings.Count(out.String(), "\n") > 10 {
 		t.Errorf("got %v, want a failure in ten lines at most:\n%s", err, &out)
 	}
 	if got := read(t, resultsDir+"/skipped.txt"); strings.Count(got, ": needs a server\n") != 20 {
