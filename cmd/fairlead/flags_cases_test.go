@@ -161,7 +161,7 @@ var flagCases = []flagCase{
 	{command: "message export", effects: map[string]string{
 		"--application=app1": "application=app1", "--location=loc1": "location=loc1", "--port=port1": "port=port1",
 		"--since=2021-01-02T03:04:05Z": "since=2021", "--until=2021-01-02T03:04:05Z": "until=2021",
-		"--require-complete": "does not cover the whole selection",
+		"--require-complete": "does not cover the whole selection", "--coverage": "note: in is at-least-once",
 	}},
 	{command: "message content", args: suspendedID, effects: map[string]string{"--part=3": "part=3", "--file=saved": "file saved\ncontent", "--port=erp": "port=erp"}},
 	{command: "message content", args: suspendedID + " --port=erp", effects: map[string]string{"--response": "response=true", "--receipt=2": "receipt=2"}},

@@ -38,7 +38,7 @@ func newMessageCommand(c *cli) *cobra.Command {
 			Use:   "show ID",
 			Short: "Show a message's outcome, receipts, context and history",
 			Long: `Show a message's outcome and receipts at each port, its context, failed attempts and history, and
-where its content is stored.
+where its content is stored. The history follows the message through calls and embedded queues.
 You can shorten the ID to a unique prefix of at least eight characters. Settled messages are
 available for as long as their history is kept.`,
 			Example:           "  fairlead message show 0199a0b0-0000-7000",
@@ -358,6 +358,9 @@ func renderMessage(p *page, m *api.Message) {
 		p.linef(dim, "Redirect: fairlead message resume %s --to PORT", m.ID)
 		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
 	}
+	if m.QueuedAs != "" {
+		p.linef(dim, "Sender:   fairlead message show %s", m.QueuedAs)
+	}
 	if m.Batch != "" {
 		p.linef(dim, "Members:  fairlead message list --find %s --port %s", m.Batch, strings.TrimSuffix(m.Location, batchconfig.LocationSuffix))
 	}
@@ -373,30 +376,46 @@ func renderMessage(p *page, m *api.Message) {
 		rows = append(rows, []cell{{text: localTime(&a.At)}, {a.Port, bold}, {errtext.Readable(a.Error), warn}})
 	}
 	p.section("FAILED ATTEMPTS", []string{"AT", "PORT", "ERROR"}, rows)
-	if len(m.Journey) == 0 {
-		renderMessageSteps(p, "HISTORY", m.History)
+	renderTimeline(p, health.TimelineOf(m))
+}
+
+// renderTimeline shows a table of steps for each message.
+func renderTimeline(p *page, t health.Timeline) {
+	if len(t.Steps) == 0 {
+		p.section("HISTORY", nil, nil)
 	}
-	for rest := m.Journey; len(rest) > 0; {
-		end := slices.IndexFunc(rest, func(s api.Step) bool { return s.Message != rest[0].Message })
+	for rest := t.Steps; len(rest) > 0; {
+		end := slices.IndexFunc(rest, func(s health.TimedStep) bool { return s.Message != rest[0].Message })
 		if end < 0 {
 			end = len(rest)
 		}
-		renderMessageSteps(p, "HISTORY OF "+rest[0].Message, rest[:end])
+		renderMessageSteps(p, rest[:end])
 		rest = rest[end:]
+	}
+	if t.Total != "" {
+		p.linef(plain, "")
+		p.linef(plain, "total: %s", t.Total)
 	}
 }
 
-func renderMessageSteps(p *page, title string, steps []api.Step) {
+func renderMessageSteps(p *page, steps []health.TimedStep) {
+	title := "HISTORY"
+	if first := steps[0]; first.Message != "" {
+		title += " OF " + first.Message
+	}
+	if location := steps[0].Location; location != "" {
+		title += " (location " + location + ")"
+	}
 	var rows [][]cell
 	for _, s := range steps {
 		attempt := ""
 		if s.Attempt > 0 {
 			attempt = fmt.Sprint(s.Attempt)
 		}
-		rows = append(rows, []cell{{text: localTime(&s.At)}, {s.Kind, bold}, {text: s.Node}, {text: s.Port}, {text: attempt},
+		rows = append(rows, []cell{{text: localTime(&s.At)}, {text: s.After}, {s.Kind, bold}, {text: s.Node}, {text: s.Port}, {text: attempt},
 			{text: formatBytes(s.Size)}, {text: errtext.Readable(s.Text)}})
 	}
-	p.section(title, []string{"AT", "STEP", "NODE", "PORT", "ATTEMPT", "SIZE", "TEXT"}, rows)
+	p.section(title, []string{"AT", "AFTER", "STEP", "NODE", "PORT", "ATTEMPT", "SIZE", "TEXT"}, rows)
 }
 
 func formatBytes(n int64) string {

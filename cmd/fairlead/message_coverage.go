@@ -14,13 +14,16 @@ type coverageCheck struct {
 	c *cli
 	// required makes an incomplete answer an error.
 	required bool
+	// detailed is the value of --coverage. It is nil if the command lacks that flag.
+	detailed *bool
 }
 
 func (k *coverageCheck) addFlag(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&k.required, "require-complete", false, "fail with status 1 unless the history covers the whole selection")
+	k.detailed = cmd.Flags().Bool("coverage", false, "print every gap and note about what the answer covers, on standard error")
 }
 
-// check warns about each gap in the answer to a filter. coverage is nil if the node has reported none.
+// check warns about the gaps in the answer to a filter. coverage is nil if the node has reported none.
 func (k coverageCheck) check(f api.MessageFilter, coverage *apitypes.Coverage) error {
 	if coverage == nil {
 		if matcher, err := f.Matcher(); k.required && err == nil && matcher.Filter.History {
@@ -28,11 +31,31 @@ func (k coverageCheck) check(f api.MessageFilter, coverage *apitypes.Coverage) e
 		}
 		return nil
 	}
-	for _, gap := range coverage.Gaps {
-		k.c.warnf("warning: the answer is incomplete: %s", sanitize(gap))
-	}
+	k.report(coverage)
 	if k.required && !coverage.Complete {
 		return errors.New("the history does not cover the whole selection; choose another period, or omit --require-complete")
 	}
 	return nil
+}
+
+// report prints one line about an incomplete answer, or all details on request.
+func (k coverageCheck) report(coverage *apitypes.Coverage) {
+	const warning = "warning: the answer is incomplete: "
+	gaps := coverage.Gaps
+	switch {
+	case k.detailed != nil && *k.detailed:
+		if coverage.Complete {
+			k.c.warnf("the answer is complete")
+		}
+		for _, gap := range gaps {
+			k.c.warnf(warning+"%s", sanitize(gap))
+		}
+		for _, note := range coverage.Notes {
+			k.c.warnf("note: %s", sanitize(note))
+		}
+	case k.detailed != nil && len(gaps) > 1:
+		k.c.warnf(warning+"%s (and %d more; add --coverage for details)", sanitize(gaps[0]), len(gaps)-1)
+	case len(gaps) > 0:
+		k.c.warnf(warning+"%s", sanitize(coverage.Summary()))
+	}
 }

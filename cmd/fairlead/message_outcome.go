@@ -53,6 +53,9 @@ func renderReceipts(p *page, m *api.Message) {
 		if port.BatchMessage != "" {
 			p.linef(dim, "Batch:    fairlead message show %s", port.BatchMessage)
 		}
+		for _, id := range port.PickedUpAs {
+			p.linef(dim, "Next:     fairlead message show %s", id)
+		}
 		for j := range port.Receipts {
 			p.facts(receiptFacts(&port.Receipts[j]))
 		}

@@ -11,7 +11,7 @@ import (
 
 // Coverage implements api.CoverageReporter.
 func (*fakeNode) Coverage(context.Context, api.MessageFilter) (*apitypes.Coverage, error) {
-	return &apitypes.Coverage{Gaps: []string{"the history begins at noon"}}, nil
+	return &apitypes.Coverage{Gaps: []string{"the history begins at noon", "node b is down"}, Notes: []string{"in is at-least-once"}}, nil
 }
 
 // ExportDeliveries implements api.DeliveryExporter.
@@ -25,6 +25,12 @@ func TestIncompleteExportWarnsOrFails(t *testing.T) {
 	r := fairleadContext(t.Context(), env, "message", "export")
 	if r.code != exitOK || !strings.Contains(r.err, "the history begins at noon") || !strings.Contains(r.out, "INCOMPLETE") {
 		t.Errorf("got %+v", r)
+	}
+	if strings.Count(r.err, "\n") != 1 || !strings.Contains(r.err, "1 more") {
+		t.Errorf("want one line that counts the other gaps, got %q", r.err)
+	}
+	if r := fairleadContext(t.Context(), env, "message", "export", "--coverage"); !strings.Contains(r.err, "node b is down") {
+		t.Errorf("with --coverage: got %+v", r)
 	}
 	if r := fairleadContext(t.Context(), env, "message", "export", "--require-complete"); r.code != exitFailed || r.out != "" {
 		t.Errorf("with --require-complete: got %+v", r)

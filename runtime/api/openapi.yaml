@@ -4438,6 +4438,10 @@ components:
           items: {type: string}
           type: array
           description: '`gaps` describes everything that the answer lacks, for display. It is empty if `complete` is true.'
+        notes:
+          items: {type: string}
+          type: array
+          description: '`notes` has further details, for display. They do not make the answer incomplete.'
       type: object
       required: [complete]
       description: Coverage says whether an answer from the message history can lack messages, and why.
@@ -5325,6 +5329,9 @@ components:
         outcome:
           type: string
           description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`. It is omitted while the message is unfinished, or waits in a batch.'
+        why_unknown:
+          type: string
+          description: '`why_unknown` explains an unknown outcome, for display. It is set only for a single message.'
         ports:
           items: {$ref: '#/components/schemas/PortOutcome'}
           type: array
@@ -5420,7 +5427,10 @@ components:
         journey:
           items: {$ref: '#/components/schemas/Step'}
           type: array
-          description: '`journey` has the steps of all messages in this one''s chain of calls, each message after the one that it answers. It covers up to 50 messages, and the first 10 parts of a split response. It is set only for a single message that has or is a response.'
+          description: '`journey` has the steps of all messages that calls or embedded queues connect to this one, each message after the one that caused it. It covers up to 50 messages, and the first 10 parts of a split response. It is set only for a single message that has such a connection.'
+        queued_as:
+          type: string
+          description: '`queued_as` is the `id` of the message that a port put into the embedded queue from which this one was picked up. It is set only with `journey`.'
       type: object
       required: [id, location, key, name, state, node, size, pending, delivered, reason, since, attempts]
       description: Message describes a current message, or a past one if history was requested.
@@ -5755,6 +5765,10 @@ components:
         batch_message:
           type: string
           description: '`batch_message` is the ID of the message that delivers the batch, once it has closed.'
+        picked_up_as:
+          items: {type: string}
+          type: array
+          description: '`picked_up_as` has the IDs of the messages that locations picked up from the port''s embedded queue. It is set only with the message''s Journey.'
         receipts:
           items: {$ref: '#/components/schemas/DeliveryReceipt'}
           type: array
@@ -6660,7 +6674,10 @@ components:
           description: '`counts` is set if `kind` is `counted`.'
         message:
           type: string
-          description: '`message` is the ID of the message that took the step. It is set only in a journey.'
+          description: '`message` is the ID of the message that took the step, and `location` is where that was received. They are set only in a journey.'
+        location:
+          type: string
+          description: '`message` is the ID of the message that took the step, and `location` is where that was received. They are set only in a journey.'
       type: object
       required: [at, kind, node]
       description: Step is an entry in a message's history.

@@ -122,7 +122,7 @@ func (n *Node) openBackend(context.Context) error {
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
 			return n.adaptersOf(l.Host).SuspendedAt(l.Adapter, l.Endpoint, key)
 		},
-		Totals: n.traffic, LastReceived: n.traffic.LastReceived, QueueUsers: n.queues.Users,
+		Totals: n.traffic, LastReceived: n.traffic.LastReceived, QueueUsers: n.queues.Users, QueueReaders: n.queues.Readers,
 		InFlight: n.groups.Describe, HideCredentials: n.settings.HideCredentials, Replicas: n.replicas.Stores, ReplicaStats: n.replicas.Stats,
 		Lifetime: n.ctx, Log: n.log,
 	})

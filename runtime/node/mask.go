@@ -7,6 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
 )
 
 // An item's key may contain a secret, such as the directory of its source. The ledger has to store
@@ -35,6 +36,7 @@ func (b *backend) Message(ctx context.Context, id string) (*api.Message, error) 
 	}
 	b.AddJourney(ctx, m)
 	b.prepareForDisplay(ctx, m)
+	m.WhyUnknown = outcome.WhyUnknown(m) // from the masked details
 	return m, nil
 }
 

@@ -67,6 +67,8 @@ type Config struct {
 	HideCredentials func(properties map[string]string) map[string]string
 	// QueueUsers, if not nil, returns one request's lookup of the applications that use a queue.
 	QueueUsers func() func(queue string) []string
+	// QueueReaders, if not nil, returns one request's lookup of the locations that read a port's embedded queue.
+	QueueReaders func() func(port string) []string
 	// Findings returns the errors that this version's validation finds in a running deployment.
 	Findings func(deployment uint64) []string
 	// FindingOwners, if not nil, returns the application of each finding.

@@ -19,6 +19,7 @@ var functions = template.FuncMap{
 	"state": health.OfState, "rate": humanize.Rate, "plural": humanize.Plural, "number": number, "backlog": humanize.Backlog, "size": size,
 	"text":     func(data []byte) string { return strings.ToValidUTF8(string(data), "\uFFFD") },
 	"outcomes": health.OfPorts,
+	"timeline": health.TimelineOf,
 	"step":     stepTitle,
 	"diffKind": linediff.Kind,
 	"prose":    prose,

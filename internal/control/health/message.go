@@ -41,6 +41,10 @@ func ReasonOf(m *apitypes.Message, now time.Time) Reason {
 	if text := errtext.Readable(m.Reason); text != "" {
 		r.Causes = append(r.Causes, Cause{state.Level, text, text})
 	}
+	if m.WhyUnknown != "" {
+		detail := "the outcome is unknown: " + errtext.Readable(m.WhyUnknown) + "; check the destination before you resend the message"
+		r.Causes = append(r.Causes, Cause{Warning, m.WhyUnknown, detail})
+	}
 	if m.Overtaken {
 		r.Causes = append(r.Causes, describeOvertaken(m))
 	}

@@ -15,6 +15,8 @@ type Coverage struct {
 	MissingNodes []string `json:"missing_nodes,omitempty"`
 	// Gaps describes everything that the answer lacks, for display. It is empty if Complete is true.
 	Gaps []string `json:"gaps,omitempty"`
+	// Notes has further details, for display. They do not make the answer incomplete.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // IsIncomplete reports whether the answer is known to have gaps. c may be nil.

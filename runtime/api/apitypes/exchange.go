@@ -51,8 +51,10 @@ type Step struct {
 	Attempt int `json:"attempt,omitempty"`
 	// Counts is set if Kind is StepCounted.
 	Counts *StepCounts `json:"counts,omitempty"`
-	// Message is the ID of the message that took the step. It is set only in a journey.
-	Message string `json:"message,omitempty"`
+	// Message is the ID of the message that took the step, and Location is where that was received. They
+	// are set only in a journey.
+	Message  string `json:"message,omitempty"`
+	Location string `json:"location,omitempty"`
 }
 
 // StepCounts accounts for one processing step's work on a message and all of its parts.

@@ -31,6 +31,8 @@ type Message struct {
 	State string `json:"state"`
 	// Outcome is one of Outcomes. It is omitted while the message is unfinished, or waits in a batch.
 	Outcome string `json:"outcome,omitempty"`
+	// WhyUnknown explains an unknown outcome, for display. It is set only for a single message.
+	WhyUnknown string `json:"why_unknown,omitempty"`
 	// Ports has the outcome and the receipts at each send port, in name order.
 	Ports []PortOutcome `json:"ports,omitempty"`
 	// Parts describes the content as it was received: first the body, and then up to 31 attachments.
@@ -94,10 +96,13 @@ type Message struct {
 	ReceivedContext map[string]string `json:"-"`
 	// VersionOf identifies the file, row or key that the message is a version of. It is internal to the node.
 	VersionOf string `json:"-"`
-	// Journey has the steps of all messages in this one's chain of calls, each message after the one
-	// that it answers. It covers up to 50 messages, and the first 10 parts of a split response. It is set
-	// only for a single message that has or is a response.
+	// Journey has the steps of all messages that calls or embedded queues connect to this one, each
+	// message after the one that caused it. It covers up to 50 messages, and the first 10 parts of a split
+	// response. It is set only for a single message that has such a connection.
 	Journey []Step `json:"journey,omitempty"`
+	// QueuedAs is the ID of the message that a port put into the embedded queue from which this one was
+	// picked up. It is set only with Journey.
+	QueuedAs string `json:"queued_as,omitempty"`
 }
 
 // SizeIn returns the size in a message's context, and whether there is one.

@@ -43,6 +43,9 @@ type PortOutcome struct {
 	Batch string `json:"batch,omitempty"`
 	// BatchMessage is the ID of the message that delivers the batch, once it has closed.
 	BatchMessage string `json:"batch_message,omitempty"`
+	// PickedUpAs has the IDs of the messages that locations picked up from the port's embedded queue. It is
+	// set only with the message's Journey.
+	PickedUpAs []string `json:"picked_up_as,omitempty"`
 	// Receipts has one entry for each time that the port was sent the message, oldest first.
 	Receipts []DeliveryReceipt `json:"receipts,omitempty"`
 }

@@ -236,6 +236,8 @@ func (m *Message) Ports(ended bool) []apitypes.PortOutcome {
 			shown.Detail = ""
 		}
 		switch {
+		case shown.Outcome == unknown:
+			shown.Detail = m.whyUnknownAt(p)
 		case shown.Outcome != delivered, m.parts > 0:
 		case p.failedTo:
 			shown.Detail = "as a failed message"

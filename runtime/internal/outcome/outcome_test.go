@@ -91,3 +91,25 @@ func TestPortThatWasRenamedDuringASuspensionIsLeftOut(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestUnknownOutcomeHasAReason(t *testing.T) {
+	routed := tracking.Entry{Kind: tracking.Routed, Port: "a"}
+	end := func(d tracking.Decision) tracking.Entry {
+		return tracking.Entry{Kind: tracking.Finished, Facts: tracking.Facts{Decision: &d}}
+	}
+	inDoubt := map[string]string{"a": unknown}
+	for want, steps := range map[string][]tracking.Entry{
+		"at port a, no result was recorded": {routed, end(tracking.Decision{End: delivered})},
+		"an attempt may have arrived":       {routed, end(tracking.Decision{End: discarded, Ports: inDoubt})},
+		"after a restore":                   {routed, end(tracking.Decision{End: unknown, Ports: inDoubt})},
+		"does not account for every part":   {routed, end(tracking.Decision{End: delivered, Parts: 2})},
+		"the history ends":                  {{Kind: tracking.Received}},
+	} {
+		known := Of(steps, nil)
+		m := apitypes.Message{Ports: known.Ports(true)}
+		m.Outcome = known.Summary(m.Ports)
+		if got := WhyUnknown(&m); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -27,6 +27,20 @@ func (q *Queues) Users() func(stream string) []string {
 	}
 }
 
+// Readers returns a function that lists the locations that read a port's embedded queue. Like that of
+// Users, it serves one request.
+func (q *Queues) Readers() func(port string) []string {
+	usage := sync.OnceValue(q.usage)
+	return func(port string) []string {
+		for _, users := range usage().queues {
+			if slices.Contains(users.ports, port) {
+				return users.locations
+			}
+		}
+		return nil
+	}
+}
+
 // applications returns those with an endpoint on a queue or a grant for it. A grant counts because
 // the application's messages can outlast its endpoints.
 func (u usage) applications(stream string, s *pb.State) (names []string) {
