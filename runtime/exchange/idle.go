@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/control/journal"
+	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
@@ -39,7 +41,7 @@ func (t *idleItems) commit(ctx context.Context, changes []*pb.FateChange) {
 	first := changes[0].GetKey()
 	// At a shared location, another node could act between two changes to one item.
 	together := t.shared && first == changes[len(changes)-1].GetKey()
-	switch err := t.committer.Commit(ctx, changes...); {
+	switch err := t.committer.CommitWith(ctx, t.rowsOf(changes), changes...); {
 	case err == nil:
 		for _, change := range changes {
 			t.apply(change)
@@ -54,6 +56,25 @@ func (t *idleItems) commit(ctx context.Context, changes []*pb.FateChange) {
 	default:
 		t.log.Warn("cannot commit delivery state", "item", first, "error", err)
 	}
+}
+
+// rowsOf returns the journal's rows for the unfinished messages that the changes forget.
+func (t *idleItems) rowsOf(changes []*pb.FateChange) [][]byte {
+	if t.addHistory == nil {
+		return nil
+	}
+	var rows []*journalpb.Record
+	m := t.intake.lock()
+	for _, change := range changes {
+		if change.GetForget() == nil {
+			continue
+		}
+		if was := m.Fates.Of(change.GetKey()); items.IsEarly(was) || items.IsOrphan(change.GetKey(), was) {
+			rows = append(rows, outcome.EndRows(outcome.About(t.location, was), was, outcome.Ending(was, apitypes.OutcomeReplaced), time.Now())...)
+		}
+	}
+	t.intake.unlock()
+	return journal.Encode(rows...)
 }
 
 func (t *idleItems) apply(change *pb.FateChange) {

@@ -25,7 +25,7 @@ import (
 // about it.
 
 // ResendOfProperty has the ID of the message that a resent message was copied from.
-const ResendOfProperty = "fairlead.resend_of"
+const ResendOfProperty = items.ResendOfProperty
 
 // Resend describes a message to send again.
 type Resend struct {

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
@@ -104,7 +106,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 		},
 		Router: delivery.NewRouter(l.Ports, l.Route),
 		Fates: delivery.Fates{
-			Record: l.record(), Epoch: cfg.Tenure.Epoch, Committer: e.committer, Locks: &e.locks, Releasing: new(sync.Map),
+			Record: l.record(), Epoch: cfg.Tenure.Epoch, Committer: e.committer, Locks: &e.locks, Exemption: exemptionOf(l, e.committer), Releasing: new(sync.Map),
 			Replica: cfg.Fate, Version: cfg.LedgerVersion, Table: in, All: cfg.AllFates, Suspended: cfg.Suspended, CheckDraw: cfg.CheckDraw,
 		},
 		Ports: delivery.Ports{Set: e.sendPorts, Caller: cfg.BatchCaller, Tenure: cfg.Tenure, Leftovers: e.leftovers, IgnoresDeliveryID: cfg.IgnoresDeliveryID},
@@ -114,7 +116,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 		},
 		Claims: delivery.Claims{Location: l.Claims, Files: func() *sources.ClaimFiles { return others.claimFiles(l.Claims) }},
 		Observers: delivery.Observers{
-			Location: l.Name, Record: l.record(), Quiet: l.Quiet, Log: log, Status: in, Traffic: cfg.Traffic, Tracer: cfg.Tracer,
+			Location: l.Name, Record: l.record(), Node: cfg.Node, Quiet: l.Quiet, Log: log, Status: in, Traffic: cfg.Traffic, Tracer: cfg.Tracer,
 			NewID: cfg.NewID, AddHistory: cfg.Tell, Untracked: cfg.Untracked, Arrived: cfg.Arrived, Archive: cfg.Keep, HideCredentials: cfg.HideCredentials, Failpoint: cfg.Steps,
 			ArchiveOutput: archiveOutput,
 			Loops:         l.Loops,
@@ -124,6 +126,20 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 			return others.surrender(from, key, replica, l.Succession.Until)
 		},
 	}
+}
+
+// exemptionOf returns nil for a location whose deliveries are all in the journal.
+func exemptionOf(l *Location, committer *commit.Committer) *delivery.Exemption {
+	x := &delivery.Exemption{Location: l.Name, Committer: committer}
+	switch {
+	case l.Quiet:
+		x.Reason = journalpb.Exemption_UNTRACKED
+	case l.AtLeastOnce:
+		x.Reason = journalpb.Exemption_AT_LEAST_ONCE
+	default:
+		return nil
+	}
+	return x
 }
 
 // storeFor returns the store for a location's content, or nil if there is none.

@@ -24,6 +24,7 @@ func (m *Machine) addEvent(list *[]*pb.Event, e *pb.Event) {
 	e.AtMs = m.at
 	e.By = m.by
 	*list = appendBounded(*list, e, maxEvents)
+	m.entry.Events = append(m.entry.Events, e)
 }
 
 // withSubject gives an event without an object an empty subject, so that no reader parses its text.

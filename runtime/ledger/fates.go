@@ -236,6 +236,9 @@ func (m *Machine) setFate(location, key string, f *pb.Fate) {
 	m.undecided.change(location, key, was, f)
 	m.frozen.saveOld(location, key, was)
 	m.fateChanges++
+	if f.GetState() == pb.Fate_DISCARDED && isUnfinished(was) {
+		m.noteDecided(location, was, f)
+	}
 	if f == nil {
 		if l != nil {
 			delete(l.Fates, key)
@@ -295,6 +298,9 @@ func (m *Machine) resumeOrDiscard(o *pb.OrderItems) error {
 		next, ok := m.fateAfterCommand(now, o, m.former(ref.GetLocation()))
 		if !ok {
 			continue
+		}
+		if next.GetState() != pb.Fate_DISCARDED && o.GetPort() != "" {
+			m.noteDecided(ref.GetLocation(), now, next)
 		}
 		m.setFate(ref.GetLocation(), ref.GetKey(), next)
 		name := m.locationOf(ref.GetLocation())

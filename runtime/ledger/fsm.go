@@ -17,6 +17,9 @@ type fsm struct {
 	applied func(index uint64, c *pb.Command, err error)
 	// announce notifies the followers that an entry is committed. It may be nil.
 	announce func(index, term uint64)
+	// onEntry and beforeSnapshot are those of Config.
+	onEntry        func(Entry)
+	beforeSnapshot func()
 
 	mu      sync.RWMutex
 	machine *Machine
@@ -67,7 +70,10 @@ func (f *fsm) applyOne(l *raft.Log) error {
 		return fmt.Errorf("entry %d: %w", l.Index, err)
 	}
 	f.mu.Lock()
-	err = f.machine.Apply(l.Index, c)
+	entry, err := f.machine.applyEntry(l.Index, c)
+	if f.onEntry != nil && entry.Cluster != "" {
+		f.onEntry(entry)
+	}
 	f.publishLocked()
 	f.mu.Unlock()
 	awaited := err == nil && followersAwait(c)

@@ -50,6 +50,12 @@ type Config struct {
 	// OnApply is called in log order after this replica has applied a command. err is the state
 	// machine's rejection, if any. OnApply must not block.
 	OnApply func(index uint64, c *pb.Command, err error)
+	// OnEntry is called in log order for each command of a cluster, before any reader can see its effects.
+	// It must not block, call the ledger or modify the entry.
+	OnEntry func(Entry)
+	// BeforeSnapshot is called before a snapshot is written, after which a restart no longer applies the
+	// earlier entries again. It may block briefly.
+	BeforeSnapshot func()
 	// OnStuck is called when a proposal on this leader has not completed within StuckAfter
 	// because the disk is hung. Raft never replaces such a leader (hashicorp/raft#503), so the
 	// process must exit.
@@ -122,6 +128,8 @@ func Open(cfg Config) (*Ledger, error) {
 		cfg: cfg, log: cfg.Log, fsm: newFSM(cfg.OnApply), leader: make(chan bool, 1),
 		pending: newPending(), large: make(chan struct{}, 1), done: make(chan struct{}), identity: newIdentity(cfg),
 	}
+	l.fsm.onEntry = cfg.OnEntry
+	l.fsm.beforeSnapshot = cfg.BeforeSnapshot
 	if err := l.open(); err != nil {
 		return nil, fmt.Errorf("open ledger: %w", errors.Join(err, l.undo()))
 	}

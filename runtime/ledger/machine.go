@@ -46,6 +46,8 @@ type Machine struct {
 	interner  interner
 	// frozen is the point-in-time view that a snapshot is copying, or nil.
 	frozen *frozen
+	// entry describes the latest command for the journal.
+	entry Entry
 }
 
 // NewMachine returns a machine with an empty state.
@@ -77,7 +79,12 @@ func (m *Machine) Apply(index uint64, c *pb.Command) error {
 	m.at = c.GetAtMs()
 	m.by = c.GetBy()
 	m.latestAt = max(m.latestAt, m.at)
+	m.beginEntry(c)
 	switch k := c.GetKind().(type) {
+	case nil:
+		if len(c.GetJournal()) > 0 {
+			return nil
+		}
 	case *pb.Command_Register:
 		return m.register(k.Register)
 	case *pb.Command_Grant:

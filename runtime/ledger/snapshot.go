@@ -152,6 +152,9 @@ func (s *snapshot) collect() (c *stateCopy, finish func()) {
 
 // Persist implements raft.FSMSnapshot.
 func (s *snapshot) Persist(sink raft.SnapshotSink) error {
+	if s.fsm.beforeSnapshot != nil {
+		s.fsm.beforeSnapshot()
+	}
 	if err := s.state().writeTo(sink); err != nil {
 		return errors.Join(err, sink.Cancel())
 	}

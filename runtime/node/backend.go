@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/journal"
+	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 	"github.com/fairlead-io/fairlead/internal/control/keptdump"
 	"github.com/fairlead-io/fairlead/internal/control/keptdump/keptdumppb"
 	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
@@ -124,6 +126,7 @@ func (n *Node) openBackend(context.Context) error {
 		},
 		Totals: n.traffic, LastReceived: n.traffic.LastReceived, QueueUsers: n.queues.Users, QueueReaders: n.queues.Readers,
 		InFlight: n.groups.Describe, HideCredentials: n.settings.HideCredentials, Replicas: n.replicas.Stores, ReplicaStats: n.replicas.Stats,
+		Journal: n.journal, CatchUp: func(ctx context.Context) error { return n.peers.Journal(ctx) },
 		Lifetime: n.ctx, Log: n.log,
 	})
 	b.Runner = commands.New(commands.Config{
@@ -179,6 +182,7 @@ func (n *Node) openAPI(context.Context) error {
 	peerpb.RegisterDraftsServer(n.transport.Server(), &draftsServer{n: n})
 	peerpb.RegisterVaultServer(n.transport.Server(), vault.SecretServer{Vault: n.vault})
 	keptdumppb.RegisterKeptContentServer(n.transport.Server(), keptdump.Server{Store: n.kept})
+	journalpb.RegisterJournalServer(n.transport.Server(), journal.Server{Store: n.journal})
 	historypagespb.RegisterHistoryPagesServer(n.transport.Server(), historypages.Server{History: n.backend.View})
 	storedpb.RegisterStoredMessagesServer(n.transport.Server(), n.backend.stored)
 	peerpb.RegisterTrafficServer(n.transport.Server(), traffic.Server{Store: n.traffic})

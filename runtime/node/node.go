@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
+	"github.com/fairlead-io/fairlead/internal/control/journal"
 	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
 	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -134,29 +135,30 @@ type Node struct {
 	hurry       chan struct{} // see ownership.LeaseHolderConfig
 
 	// Running hosts.
-	adapters    *adapters.Binaries
-	programs    *bincopy.Store
-	distributor *distribution.Distributor
-	copies      *bincopy.Store // programs, or nil with node.take_rebuilt
-	queues      *queues.Queues
-	logins      logins.Store
-	launcher    *processes.Launcher
-	selfCheck   *selfcheck.Checker
-	groups      *groups.Groups
-	addresses   *addresses.Manager
-	journal     *floatingip.Journal
-	ports       *exchange.Ports
-	sender      *delivery.Sender
-	spool       *exchange.Spool
-	remoteSpool *exchange.Spool
-	kept        *kept.Store
-	keptServers *kept.Servers
-	history     *tracking.Store
-	replicas    *replicas.Set
-	traffic     *traffic.Store
-	tracer      *tracing.Tracer // nil unless the node file configures tracing
-	arrivals    *arrivals.Arrivals
-	monitor     *datadir.Monitor
+	adapters      *adapters.Binaries
+	programs      *bincopy.Store
+	distributor   *distribution.Distributor
+	copies        *bincopy.Store // programs, or nil with node.take_rebuilt
+	queues        *queues.Queues
+	logins        logins.Store
+	launcher      *processes.Launcher
+	selfCheck     *selfcheck.Checker
+	groups        *groups.Groups
+	addresses     *addresses.Manager
+	heldAddresses *floatingip.Journal
+	ports         *exchange.Ports
+	sender        *delivery.Sender
+	spool         *exchange.Spool
+	remoteSpool   *exchange.Spool
+	kept          *kept.Store
+	keptServers   *kept.Servers
+	history       *tracking.Store
+	replicas      *replicas.Set
+	journal       *journal.Store
+	traffic       *traffic.Store
+	tracer        *tracing.Tracer // nil unless the node file configures tracing
+	arrivals      *arrivals.Arrivals
+	monitor       *datadir.Monitor
 
 	dependencies *dependencies.Monitor
 
@@ -237,7 +239,7 @@ func (n *Node) onStop(f func(context.Context) error) { n.closers = append(n.clos
 // tasks to hand over its groups.
 func (n *Node) run() {
 	for _, task := range []func(context.Context){
-		n.coordinator.Run, n.cluster.Run, n.duplicates.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.sweepKept, n.replicateHistory, n.saveHistoryDays,
+		n.coordinator.Run, n.cluster.Run, n.duplicates.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.sweepKept, n.replicateHistory, n.saveHistoryDays, n.repairJournal,
 		n.traffic.Run, n.arrivals.Run, n.alertLog.Run, n.backend.View.Follow, n.followSessions,
 		n.storeName, n.distributor.Run, n.serveEnrollments, n.watchAddress, n.oncePrepared(n.backend.Deployer.Review), n.oncePrepared(n.loadDeployedAdapters),
 	} {

@@ -65,7 +65,7 @@ func (n *Node) openStores(context.Context) (err error) {
 		n.log.Warn("cannot create the directory for refused logins", "error", err)
 	}
 	// This must precede registration, which tells the cluster that the previous process has no address.
-	if n.journal, err = floatingip.OpenJournal(dir, n.log); err != nil {
+	if n.heldAddresses, err = floatingip.OpenJournal(dir, n.log); err != nil {
 		return fmt.Errorf("node.data_dir: %w", err)
 	}
 	if n.spool, err = exchange.OpenSpool(n.spoolDir(), spoolBudget); err != nil {
@@ -85,6 +85,9 @@ func (n *Node) openStores(context.Context) (err error) {
 		return err
 	}
 	if err := n.openHistory(budget); err != nil {
+		return err
+	}
+	if err := n.openJournal(budget); err != nil {
 		return err
 	}
 	return n.openAdapters(budget)
@@ -132,7 +135,7 @@ func (n *Node) openLedger(context.Context) (err error) {
 		OnStuck: func(silent time.Duration) {
 			n.fail(fmt.Errorf("the ledger's disk has not responded for %v: stopping so that another node can lead", silent))
 		},
-		OnDamaged: n.fail,
+		OnDamaged: n.fail, OnEntry: n.addToJournal, BeforeSnapshot: n.syncJournal,
 	})
 	if err != nil {
 		return err
@@ -279,7 +282,7 @@ func (n *Node) openGroups() {
 	n.onStop(func(context.Context) error { n.launcher.Close(); return nil })
 	n.onStop(n.launcher.FollowStarts())
 	n.addresses = addresses.New(addresses.Config{
-		Replica: n.ledger, Propose: n.peers.Propose, Incarnation: func() string { return n.leaseHolder.Incarnation() }, Journal: n.journal, Log: n.log,
+		Replica: n.ledger, Propose: n.peers.Propose, Incarnation: func() string { return n.leaseHolder.Incarnation() }, Journal: n.heldAddresses, Log: n.log,
 	})
 	n.selfCheck = selfcheck.New(selfcheck.Config{
 		Ledger: n.ledger, Deployed: n.deployed, Adapters: n.adapters, Resolver: n.resolver(), Members: n.membership.Members,

@@ -14,6 +14,7 @@ func (n *Node) followSettings() {
 		Changed: func(e *settings.Effective) {
 			n.queues.Configure(e.QueueServer, e.Err)
 			n.setRetention(e.History)
+			n.setJournalRetention()
 		},
 		QueueServersAnnounced: n.queues.Announced,
 		QueueUser: func() string {

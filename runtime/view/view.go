@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/fairlead-io/fairlead/internal/control/journal"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -32,6 +33,10 @@ type Config struct {
 	Rehearsal bool
 	// History is this node's message history.
 	History *tracking.Store
+	// Journal, if not nil, is this node's copy of the cluster's journal. It requires CatchUp, which returns
+	// once this node has applied every entry that was committed before.
+	Journal *journal.Store
+	CatchUp func(context.Context) error
 	// Replicas, if not nil, returns this node's copies of other nodes' histories.
 	Replicas func() []*tracking.Store
 	// ReplicaStats, if not nil, describes those that are not empty, by the node that wrote them.

@@ -80,6 +80,12 @@ func Leaving(f *pb.Fate, ports []string, outcome string) *tracking.Decision {
 	return d
 }
 
+// Removed returns the decision about the pending ports that a suspension replaces with the current ones.
+func Removed(f *pb.Fate, current []string) *tracking.Decision {
+	stays := func(port string) bool { return len(current) == 0 || slices.Contains(current, port) }
+	return Leaving(f, slices.DeleteFunc(slices.Clone(f.GetPending()), stays), replaced)
+}
+
 // Redirected returns the ports whose place an operator has given to another.
 func Redirected(f *pb.Fate) []string {
 	waived := f.GetWaived()
@@ -116,20 +122,36 @@ func setPort(d *tracking.Decision, port, outcome string) {
 
 // Nested calls each with the ID and the end of every unfinished part and result inside a fate that ends.
 func Nested(f *pb.Fate, id, end string, each func(id string, d *tracking.Decision)) {
-	visit := func(id string, inner *pb.Fate) {
+	eachNested(f, id, end, func(n nested) { each(n.id, n.end) })
+}
+
+// nested is a part or a result.
+type nested struct {
+	id  string
+	end *tracking.Decision
+	// partOf is the message that was split into this many parts, or "" for a result.
+	partOf string
+	parts  int
+}
+
+func eachNested(f *pb.Fate, id, end string, each func(nested)) {
+	visit := func(n nested, inner *pb.Fate) {
 		if inner.GetState() == pb.Fate_DELIVERED {
-			each(id, OfFate(inner))
+			n.end = OfFate(inner)
+			each(n)
 			return
 		}
-		each(id, Ending(inner, end))
-		Nested(inner, id, end, each)
+		n.end = Ending(inner, end)
+		each(n)
+		eachNested(inner, n.id, end, each)
 	}
-	for _, part := range f.GetParts().GetOpen() {
-		visit(pipeline.PartID(id, int(part.GetIndex())), part.GetFate())
+	parts := f.GetParts()
+	for _, part := range parts.GetOpen() {
+		visit(nested{id: pipeline.PartID(id, int(part.GetIndex())), partOf: id, parts: int(parts.GetCount())}, part.GetFate())
 	}
 	for _, p := range f.GetProgress() {
 		if result := p.GetResult(); result != nil && !slices.Contains(f.GetDelivered(), p.GetPort()) {
-			visit(result.GetMessageId(), result.GetFate())
+			visit(nested{id: result.GetMessageId()}, result.GetFate())
 		}
 	}
 }

@@ -449,7 +449,10 @@ type Command struct {
 	// windows, never to decide which node may act.
 	AtMs int64 `protobuf:"varint,15,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
 	// Who issued the command, and from where. Empty if the cluster acted automatically.
-	By            string `protobuf:"bytes,33,opt,name=by,proto3" json:"by,omitempty"`
+	By string `protobuf:"bytes,33,opt,name=by,proto3" json:"by,omitempty"`
+	// Records for the journal, which every node stores if the command is accepted. They do not affect
+	// the state, so they need no version. A command may have them instead of a kind.
+	Journal       [][]byte `protobuf:"bytes,900,rep,name=journal,proto3" json:"journal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -863,6 +866,13 @@ func (x *Command) GetBy() string {
 		return x.By
 	}
 	return ""
+}
+
+func (x *Command) GetJournal() [][]byte {
+	if x != nil {
+		return x.Journal
+	}
+	return nil
 }
 
 type isCommand_Kind interface {
@@ -3682,8 +3692,10 @@ type FateBatch struct {
 	Group       string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	Incarnation string                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// The proposer's epoch. Unless it is current, the whole batch is rejected.
-	Epoch         uint64        `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Changes       []*FateChange `protobuf:"bytes,4,rep,name=changes,proto3" json:"changes,omitempty"`
+	Epoch   uint64        `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Changes []*FateChange `protobuf:"bytes,4,rep,name=changes,proto3" json:"changes,omitempty"`
+	// The proposer puts its receipts into Command.journal. Version 0.7.0 and earlier do not.
+	Journaled     bool `protobuf:"varint,900,opt,name=journaled,proto3" json:"journaled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3744,6 +3756,13 @@ func (x *FateBatch) GetChanges() []*FateChange {
 		return x.Changes
 	}
 	return nil
+}
+
+func (x *FateBatch) GetJournaled() bool {
+	if x != nil {
+		return x.Journaled
+	}
+	return false
 }
 
 type FateChange struct {
@@ -11415,7 +11434,7 @@ var File_runtime_ledger_ledgerpb_ledger_proto protoreflect.FileDescriptor
 
 const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\n" +
-	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\x8b\x14\n" +
+	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\xa6\x14\n" +
 	"\aCommand\x12:\n" +
 	"\bregister\x18\x01 \x01(\v2\x1c.fairlead.ledger.v1.RegisterH\x00R\bregister\x121\n" +
 	"\x05grant\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.GrantH\x00R\x05grant\x124\n" +
@@ -11464,7 +11483,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\rset_addresses\x18\xb4\x01 \x01(\v2 .fairlead.ledger.v1.SetAddressesH\x00R\fsetAddresses\x12Q\n" +
 	"\x10set_dependencies\x18\xf0\x01 \x01(\v2#.fairlead.ledger.v1.SetDependenciesH\x00R\x0fsetDependencies\x12\x13\n" +
 	"\x05at_ms\x18\x0f \x01(\x03R\x04atMs\x12\x0e\n" +
-	"\x02by\x18! \x01(\tR\x02byB\x06\n" +
+	"\x02by\x18! \x01(\tR\x02by\x12\x19\n" +
+	"\ajournal\x18\x84\a \x03(\fR\ajournalB\x06\n" +
 	"\x04kind\"U\n" +
 	"\bRegister\x125\n" +
 	"\asession\x18\x01 \x01(\v2\x1b.fairlead.ledger.v1.SessionR\asession\x12\x12\n" +
@@ -11720,12 +11740,13 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\x04R\aversion\"\x93\x01\n" +
+	"\aversion\x18\x04 \x01(\x04R\aversion\"\xb2\x01\n" +
 	"\tFateBatch\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x128\n" +
-	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\"\xa4\b\n" +
+	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\x12\x1d\n" +
+	"\tjournaled\x18\x84\a \x01(\bR\tjournaled\"\xa4\b\n" +
 	"\n" +
 	"FateChange\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +

@@ -12,6 +12,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/internal/control/journal"
+	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/internal/peererr"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -75,6 +77,17 @@ func (p *Peers) Propose(ctx context.Context, c *pb.Command) error {
 func (p *Peers) ProposeAndApply(ctx context.Context, c *pb.Command) error {
 	index, err := p.propose(ctx, c)
 	if err != nil {
+		return err
+	}
+	return p.cfg.Ledger.WaitApplied(ctx, index)
+}
+
+// Journal commits records that change nothing in the ledger, and waits until this node has applied them.
+// Without any, it only confirms that this node has every entry that was committed before.
+func (p *Peers) Journal(ctx context.Context, records ...*journalpb.Record) error {
+	index, err := p.propose(ctx, &pb.Command{Journal: journal.Encode(records...)})
+	// An earlier release rejects a command without a kind, but only after it was committed.
+	if err != nil && (index == 0 || !errors.Is(err, ledger.ErrUnknown)) {
 		return err
 	}
 	return p.cfg.Ledger.WaitApplied(ctx, index)

@@ -18,6 +18,9 @@ func (b *batch) add(p request) {
 	for _, change := range p.changes {
 		b.bytes += sizeHint(change)
 	}
+	for _, record := range p.records {
+		b.bytes += len(record)
+	}
 }
 
 // sizeHint estimates the encoded size of a change. Only rare kinds, such as suspensions, can be
@@ -38,6 +41,13 @@ func (b *batch) allChanges() []*pb.FateChange {
 		changes = append(changes, p.changes...)
 	}
 	return changes
+}
+
+func (b *batch) allRecords() (records [][]byte) {
+	for _, p := range b.requests {
+		records = append(records, p.records...)
+	}
+	return records
 }
 
 func (b *batch) full() bool { return b.changes >= MaxBatch || b.bytes >= maxBatchBytes }

@@ -65,6 +65,7 @@ type Committer struct {
 // the result.
 type request struct {
 	changes []*pb.FateChange
+	records [][]byte // for the journal
 	done    func(error)
 }
 
@@ -85,9 +86,14 @@ func New(ctx context.Context, t ownership.Tenure, propose ProposeFunc, version f
 // Commit returns nil once all changes are committed. It blocks while the ledger is unreachable,
 // and fails if the ledger rejects a change or the tenure has ended.
 func (c *Committer) Commit(ctx context.Context, changes ...*pb.FateChange) error {
+	return c.CommitWith(ctx, nil, changes...)
+}
+
+// CommitWith is like Commit, and puts records for the journal into the same entry.
+func (c *Committer) CommitWith(ctx context.Context, records [][]byte, changes ...*pb.FateChange) error {
 	done := make(chan error, 1)
 	select {
-	case c.queue <- request{changes, func(err error) { done <- err }}:
+	case c.queue <- request{changes, records, func(err error) { done <- err }}:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -111,11 +117,17 @@ func (c *Committer) start(ctx context.Context, p request) {
 	}
 }
 
+// Append commits records for the journal that belong to no change, and passes the result to then. It
+// blocks only while the queue is full.
+func (c *Committer) Append(ctx context.Context, records [][]byte, then func(error)) {
+	c.start(ctx, request{records: records, done: then})
+}
+
 // CommitLater commits a change with the next batch, or after MaxLaterDelay, and passes the
 // result to then. The change is lost if the exchange stops first, so correctness must not depend
 // on it.
 func (c *Committer) CommitLater(ctx context.Context, change *pb.FateChange, then func(error)) {
-	p := request{[]*pb.FateChange{change}, then}
+	p := request{changes: []*pb.FateChange{change}, done: then}
 	select {
 	case c.laterQueue <- p:
 	default:
@@ -264,14 +276,16 @@ func (c *Committer) commitBatch(ctx context.Context, requests []request) {
 // proposeUntilAnswered retries the proposal until the ledger accepts or rejects it. Changes are
 // idempotent, so an unknown result needs no special handling.
 func (c *Committer) proposeUntilAnswered(ctx context.Context, requests []request) error {
-	fates := &pb.FateBatch{Group: c.tenure.Group, Incarnation: c.tenure.Incarnation, Epoch: c.tenure.Epoch}
-	fates.Changes = ledger.MergeChanges((&batch{requests: requests}).allChanges(), c.version())
-	if len(fates.Changes) == 0 {
+	fates := &pb.FateBatch{Group: c.tenure.Group, Incarnation: c.tenure.Incarnation, Epoch: c.tenure.Epoch, Journaled: true}
+	b := batch{requests: requests}
+	fates.Changes = ledger.MergeChanges(b.allChanges(), c.version())
+	records := b.allRecords()
+	if len(fates.Changes)+len(records) == 0 {
 		return nil
 	}
 	for warned := false; ; {
 		attempt, cancel := context.WithTimeout(ctx, ProposeTimeout)
-		err := c.propose(attempt, &pb.Command{Kind: &pb.Command_Fates{Fates: fates}, AtMs: time.Now().UnixMilli()})
+		err := c.propose(attempt, &pb.Command{Kind: &pb.Command_Fates{Fates: fates}, Journal: records, AtMs: time.Now().UnixMilli()})
 		cancel()
 		if err == nil || Refused(err) {
 			return err

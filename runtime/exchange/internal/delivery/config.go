@@ -74,6 +74,8 @@ type Fates struct {
 	Epoch     uint64
 	Committer *commit.Committer
 	Locks     *commit.Locks
+	// Exemption is nil if every delivery of the location gets a row in the cluster's journal.
+	Exemption *Exemption
 	// Replica returns a fate from this node's replica, and Version the version of its state machine.
 	Replica func(record, key string) *pb.Fate
 	Version func() uint32
@@ -133,6 +135,7 @@ type Claims struct {
 // Observers are told what happens to messages. exchange.Config describes the functions.
 type Observers struct {
 	Location, Record string
+	Node             string
 	Quiet            bool
 	Log              *slog.Logger
 	Status           Status

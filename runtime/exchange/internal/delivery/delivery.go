@@ -317,5 +317,6 @@ func (d *Delivery) end(ctx context.Context, err error) {
 	d.reader.room.Free()
 	d.steps.room.Free()
 	d.responses.free()
+	d.fate.flushRows(ctx)
 	d.fate.unlock(ctx)
 }

@@ -42,8 +42,8 @@ type itemFate struct {
 
 // slot is the place of one fate inside another.
 type slot interface {
-	// put commits the whole fate.
-	put(ctx context.Context, fate *pb.Fate) error
+	// put commits the whole fate, and the rows in the same entry.
+	put(ctx context.Context, fate *pb.Fate, rows []row) error
 	// draw commits draws for the message or for those inside it.
 	draw(ctx context.Context, draws []*pb.Draw) (numbersByMessage, error)
 }
@@ -103,12 +103,17 @@ func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error 
 		change.Token = f.token
 		f.recordGap(change.GetIntend())
 	}
+	rows := f.journal.rows.takeFor(f.current(), changes)
+	if f.journal.to.Quiet || !durable && len(rows) > 0 {
+		f.store.Exemption.cover(ctx)
+	}
 	if durable {
-		err := f.store.Committer.Commit(ctx, changes...)
+		err := f.store.Committer.CommitWith(ctx, encodeRows(rows), changes...)
 		if errors.Is(err, ledger.ErrIllegal) {
 			f.store.Table.ReloadFate(f.journal.key())
 		}
 		if err != nil {
+			f.journal.rows.restore(rows)
 			return err
 		}
 		f.confirmKept()
@@ -136,7 +141,7 @@ func (f *itemFate) commitNested(ctx context.Context, changes []*pb.FateChange) e
 	if err != nil {
 		return fmt.Errorf("message %s: %w", f.journal.id, err)
 	}
-	if err := f.slot.put(ctx, next); err != nil {
+	if err := f.slot.put(ctx, next, f.journal.rows.takeFor(f.current(), changes)); err != nil {
 		return err
 	}
 	f.mu.Lock()

@@ -62,6 +62,7 @@ type journal struct {
 	postponed  []Event
 	// tally is set for a part.
 	tally *partTally
+	rows  rowQueue
 
 	mu       sync.Mutex
 	attempts []*pb.Attempt // recent failed attempts, oldest first

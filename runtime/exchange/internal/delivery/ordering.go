@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
+	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -248,7 +249,7 @@ func (d *Delivery) renewOvertakenID(ctx context.Context) error {
 		}
 	}
 	was := d.fate.current()
-	if err := d.sends.forgetEarlyIntent(ctx); err != nil {
+	if err := d.sends.forgetEarlyIntent(ctx, outcome.Ending(was, apitypes.OutcomeReplaced)); err != nil {
 		return err
 	}
 	for _, l := range postponed {

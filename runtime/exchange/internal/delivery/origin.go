@@ -201,7 +201,7 @@ func (o *part) Read(context.Context, func(*adapterpb.Content) bool) (*adapterpb.
 }
 
 func (o *part) Settle(context.Context) error {
-	o.entry.finish()
+	o.entry.finish(&o.journal.rows)
 	o.fate.recordEnd("settled", "")
 	return nil
 }

@@ -147,7 +147,7 @@ func (d *Delivery) supersede(ctx context.Context) error {
 	}
 	content, err := d.copy.discard()
 	if err == nil {
-		err = d.fate.commit(ctx, forgetChange())
+		err = d.fate.commitAbandoned(ctx, apitypes.OutcomeReplaced)
 	}
 	d.m = nil
 	if err != nil {

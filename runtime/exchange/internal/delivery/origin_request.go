@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -138,7 +139,11 @@ func StoreRequest(ctx context.Context, cfg *Config, c items.Candidate, session *
 		o.answer(ctx, adapterpb.Verdict_VERDICT_RETRY, err.Error())
 	case !mayBeStored:
 		cfg.Observers.Status.SetError(err)
-		d.journal.recordReceived(d.reader.message(content), "")
+		m := d.reader.message(content)
+		d.journal.describeRows(m, nil)
+		d.journal.recordReceived(m, "")
+		d.journal.queueDecision(nil, &tracking.Decision{End: apitypes.OutcomeDiscarded})
+		d.fate.flushRows(ctx)
 		o.recordRefusal(nil, err.Error())
 		o.answer(ctx, adapterpb.Verdict_VERDICT_RETRY, err.Error())
 	default: // the store may have it although it has not said so
@@ -225,10 +230,8 @@ func (o *awaitedRequest) canRefuse() bool {
 // refuse forgets a request that no port has, and tells its sender.
 func (o *awaitedRequest) refuse(ctx context.Context, v adapterpb.Verdict, reason string) error {
 	was := o.fate.current()
-	if was != nil {
-		if err := o.fate.commit(ctx, forgetChange()); err != nil {
-			return fmt.Errorf("forget the refused request: %w", err)
-		}
+	if err := o.fate.commitAbandoned(ctx, apitypes.OutcomeDiscarded); err != nil {
+		return fmt.Errorf("forget the refused request: %w", err)
 	}
 	o.recordRefusal(was, reason)
 	o.answer(ctx, v, reason)

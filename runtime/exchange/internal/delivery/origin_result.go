@@ -78,6 +78,7 @@ func (o *result) Settle(ctx context.Context) error {
 			return err
 		}
 	}
+	o.sends.journal.rows.add(forPort(o.send.port, o.journal.rows.takeRest())...)
 	if err := o.finish(ctx); err != nil {
 		return err
 	}
@@ -107,7 +108,8 @@ func (o *result) Reject(ctx context.Context, r rejection) error {
 func (o *result) hasSender() bool { return o.call != nil && o.call.responses.sender != nil }
 
 // put finishes the port together with a delivered result, unless Settle still has work to do.
-func (o *result) put(ctx context.Context, fate *pb.Fate) error {
+func (o *result) put(ctx context.Context, fate *pb.Fate, rows []row) error {
+	o.sends.journal.rows.add(forPort(o.send.port, rows)...)
 	if fate.GetState() == pb.Fate_DELIVERED && !items.HasReceipts(fate) && !o.hasSender() {
 		return o.finish(ctx)
 	}

@@ -35,6 +35,7 @@ type partBatch struct {
 	open     map[uint32]*pb.Fate // nil for a part without an intent
 	finished []uint32
 	draws    []*pb.Draw
+	rows     []row
 	done     chan struct{} // closed when drawn and err are set
 	drawn    numbersByMessage
 	err      error
@@ -60,9 +61,10 @@ func (l *partLog) start(index uint32) {
 }
 
 // finish closes a part with the next commit, and returns that commit.
-func (l *partLog) finish(index uint32, fate *pb.Fate) *partBatch {
+func (l *partLog) finish(index uint32, fate *pb.Fate, rows []row) *partBatch {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.pending.rows = append(l.pending.rows, rows...)
 	delete(l.pending.open, index)
 	if l.tracked && fate != nil {
 		l.pending.open[index] = ledger.Movable(fate, false)
@@ -72,9 +74,10 @@ func (l *partLog) finish(index uint32, fate *pb.Fate) *partBatch {
 }
 
 // put stores a part's fate with the next commit, and returns that commit.
-func (l *partLog) put(index uint32, fate *pb.Fate) *partBatch {
+func (l *partLog) put(index uint32, fate *pb.Fate, rows []row) *partBatch {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.pending.rows = append(l.pending.rows, rows...)
 	l.pending.open[index] = ledger.Movable(fate, false)
 	return l.pending
 }
@@ -124,7 +127,10 @@ func (l *partLog) commitPending(ctx context.Context) {
 			parts.Open = append(parts.Open, &pb.OpenPart{Index: index, Fate: fate})
 		}
 		slices.SortStableFunc(b.draws, func(a, b *pb.Draw) int { return cmp.Compare(a.Part, b.Part) })
+		l.item.journal.rows.add(forPort("", b.rows)...)
 		b.drawn, l.failed = l.item.commitDraws(ctx, b.draws, partsChange(parts, b.finished, l.steps))
+	} else {
+		l.item.journal.rows.restore(forPort("", b.rows))
 	}
 	b.err = l.failed
 	close(b.done)
@@ -142,16 +148,17 @@ type partEntry struct {
 }
 
 // put finishes a delivered part once no receipt has to be released.
-func (p *partEntry) put(ctx context.Context, fate *pb.Fate) error {
+func (p *partEntry) put(ctx context.Context, fate *pb.Fate, rows []row) error {
 	switch {
 	case p.finished:
+		p.log.item.journal.rows.restore(forPort("", rows))
 		return nil
 	case fate.GetState() == pb.Fate_DELIVERED && !items.HasReceipts(fate):
-		err := p.log.await(ctx, p.log.finish(p.index, fate))
+		err := p.log.await(ctx, p.log.finish(p.index, fate, rows))
 		p.finished = err == nil
 		return err
 	}
-	return p.log.await(ctx, p.log.put(p.index, fate))
+	return p.log.await(ctx, p.log.put(p.index, fate, rows))
 }
 
 func (p *partEntry) draw(ctx context.Context, draws []*pb.Draw) (numbersByMessage, error) {
@@ -167,9 +174,9 @@ func (p *partEntry) draw(ctx context.Context, draws []*pb.Draw) (numbersByMessag
 
 // finish closes the part without waiting for the commit. If that is lost, the next owner only
 // repeats the cleanup.
-func (p *partEntry) finish() {
+func (p *partEntry) finish(rows *rowQueue) {
 	if !p.finished {
 		p.finished = true
-		p.log.finish(p.index, nil)
+		p.log.finish(p.index, nil, rows.takeRest())
 	}
 }

@@ -40,7 +40,7 @@ const (
 	// listedFailures is the number of parts that an item's suspension describes.
 	listedFailures = 3
 	// flushEvery limits the finished parts that wait for a commit.
-	flushEvery = 4096
+	flushEvery = 1024
 )
 
 // partSet holds the parts of an item that steps have split or dropped.
@@ -155,6 +155,9 @@ func (d *Delivery) beginParts(ctx context.Context) error {
 	if d.fate.store.Version() >= ledger.VersionOfPartPaths {
 		state.Path = d.path()
 	}
+	if parts.dropped != "" {
+		d.journal.queueDecision(nil, &tracking.Decision{End: apitypes.OutcomeFilteredOut})
+	}
 	err = d.fate.commit(ctx, append(changes, partsChange(state, nil, d.steps.id))...)
 	if err != nil {
 		return d.intentFailed(err)
@@ -251,6 +254,8 @@ func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *D
 	d.journal.descendFrom(s.item, o.Message.GetId())
 	d.journal.partOf = s.item.id
 	d.journal.tally = &s.tally
+	d.journal.rows.source.parts = s.log.parts.count
+	d.journal.describeRows(o.Message, fate)
 	d.sends.settling = s.settling
 	d.sends.originals = items.OriginalsOfPart(s.originals, index)
 	entry := &partEntry{log: s.log, index: index}
@@ -272,7 +277,7 @@ func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcom
 		routed, _ := s.cfg.Router.portsOf(o.Message) // as in portsOfParts
 		d.choice.chosen = slices.DeleteFunc(slices.Clone(s.ports), func(port string) bool { return !slices.Contains(routed, port) })
 		if len(d.choice.chosen) == 0 {
-			s.log.finish(uint32(o.Index), nil)
+			s.log.finish(uint32(o.Index), nil, nil)
 			return
 		}
 	}
@@ -285,6 +290,7 @@ func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcom
 		}
 	}
 	d.responses.free()
+	d.fate.flushRows(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if suspended {
@@ -310,6 +316,7 @@ func (d *Delivery) sendPart(ctx context.Context, o pipeline.Outcome) error {
 	switch {
 	case d.fate.isDelivered():
 	case o.Dropped != "":
+		d.journal.queueDecision(nil, &tracking.Decision{End: apitypes.OutcomeFilteredOut})
 		d.journal.recordDecision(Event{Kind: "dropped", Text: o.Dropped}, tracking.Decision{End: apitypes.OutcomeFilteredOut})
 	default:
 		if o.Failure != nil && pendingFailure(fate) == nil {

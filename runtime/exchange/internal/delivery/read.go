@@ -93,6 +93,7 @@ func (d *Delivery) accept(ctx context.Context, content *adapterpb.Content) error
 	d.copy.hold(ctx, content)
 	d.journal.to.Status.Note(d.journal.name(), nil)
 	if d.journal.hasHistory() {
+		d.journal.describeRows(d.m, d.fate.current())
 		d.journal.recordReceived(d.m, d.journal.waited())
 		d.journal.recordDropped("", content.GetDropped())
 	} else if to := d.journal.to; to.Quiet && to.Untracked != nil {
@@ -257,7 +258,7 @@ func (f *itemFate) handleGone(ctx context.Context, err error) error {
 	if was == nil {
 		return errEnded
 	}
-	if err := f.commit(ctx, forgetChange()); err != nil {
+	if err := f.commitAbandoned(ctx, apitypes.OutcomeDiscarded); err != nil {
 		return err
 	}
 	f.recordAbandoned("finished", "the item has left its source, so it cannot be sent", was, apitypes.OutcomeDiscarded)

@@ -187,6 +187,7 @@ func (p *responses) asMessage(ctx context.Context, s *portSend, r *adapterpb.Res
 	}
 	p.journal.traceResponse(s.m, properties)
 	item := &adapterpb.Item{Key: p.responseKey(s.port), Size: bodySize(r), Context: properties}
+	p.journal.rows.noteResult(s.port, p.responseID(s.port))
 	return &kept.Copy{Record: p.store.Record, Message: p.responseID(s.port), Item: item, Content: content, Only: true}, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
@@ -152,6 +153,7 @@ func (p *responses) answerSender(ctx context.Context, a lastAnswer) error {
 	s := p.sender
 	remembered := p.fate.store.Replica(p.store.Record, s.Key).GetMessageId() == s.Message
 	if !remembered && !s.isWaiting() {
+		p.fate.queueIfPortless(apitypes.OutcomeFilteredOut)
 		p.journal.addEvent(Event{Kind: "dropped", Text: "the reply: the sender has left, and cannot ask for it again"})
 		return nil
 	}
@@ -173,6 +175,7 @@ func (p *responses) answerSender(ctx context.Context, a lastAnswer) error {
 			p.journal.log().Warn("cannot mark the stored reply as recorded in the ledger", "error", err)
 		}
 	}
+	p.fate.queueIfPortless(apitypes.OutcomeDelivered)
 	p.journal.addEvent(Event{Kind: "replied", Text: "to the sender of message " + s.Message})
 	p.senders.wake(s.Key)
 	return nil

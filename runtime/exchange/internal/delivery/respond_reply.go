@@ -268,6 +268,7 @@ func (f *fanOut) commitRefusal(ctx context.Context, s *portSend) error {
 			return err
 		}
 	}
+	f.fate.queueOutcome(s.port, apitypes.OutcomeDiscarded, "")
 	if err := f.commitFinished(ctx, s.port, f.responses.outcomeOf(s, false)); err != nil {
 		return err
 	}

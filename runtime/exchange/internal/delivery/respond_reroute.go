@@ -32,7 +32,7 @@ func (d *Delivery) rerouteResult(ctx context.Context) error {
 	case d.cfg.Ports.standFor(intended, routed, d.journal.to.Location):
 		return nil
 	case !resumedToPort && !items.IsPartlySent(fate):
-		return d.sends.forgetEarlyIntent(ctx)
+		return d.sends.forgetEarlyIntent(ctx, nil)
 	case d.steps.m == nil: // the steps have split or dropped it
 		return nil
 	}

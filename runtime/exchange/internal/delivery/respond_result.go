@@ -119,10 +119,11 @@ func (f *fanOut) continueChain(ctx context.Context, s *portSend) error {
 	if f.responses.resultAt(s.port) == nil { // only the stored response shows that the call was made
 		o.state = pb.Progress_ANSWERED
 		o.locate(f.responses.store.Responses())
+		s.recordAnswered()
+		f.journal.rows.noteResult(s.port, response.Message)
 		if err := o.commit(ctx); err != nil {
 			return err
 		}
-		s.recordAnswered()
 		f.responses.recordResponse(s.port)
 		s.countSent()
 	}
@@ -183,6 +184,7 @@ func (f *fanOut) resultDelivery(o *result) *Delivery {
 func (f *fanOut) endChain(ctx context.Context, d *Delivery, o *result, err error) error {
 	d.steps.room.Free()
 	d.responses.free()
+	d.fate.flushRows(ctx)
 	if o.finished || !o.isKept() {
 		o.discard(ctx)
 	}

@@ -127,16 +127,20 @@ func (f *fanOut) withdrawEarlyIntent(ctx context.Context, choice *portChoice, m 
 	if slices.Equal(intended, slices.Sorted(slices.Values(now))) {
 		return nil
 	}
-	if err := f.forgetEarlyIntent(ctx); err != nil {
+	if err := f.forgetEarlyIntent(ctx, nil); err != nil {
 		return err
 	}
 	f.journal.recordDecision(Event{Kind: "taken-again", Text: "its routes have changed"}, tracking.Decision{Withdrawn: fate.GetPending()})
 	return nil
 }
 
-func (f *fanOut) forgetEarlyIntent(ctx context.Context) error {
+// forgetEarlyIntent takes the message's end, or nil if it continues.
+func (f *fanOut) forgetEarlyIntent(ctx context.Context, end *tracking.Decision) error {
 	if err := f.releaseAll(ctx); err != nil {
 		return err
+	}
+	if end != nil {
+		f.journal.queueDecision(nil, end)
 	}
 	if err := f.fate.commit(ctx, forgetChange()); err != nil {
 		return fmt.Errorf("roll back delivery intent: %w", err)

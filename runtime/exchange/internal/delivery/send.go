@@ -239,6 +239,7 @@ func (f *fanOut) run(ctx context.Context, s *portSend) error {
 		s.recordAnswered()
 		if f.responses.becomesItem(s.port) { // the failed owner's history may be lost
 			f.responses.recordResponse(s.port)
+			f.journal.rows.noteResult(s.port, f.responses.responseID(s.port))
 		}
 		return nil
 	}
@@ -406,6 +407,7 @@ func (f *fanOut) redirect(ctx context.Context, from *portSend, r *pb.Redirect, g
 	if untried && f.fate.hasProgress() {
 		changes = append(changes, f.fate.progress(to, pb.Progress_UNSENT, ""))
 	}
+	f.fate.queueOutcome(from.port, decision.Ports[from.port], to)
 	if err := f.fate.commit(ctx, changes...); err != nil {
 		return false, fmt.Errorf("redirect: %w", err)
 	}

@@ -3,6 +3,7 @@ package delivery
 import (
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -16,8 +17,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// The history is the proof of what was delivered: each arrival has an [apitypes.DeliveryReceipt], and each
-// decision about a message a [tracking.Decision]. Elsewhere in this package, a receipt is a staged file's ID.
+// Each arrival has an [apitypes.DeliveryReceipt], and each decision about a message a [tracking.Decision].
+// The history has both, and rows.go commits them. Elsewhere in this package, a receipt is a staged file's ID.
 
 // recordArrival adds the proof of a send that has arrived to the history.
 func (s *portSend) recordArrival() {
@@ -25,6 +26,7 @@ func (s *portSend) recordArrival() {
 		return
 	}
 	if s.last.Superseded {
+		s.fate.queueOutcome(s.port, apitypes.OutcomeReplaced, "")
 		s.journal.recordDecision(
 			Event{Kind: tracking.Dropped, Port: s.port, Text: "a newer message was already written as " + s.last.Replaced},
 			tracking.Decision{Ports: map[string]string{s.port: apitypes.OutcomeReplaced}, Finished: []string{s.port}},
@@ -53,7 +55,7 @@ func (s *portSend) recordArrival() {
 	if r := s.last.Response; r != nil && r.GetLost() == "" {
 		proof.Response = new(checksumOf(s.contentOf(r).GetParts()[0]))
 	}
-	s.journal.addEvent(event)
+	s.recordSent(event)
 	if s.fate.current().FailureAt(s.port) == nil {
 		s.journal.tally.add(s.port, apitypes.OutcomeDelivered)
 		s.journal.tally.addBatch(s.port, s.last.Written)
@@ -69,7 +71,7 @@ func (s *portSend) recordAnswered() {
 		proof.Parts = checksums(s.m)
 	}
 	facts := tracking.Facts{Receipt: proof, Confirms: true}
-	s.journal.addEvent(Event{Kind: tracking.Sent, Port: s.port, Text: "an earlier attempt arrived and was answered", Facts: facts})
+	s.recordSent(Event{Kind: tracking.Sent, Port: s.port, Text: "an earlier attempt arrived and was answered", Facts: facts})
 	s.journal.tally.add(s.port, apitypes.OutcomeDelivered)
 }
 
@@ -135,13 +137,11 @@ func (j *journal) recordRedirect(fate *pb.Fate) {
 	}
 }
 
-// recordRemovedPorts records the pending ports that a suspension replaces with those of the current deployment.
-func (j *journal) recordRemovedPorts(was *pb.Fate, current []string) {
-	for _, port := range was.GetPending() {
-		if len(current) > 0 && !slices.Contains(current, port) {
-			e := Event{Kind: tracking.Dropped, Port: port, Text: "the port is no longer deployed"}
-			j.recordDecision(e, *outcome.Leaving(was, []string{port}, apitypes.OutcomeReplaced))
-		}
+// recordRemovedPorts records the result of outcome.Removed.
+func (j *journal) recordRemovedPorts(removed *tracking.Decision) {
+	for _, port := range slices.Sorted(maps.Keys(removed.Ports)) {
+		e := Event{Kind: tracking.Dropped, Port: port, Text: "the port is no longer deployed"}
+		j.recordDecision(e, tracking.Decision{Ports: map[string]string{port: removed.Ports[port]}, Incomplete: removed.Incomplete})
 	}
 }
 

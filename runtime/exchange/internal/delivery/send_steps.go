@@ -85,6 +85,7 @@ func (s *portSend) runSteps(ctx context.Context, runner *stepRunner, source *Mes
 		if s.mayHaveArrived() { // under earlier steps
 			result = apitypes.OutcomeUnknown
 		}
+		s.fate.queueOutcome(s.port, result, "")
 		s.journal.recordPortOutcome("dropped", s.port, result, only.Dropped)
 	}
 	return nil

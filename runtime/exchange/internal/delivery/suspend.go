@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -141,11 +142,12 @@ func (d *Delivery) commitSuspension(ctx context.Context, s *pb.Suspend) error {
 			changes = append(changes, d.fate.progress(port, pb.Progress_UNSENT, ""))
 		}
 	}
-	was := d.fate.current()
+	removed := outcome.Removed(d.fate.current(), s.Missing)
+	d.journal.queueRemoved(removed, s.Missing)
 	if err := d.fate.commit(ctx, changes...); err != nil {
 		return fmt.Errorf("suspend: %w", err)
 	}
-	d.journal.recordRemovedPorts(was, s.Missing)
+	d.journal.recordRemovedPorts(removed)
 	d.journal.reportArrival(&d.fate, d.m)
 	return nil
 }

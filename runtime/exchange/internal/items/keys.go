@@ -20,6 +20,9 @@ const (
 	ReplyKeyPrefix = kept.ReplyKeyPrefix
 )
 
+// ResendOfProperty has the ID of the message that a resent one is a copy of.
+const ResendOfProperty = "fairlead.resend_of"
+
 // IsResend reports whether a key belongs to a resent message. A source cannot produce such a key,
 // because it cannot know the ID of the message that its item will become.
 func IsResend(key, message string) bool { return message != "" && key == ResendKeyPrefix+message }

@@ -1,0 +1,117 @@
+package outcome
+
+import (
+	"encoding/hex"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+)
+
+// The journal has a row for each receipt, and for each decision that a port will not get a message.
+// Rows never change, so the latest row of a port is its outcome. about describes a row's message.
+
+// ReceiptRow returns the row of a receipt, which has its time.
+func ReceiptRow(about *journalpb.Delivery, port string, r *apitypes.DeliveryReceipt, confirms bool) *journalpb.Record {
+	row := proto.CloneOf(about)
+	row.Port = port
+	row.Outcome = delivered
+	row.JoinedBatch = batchconfig.Joined(r.Name)
+	row.Receipt = &journalpb.Receipt{
+		Deployment: r.Deployment, Address: r.Address, Name: r.Name, Answer: r.Answer,
+		Evidence: r.Evidence, Repeat: r.Repeat, Confirms: confirms,
+	}
+	for _, part := range r.Parts {
+		row.Receipt.Parts = append(row.Receipt.Parts, storedChecksum(part))
+	}
+	if r.Response != nil {
+		row.Receipt.Response = storedChecksum(*r.Response)
+	}
+	return recordOf(row, r.At)
+}
+
+func storedChecksum(c apitypes.Checksum) *journalpb.Checksum {
+	sum, _ := hex.DecodeString(c.SHA256) // the runtime has encoded it
+	return &journalpb.Checksum{Size: c.Size, Sha256: sum}
+}
+
+func recordOf(row *journalpb.Delivery, at time.Time) *journalpb.Record {
+	return &journalpb.Record{AtNs: at.UnixNano(), Kind: &journalpb.Record_Delivery{Delivery: row}}
+}
+
+// DecisionRows returns the rows of a decision. A message that ends without ever having had a port gets
+// one without a port, and so does a split message, whose parts have their own.
+func DecisionRows(about *journalpb.Delivery, d *tracking.Decision, at time.Time) (rows []*journalpb.Record) {
+	add := func(port, outcome string) *journalpb.Delivery {
+		row := proto.CloneOf(about)
+		row.Port = port
+		row.Outcome = outcome
+		row.End = d.End
+		rows = append(rows, recordOf(row, at))
+		return row
+	}
+	switch {
+	case d.Parts > 0 && d.Left > 0:
+		add("", d.End).Parts = int64(d.Parts)
+	case d.Parts > 0:
+	case d.End != "" && len(d.Ports)+len(d.Finished) == 0:
+		add("", d.End)
+	default:
+		for _, port := range slices.Sorted(maps.Keys(d.Ports)) {
+			if d.Ports[port] != delivered { // that port has a receipt
+				add(port, d.Ports[port])
+			}
+		}
+	}
+	return rows
+}
+
+// EndRows returns the rows of a message that ends with a fate, and of its unfinished parts and results.
+func EndRows(about *journalpb.Delivery, f *pb.Fate, d *tracking.Decision, at time.Time) []*journalpb.Record {
+	rows := DecisionRows(about, d, at)
+	if !d.Incomplete {
+		return rows
+	}
+	eachNested(f, about.GetMessage(), d.End, func(n nested) {
+		inner := &journalpb.Delivery{
+			Message: n.id, Location: about.GetLocation(), Name: about.GetName(), Node: about.GetNode(),
+			ReceivedMs: about.GetReceivedMs(), PartOf: n.partOf, Parts: int64(n.parts),
+		}
+		if n.end.End != delivered {
+			rows = append(rows, DecisionRows(inner, n.end, at)...)
+		}
+	})
+	return rows
+}
+
+// CommandRows returns the rows of an operator's decision about an item.
+func CommandRows(item ledger.DecidedItem, at time.Time) (rows []*journalpb.Record) {
+	about := About(item.Location, item.Was)
+	if end := OfFate(item.Now); end != nil {
+		return EndRows(about, item.Now, end, at)
+	}
+	earlier := Redirected(item.Was)
+	left := slices.DeleteFunc(Redirected(item.Now), func(port string) bool { return slices.Contains(earlier, port) })
+	if pending := item.Now.GetPending(); len(pending) > 0 {
+		about.RedirectedTo = pending[0]
+		about.OtherPorts = item.Now.GetDelivered()
+		rows = DecisionRows(about, Leaving(item.Now, left, replaced), at)
+	}
+	return rows
+}
+
+// About describes a message from its fate alone.
+func About(location string, f *pb.Fate) *journalpb.Delivery {
+	return &journalpb.Delivery{
+		Message: f.GetMessageId(), Location: location, Name: f.GetName(), ReceivedMs: f.GetIntendedAtMs(),
+		Replaces: f.GetCorrection().GetReplaces(),
+	}
+}

@@ -1,0 +1,82 @@
+package ledger
+
+import (
+	"cmp"
+	"slices"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// Entry is what an applied command leaves for the journal. None of it is part of the state. A rejected
+// command has only its position and its time.
+type Entry struct {
+	Cluster string
+	// After is the index of the previous command that the state reflects. The first entry of a cluster has 0.
+	After, Index uint64
+	AtMs         int64
+	// Records is the command's journal field.
+	Records [][]byte
+	Events  []*pb.Event
+	// Decided has the items that were discarded, replaced or redirected without a delivery.
+	Decided []DecidedItem
+	// Partial means that a node may be delivering without writing records.
+	Partial bool
+}
+
+// DecidedItem is a change of an item's fate.
+type DecidedItem struct {
+	Location string
+	Was, Now *pb.Fate
+}
+
+// releasesWithoutJournal lists what those nodes report as their version. An embedded node has a version
+// number of its own, and is recognized by its batches.
+var releasesWithoutJournal = []string{"0.1.0-dev", "0.2.0-dev", "0.3.0-dev", "0.4.0-dev", "0.5.0-dev", "0.6.0-dev", "0.7.0-dev"}
+
+// applyEntry is Apply, and also describes the entry.
+func (m *Machine) applyEntry(index uint64, c *pb.Command) (Entry, error) {
+	var after uint64
+	if m.s.ClusterId != "" {
+		after = m.s.Index
+	}
+	partial := m.hasMemberWithoutJournal()
+	err := m.Apply(index, c)
+	e := m.entry
+	if err != nil {
+		e = Entry{}
+	}
+	e.Cluster = m.s.ClusterId
+	e.After, e.Index = after, index
+	e.AtMs = m.at
+	e.Partial = e.Partial || partial
+	return e, err
+}
+
+func (m *Machine) hasMemberWithoutJournal() bool {
+	for _, s := range m.s.Sessions {
+		if !s.Expired && s.Role != "witness" && slices.Contains(releasesWithoutJournal, s.Version) {
+			return true
+		}
+	}
+	return false
+}
+
+// beginEntry starts the description of a command.
+func (m *Machine) beginEntry(c *pb.Command) {
+	batch := c.GetFates()
+	m.entry = Entry{Records: c.GetJournal(), Partial: batch != nil && !batch.GetJournaled()}
+}
+
+func (m *Machine) noteDecided(record string, was, now *pb.Fate) {
+	m.entry.Decided = append(m.entry.Decided, DecidedItem{Location: m.locationOf(record), Was: was, Now: now})
+}
+
+// CompareClusters orders the IDs of clusters so that a recovered or restored one follows its predecessor.
+func CompareClusters(a, b string) int {
+	if a == b {
+		return 0
+	}
+	baseA, generationA := lineage(a)
+	baseB, generationB := lineage(b)
+	return cmp.Or(cmp.Compare(baseA, baseB), cmp.Compare(generationA, generationB), cmp.Compare(a, b))
+}
