@@ -178,7 +178,7 @@ func TestDiscardedItemReleasesLane(t *testing.T) {
 	})
 }
 
-// Nothing is committed for delivered items, and everything for suspended ones.
+// Only the journal's exemption is committed for delivered items, and everything for suspended ones.
 func TestAtLeastOnceSkipsLedgerUntilSuspension(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "bad")
@@ -192,7 +192,10 @@ func TestAtLeastOnceSkipsLedgerUntilSuspension(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"a": {}, "b": {}})
 		s.list()
 		synctest.Wait()
-		if w.batches != 1 || w.left() != 1 || w.fate("one") != pb.Fate_UNKNOWN {
+		if x := w.rows.exemptions; len(x) != 1 || x[0].GetLocation() != "in" || len(w.rows.byMessage) > 0 {
+			t.Errorf("the journal has the exemptions %v, and the rows %v", x, w.rows.byMessage)
+		}
+		if w.batches != 2 || w.left() != 1 || w.fate("one") != pb.Fate_UNKNOWN {
 			t.Errorf("%d entries, %d items left, fate %v", w.batches, w.left(), w.fate("one"))
 		}
 		f := w.machine.State().GetLocations()["in"].GetFates()["bad"]

@@ -66,6 +66,7 @@ type world struct {
 	cutAt       int // the owner is cut off at this step; 0: never
 	cut         func()
 	batches     int
+	rows        committedRows
 	latency     time.Duration // of a commit
 	// location modifies the location's settings. told records the pause, poll and recall
 	// requests to its handlers, and happened records the message events.
@@ -113,7 +114,11 @@ func newWorld(t *testing.T, items ...string) *world {
 
 func (w *world) apply(c *pb.Command) error {
 	w.index++
-	return w.machine.Apply(w.index, c)
+	err := w.machine.Apply(w.index, c)
+	if err == nil {
+		w.checkRows(c)
+	}
+	return err
 }
 
 // step counts one effect. At step cutAt, the owner is cut off before the effect happens.

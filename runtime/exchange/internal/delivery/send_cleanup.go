@@ -12,9 +12,11 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -330,6 +332,8 @@ func (f *fanOut) commitPublished(ctx context.Context, s *portSend) error {
 	if err := f.fate.report(ctx, "delivery-inferred", s.port, "delivery inferred from the marker: the message was published before it left its source"); err != nil {
 		return err
 	}
+	receipt := &apitypes.DeliveryReceipt{Address: s.last.Address, Evidence: apitypes.EvidenceInferred}
+	s.recordSent(Event{Kind: tracking.Sent, Port: s.port, Written: s.last.Written, Facts: tracking.Facts{Receipt: receipt, Confirms: true}})
 	if err := f.fate.commit(ctx, f.ports.DeliveredTo(s.port)); err != nil {
 		return fmt.Errorf("commit delivery: %w", err)
 	}
