@@ -30,7 +30,7 @@ const (
 )
 
 var exportHeaders = []routes.Param{
-	{Name: completeHeader, Type: false, Description: "Whether the history covers the whole selection."},
+	{Name: completeHeader, Type: false, Description: "Whether the file covers the whole selection."},
 	{Name: coverageHeader, Type: "", Description: "The `Coverage` as percent-encoded JSON, with at most ten gaps."},
 }
 
@@ -44,8 +44,8 @@ type CoverageReporter interface {
 type csvExport struct {
 	name    string
 	columns []string
-	// filter has the selection whose coverage the file states.
-	filter MessageFilter
+	// coverage returns what the file would lack now.
+	coverage coverageFunc
 	// rows calls write for each row, and returns write's first error.
 	rows func(ctx context.Context, write func([]string) error) error
 }
@@ -79,7 +79,7 @@ func (s *Server) streamCSV(w http.ResponseWriter, r *http.Request, e csvExport) 
 // names the gaps, so that they are stated even without rows, and no row is anything but data.
 func (s *Server) writeCSV(ctx context.Context, to *csvResponse, e csvExport) (err error) {
 	began := time.Now()
-	if to.coverage, err = s.coverageOf(ctx, e.filter); err != nil {
+	if to.coverage, err = e.coverage(ctx); err != nil {
 		return err
 	}
 	heading, mark := "coverage", "complete"
@@ -100,7 +100,7 @@ func (s *Server) writeCSV(ctx context.Context, to *csvResponse, e csvExport) (er
 	if err != nil {
 		return err
 	}
-	now, err := s.coverageOf(ctx, e.filter)
+	now, err := e.coverage(ctx)
 	if err != nil {
 		return err
 	}
@@ -111,11 +111,15 @@ func (s *Server) writeCSV(ctx context.Context, to *csvResponse, e csvExport) (er
 	return out.Error()
 }
 
-func (s *Server) coverageOf(ctx context.Context, f MessageFilter) (*apitypes.Coverage, error) {
-	if reporter, ok := s.backend.(CoverageReporter); ok && f.History {
-		return reporter.Coverage(ctx, f)
+type coverageFunc func(context.Context) (*apitypes.Coverage, error)
+
+func (s *Server) historyCoverage(f MessageFilter) coverageFunc {
+	return func(ctx context.Context) (*apitypes.Coverage, error) {
+		if reporter, ok := s.backend.(CoverageReporter); ok && f.History {
+			return reporter.Coverage(ctx, f)
+		}
+		return &apitypes.Coverage{Complete: true}, nil
 	}
-	return &apitypes.Coverage{Complete: true}, nil
 }
 
 // hasShrunk reports whether the coverage that an export has stated is no longer true. A full history's
@@ -158,6 +162,7 @@ func (c *csvResponse) Write(b []byte) (int, error) {
 func (c *csvResponse) setHeaders() {
 	brief := *c.coverage
 	brief.Gaps = brief.Gaps[:min(len(brief.Gaps), maxHeaderGaps)]
+	brief.Notes = brief.Notes[:min(len(brief.Notes), maxHeaderGaps)]
 	data, _ := json.Marshal(brief) // its types cannot fail
 	h := c.w.Header()
 	h.Set("Content-Type", "text/csv; charset=utf-8")

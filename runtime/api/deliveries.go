@@ -19,6 +19,12 @@ type DeliveryExporter interface {
 	ExportDeliveries(ctx context.Context, f apitypes.DeliveryFilter, emit func(*apitypes.Delivery) error) error
 }
 
+// DeliveryCoverageReporter is a [Backend] that can say what its export of deliveries lacks.
+type DeliveryCoverageReporter interface {
+	// DeliveryCoverage returns what an export with the filter would lack now. Call it before the export.
+	DeliveryCoverage(ctx context.Context, f apitypes.DeliveryFilter) (*apitypes.Coverage, error)
+}
+
 var exportDeliveries = newRoute(routes.Route{
 	Pattern: "GET /v1/deliveries/export", ID: "exportDeliveries", Role: RoleViewer, Access: routes.Filtered,
 	Summary: "Export deliveries with their receipts, as CSV that is safe to open in a spreadsheet.",
@@ -45,7 +51,11 @@ func (s *Server) exportDeliveries(w http.ResponseWriter, r *http.Request) {
 	rows := func(ctx context.Context, write func([]string) error) error {
 		return exporter.ExportDeliveries(ctx, f, func(d *apitypes.Delivery) error { return write(deliveryRow(d)) })
 	}
-	s.streamCSV(w, r, csvExport{name: "deliveries", columns: deliveryColumns, filter: f.Messages(), rows: rows})
+	coverage := s.historyCoverage(f.Messages())
+	if reporter, ok := s.backend.(DeliveryCoverageReporter); ok {
+		coverage = func(ctx context.Context) (*apitypes.Coverage, error) { return reporter.DeliveryCoverage(ctx, f) }
+	}
+	s.streamCSV(w, r, csvExport{name: "deliveries", columns: deliveryColumns, coverage: coverage, rows: rows})
 }
 
 func deliveryFilterOf(q url.Values) (apitypes.DeliveryFilter, error) {

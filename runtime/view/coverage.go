@@ -131,9 +131,7 @@ func coverageIn(asked period, page *clusterPage, facts historyFacts) *apitypes.C
 	if names := untrackedIn(asked, nodes, facts); len(names) > 0 {
 		gap("these locations received messages with track: none, and kept no history of them: %s", strings.Join(names, ", "))
 	}
-	for _, name := range facts.unknown {
-		gap("%s is not known; check its spelling", name)
-	}
+	c.Gaps = append(c.Gaps, facts.unknownNames()...)
 	c.Complete = len(c.Gaps) == 0
 	return c
 }
@@ -191,11 +189,20 @@ type historyFacts struct {
 	removals []*pb.Removal
 	// selects reports whether the filter can select a location's messages.
 	selects func(location string) bool
+	// inApplications reports whether a location belongs to one of the filter's applications.
+	inApplications func(location string) bool
 	// unknown describes the filter's names that the cluster has no record of.
 	unknown []string
 	// deployed is the time of the oldest known deployment. restored means that the cluster had a life before that.
 	deployed time.Time
 	restored bool
+}
+
+func (f *historyFacts) unknownNames() (gaps []string) {
+	for _, name := range f.unknown {
+		gaps = append(gaps, name+" is not known; check its spelling")
+	}
+	return gaps
 }
 
 func (v *View) historyFacts(f *api.MessageFilter) (facts historyFacts) {
@@ -233,6 +240,7 @@ func (v *View) historyFacts(f *api.MessageFilter) (facts historyFacts) {
 			facts.unknown = append(facts.unknown, fmt.Sprintf("location %q", f.Location))
 		}
 	})
+	facts.inApplications = func(name string) bool { return selectsLocation("", applications, name) }
 	renames := v.renames()
 	facts.selects = func(name string) bool {
 		name = renames.Follow(name, time.Now())

@@ -1,76 +1,49 @@
 package view
 
 import (
-	"cmp"
 	"context"
-	"slices"
+	"errors"
+	"iter"
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
+	"github.com/fairlead-io/fairlead/internal/control/journal"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
-	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
-	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
 var _ api.DeliveryExporter = (*View)(nil)
 
-// ExportDeliveries implements api.DeliveryExporter. It reads the period in windows that each fit into one
-// page. Every delivery has the time of one of its message's steps, so it belongs to exactly one window, and
-// the export needs no memory of earlier ones.
+// ExportDeliveries implements api.DeliveryExporter. It reads the journal, and fills that one's gaps from the history.
 func (v *View) ExportDeliveries(ctx context.Context, f apitypes.DeliveryFilter, emit func(*apitypes.Delivery) error) error {
-	filter := f.Messages()
-	request := requestOf(&filter)
-	request.Limit = exportPage
-	if v.items().hasBatches() {
-		request.Location = "" // another location delivers its messages' batches
+	x := v.items()
+	if x.journal() == nil {
+		return v.exportHistory(ctx, f, func(*apitypes.Delivery) (bool, error) { return true, nil }, emit)
 	}
-	selects := v.deliverySelector(f)
-	emitSelected := func(d *apitypes.Delivery) error {
-		if !selects(d) {
-			return nil
+	messages := f.Messages()
+	e := &journalExport{items: x, filter: f, selects: v.deliverySelector(f), renames: v.renames()}
+	nextGap, stop := iter.Pull2(e.fromGaps(ctx, gapsFor(x.journal().Gaps(f.Since, f.Until), v.historyFacts(&messages))))
+	defer stop()
+	pending, err, _ := nextGap()
+	emitGapsAfter := func(at time.Time) error {
+		for err == nil && pending != nil && pending.At.After(at) {
+			if err := emit(pending); err != nil {
+				return err
+			}
+			pending, err, _ = nextGap()
+		}
+		return err
+	}
+	e.emit = func(d *apitypes.Delivery) error {
+		if err := emitGapsAfter(d.At); err != nil {
+			return err
 		}
 		return emit(d)
 	}
-	whole := period{From: time.Unix(0, request.GetSinceNs()), To: time.Now()}
-	if !f.Until.IsZero() && f.Until.Before(whole.To) {
-		whole.To = f.Until
+	if err := e.run(ctx); err != nil {
+		return err
 	}
-	for window := whole; window.To.After(whole.From); {
-		request.SinceNs, request.UntilNs = window.From.UnixNano(), window.To.UnixNano()
-		page, err := v.histories(ctx, request)
-		if err = cmp.Or(err, page.unavailable()); err != nil {
-			return err
-		}
-		if !page.Horizon.IsZero() {
-			if window = narrowed(window, page.Records); window.To.Sub(window.From) <= 0 {
-				return api.Unavailable("more than %d messages have a step at %s, so they cannot be exported", exportPage, formatTime(window.To))
-			}
-			continue
-		}
-		v.completePartial(ctx, page.Records)
-		for _, d := range v.deliveriesIn(ctx, window, page.Records) {
-			err := emitSelected(&d.Delivery)
-			if err == nil && d.carriesBatch {
-				err = v.eachMember(ctx, f, &d.Delivery, emitSelected)
-			}
-			if err != nil {
-				return err
-			}
-		}
-		window = nextWindow(window, len(page.Records), whole.From)
-	}
-	return ctx.Err()
-}
-
-func (x *items) hasBatches() (found bool) {
-	x.v.cfg.Ledger.View(func(s *pb.State) {
-		for _, r := range s.GetRecords() {
-			found = found || strings.HasSuffix(r.GetLocation(), batchconfig.LocationSuffix)
-		}
-	})
-	return found
+	return emitGapsAfter(time.Time{})
 }
 
 // deliverySelector returns the part of a filter that does not concern time.
@@ -80,114 +53,68 @@ func (v *View) deliverySelector(f apitypes.DeliveryFilter) func(*apitypes.Delive
 		applications = strings.Split(f.Application, ",")
 	}
 	location := v.renames().Follow(f.Location, time.Now())
+	x := v.items()
 	return func(d *apitypes.Delivery) bool {
-		atPort := f.Port == "" || d.Port.HasName(f.Port)
+		atPort := f.Port == "" || d.Port.HasName(f.Port) || d.Port.Port != "" && x.isSamePort(f.Port, d.Port.Port)
 		return atPort && d.Message.Location != "" && selectsLocation(location, applications, d.Message.Location)
 	}
 }
 
-// eachMember emits a delivery for each member of a batch. It has the batch's time, destination and answer,
-// and the member's own checksum.
-func (v *View) eachMember(ctx context.Context, f apitypes.DeliveryFilter, batch *apitypes.Delivery, emit func(*apitypes.Delivery) error) error {
-	carrier := batch.Message
-	port := strings.TrimSuffix(carrier.Location, batchconfig.LocationSuffix)
-	if f.Port != "" && !v.items().isSamePort(f.Port, port) {
-		return nil
-	}
-	members := api.MessageFilter{Text: carrier.Batch, Application: f.Application, Location: f.Location, Until: batch.At.Add(time.Minute)}
-	return v.ExportMessages(ctx, members, func(m *api.Message) error {
-		for _, p := range m.Ports {
-			if p.BatchMessage != carrier.ID || len(p.Receipts) == 0 {
-				continue
-			}
-			d := &apitypes.Delivery{At: batch.At, Message: m, Port: p}
-			if batch.Receipt != nil {
-				d.Receipt = new(*batch.Receipt)
-				d.Receipt.Parts = p.Receipts[0].Parts
-			}
-			if err := emit(d); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
+var errExportStopped = errors.New("the export has stopped")
 
-// narrowed returns the later part of a window that has too many records. some are the latest of them.
-func narrowed(window period, some []tracking.Record) period {
-	var times []time.Time
-	for i := range some {
-		for _, step := range slices.Backward(some[i].Steps) {
-			if step.At.Before(window.To) {
-				times = append(times, step.At)
-				break
+// fromGaps iterates over the deliveries that only the history has, latest first.
+func (e *journalExport) fromGaps(ctx context.Context, gaps []journal.Gap) iter.Seq2[*apitypes.Delivery, error] {
+	return func(yield func(*apitypes.Delivery, error) bool) {
+		lacks := func(d *apitypes.Delivery) (bool, error) {
+			if !e.isInGap(gaps, d) {
+				return false, nil
+			}
+			has, err := e.has(ctx, d)
+			return !has, err
+		}
+		emit := func(d *apitypes.Delivery) error {
+			if !yield(d, nil) {
+				return errExportStopped
+			}
+			return nil
+		}
+		for _, p := range historyPeriods(gaps, period{e.filter.Since, e.filter.Until}) {
+			f := e.filter
+			f.Since, f.Until = p.From, p.To
+			if err := e.items.v.exportHistory(ctx, f, lacks, emit); err != nil {
+				if !errors.Is(err, errExportStopped) {
+					yield(nil, err)
+				}
+				return
 			}
 		}
 	}
-	slices.SortFunc(times, func(a, b time.Time) int { return b.Compare(a) })
-	from := window.From.Add((window.To.Sub(window.From) + 1) / 2)
-	if n := min(len(times), exportPage) * 3 / 4; n > 0 && times[n].After(from) {
-		from = times[n]
-	}
-	return period{From: from, To: window.To}
 }
 
-// nextWindow returns the window before one that had the given number of records, sized to fill most of a page.
-func nextWindow(window period, records int, earliest time.Time) period {
-	const maxGrowth = 16
-	growth := min(float64(exportPage)*3/4/float64(max(records, 1)), maxGrowth)
-	length := max(float64(window.To.Sub(window.From))*growth, 1)
-	if length >= float64(window.From.Sub(earliest)) {
-		return period{From: earliest, To: window.From}
-	}
-	return period{From: window.From.Add(-time.Duration(length)), To: window.From}
-}
-
-// exportRow is a delivery. One row of a batch's message stands for its members too.
-type exportRow struct {
-	apitypes.Delivery
-	carriesBatch bool
-}
-
-// deliveriesIn returns the deliveries of the records within a window, latest first.
-func (v *View) deliveriesIn(ctx context.Context, window period, records []tracking.Record) (all []exportRow) {
-	messages := v.items().messagesOf(ctx, &api.MessageFilter{}, records)
-	for i := range messages {
-		m := &messages[i]
-		summarize(m)
-		deliveries := deliveriesOf(m, lastChange(&records[i]))
-		carrier := max(slices.IndexFunc(deliveries, func(d apitypes.Delivery) bool { return d.Receipt != nil }), 0)
-		for n, d := range deliveries {
-			if !d.At.Before(window.From) && d.At.Before(window.To) {
-				all = append(all, exportRow{d, m.Batch != "" && n == carrier})
-			}
+func (e *journalExport) isInGap(gaps []journal.Gap, d *apitypes.Delivery) bool {
+	for _, g := range gaps {
+		concerns := g.Location == "" || e.renames.Follow(g.Location, g.From) == d.Message.Location
+		if concerns && g.Overlaps(d.At.Add(-journal.Slack), d.At.Add(journal.Slack)) {
+			return true
 		}
 	}
-	slices.SortStableFunc(all, func(a, b exportRow) int { return b.At.Compare(a.At) })
-	return all
+	return false
 }
 
-// deliveriesOf returns a delivery for each receipt of a message. Once the message has ended, each port without
-// one gets a delivery at the given time. A member of a batch is delivered with that, and the parts of a split
-// message have their own deliveries, so it appears only where they fall short.
-func deliveriesOf(m *api.Message, last time.Time) (all []apitypes.Delivery) {
-	batched := false
-	for _, p := range m.Ports {
-		switch {
-		case p.Batch != "":
-			batched = true
-		case len(p.Receipts) > 0:
-			p.Outcome = apitypes.OutcomeDelivered // the ledger may not have it yet
-			for i := range p.Receipts {
-				all = append(all, apitypes.Delivery{At: p.Receipts[i].At, Message: m, Port: p, Receipt: &p.Receipts[i]})
-			}
-		case hasEnded(m) && (!m.Split || p.Outcome != apitypes.OutcomeDelivered):
-			all = append(all, apitypes.Delivery{At: last, Message: m, Port: p})
+// has reports whether the journal has a row for a delivery from the history.
+func (e *journalExport) has(ctx context.Context, d *apitypes.Delivery) (bool, error) {
+	const longestTakeover = time.Hour // a successor confirms the receipt that a failed owner has not committed
+	q := journal.Query{Since: earliestRowOf(d.Message.ID), Until: d.At.Add(longestTakeover), Keys: []string{d.Message.ID}}
+	for row, err := range e.items.journal().Latest(ctx, q) {
+		if err != nil {
+			return false, api.Unavailable("%v", err)
+		}
+		stored := row.GetDelivery()
+		samePort := stored.GetPort() == "" || d.Port.Port == "" || stored.GetPort() == d.Port.Port
+		sameCopy := row.At().Equal(d.At) || stored.GetReceipt().GetConfirms()
+		if samePort && (d.Receipt == nil || sameCopy) {
+			return true, nil
 		}
 	}
-	fellShort := m.Split && !batched && len(all) == 0 && m.Outcome != apitypes.OutcomeDelivered
-	if m.Outcome != "" && (len(m.Ports) == 0 || fellShort) {
-		all = append(all, apitypes.Delivery{At: last, Message: m, Port: apitypes.PortOutcome{Outcome: m.Outcome}})
-	}
-	return all
+	return false, nil
 }

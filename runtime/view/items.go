@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/control/journal"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -25,6 +26,7 @@ type items struct {
 	records    map[string]*recordFacts
 	notices    map[string][]*pb.RecordedNotice // by message ID
 	portNames  map[string]string               // the results of currentName
+	reader     *journal.Reader                 // see journal
 	deployment *config.Deployment              // may be nil
 }
 

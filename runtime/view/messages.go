@@ -189,6 +189,7 @@ func (x *items) messagesOf(ctx context.Context, f *api.MessageFilter, records []
 
 // messagesWith is messagesOf with the ledger's items, by message ID.
 func (x *items) messagesWith(ctx context.Context, f *api.MessageFilter, records []tracking.Record, known map[string]ledger.Item) []api.Message {
+	x.addProof(ctx, records, known)
 	all := make([]api.Message, len(records))
 	for i := range records {
 		m := x.fromHistory(&records[i])
@@ -305,6 +306,9 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	if len(records) == 0 {
 		records = slices.DeleteFunc(x.noticedOnly(nil), func(r tracking.Record) bool { return r.Message != id })
 	}
+	if len(records) == 0 {
+		records = x.proven(ctx, []tracking.Record{{Message: id}})
+	}
 	var unlisted []string
 	if len(records) == 0 {
 		var waiting map[string]*api.Message
@@ -322,7 +326,7 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 		for _, warning := range explainUnlisted(ctx, &api.MessageFilter{}, unlisted) {
 			lacks += "; " + warning
 		}
-		return nil, api.NotFound("message %s not found in the ledger or in the history of any reachable node%s", id, lacks)
+		return nil, api.NotFound("message %s not found in the ledger, the journal or the history of any reachable node%s", id, lacks)
 	}
 	var one []api.Message
 	switch {

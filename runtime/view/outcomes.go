@@ -94,7 +94,7 @@ func (x *items) followResults(ctx context.Context, messages []api.Message, recor
 		return
 	}
 	x.v.completePartial(ctx, results)
-	results = slices.DeleteFunc(results, func(r tracking.Record) bool { return len(r.Steps) == 0 })
+	results = x.proven(ctx, results)
 	outcomes := map[string]string{}
 	for _, result := range x.messagesOf(ctx, &api.MessageFilter{}, results) {
 		outcomes[result.ID] = result.Outcome
@@ -150,6 +150,7 @@ func (x *items) addLedgerOutcomes(ctx context.Context, messages []api.Message) {
 		records[i].Message = begun[i].ID
 	}
 	x.v.completePartial(ctx, records)
+	x.addProof(ctx, records, x.find(records))
 	x.addOutcomes(ctx, begun, records)
 	for n, i := range indexes {
 		messages[i] = begun[n]
@@ -282,6 +283,7 @@ func (x *items) carriersOf(ctx context.Context, location string, members []membe
 		x.v.cfg.Log.Debug("cannot search for the deliveries of batches", "location", location, "error", err)
 	}
 	records := slices.DeleteFunc(page.Records, func(r tracking.Record) bool { return !batches[r.Key] })
+	records = x.addCarriers(ctx, records, slices.Collect(maps.Keys(batches)), since.Add(-clockSkew))
 	carriers := map[string]api.Message{}
 	for _, m := range slices.Backward(x.messagesOf(ctx, &api.MessageFilter{}, records)) {
 		if carriers[m.Key].Outcome != apitypes.OutcomeDelivered { // a batch can be picked up more than once

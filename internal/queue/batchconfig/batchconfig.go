@@ -5,6 +5,7 @@ package batchconfig
 import (
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -43,6 +44,13 @@ var idPattern = regexp.MustCompile(`^\d{8}-\d{6}-[a-z0-9]{12}$`)
 
 // IsID reports whether text has the form of a batch's ID.
 func IsID(text string) bool { return idPattern.MatchString(text) }
+
+// OpenedAt returns the time in a batch's ID, or the zero time.
+func OpenedAt(id string) time.Time {
+	const layout = "20060102-150405"
+	at, _ := time.Parse(layout, id[:min(len(id), len(layout))])
+	return at
+}
 
 // Joined returns the batch that a message's written name refers to, or "".
 func Joined(written string) string {

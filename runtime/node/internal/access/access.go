@@ -25,6 +25,7 @@ type Source interface {
 	api.CopyChecker
 	api.CounterReader
 	api.CoverageReporter
+	api.DeliveryCoverageReporter
 	api.DeliveryExporter
 	api.DeploymentStore
 	api.MessageExporter

@@ -77,6 +77,16 @@ func (f *Filter) ExportDeliveries(ctx context.Context, filter apitypes.DeliveryF
 	})
 }
 
+// DeliveryCoverage implements api.DeliveryCoverageReporter.
+func (f *Filter) DeliveryCoverage(ctx context.Context, filter apitypes.DeliveryFilter) (*apitypes.Coverage, error) {
+	messages := filter.Messages()
+	if err := narrow(ctx, appname.View, &messages); err != nil {
+		return nil, err
+	}
+	filter.Application = messages.Application
+	return f.source.DeliveryCoverage(ctx, filter)
+}
+
 // Coverage implements api.CoverageReporter.
 func (f *Filter) Coverage(ctx context.Context, filter api.MessageFilter) (*apitypes.Coverage, error) {
 	if err := narrow(ctx, appname.View, &filter); err != nil {

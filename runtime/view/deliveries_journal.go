@@ -1,0 +1,248 @@
+package view
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/control/journal"
+	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+)
+
+// journalExport is a running export of the journal's rows. It looks only backward from a row, so the
+// export of a past period never changes.
+type journalExport struct {
+	items   *items
+	filter  apitypes.DeliveryFilter
+	selects func(*apitypes.Delivery) bool
+	renames ledger.Renames
+	emit    func(*apitypes.Delivery) error
+	// page has the deliveries that wait for their details from the history.
+	page []journalRow
+}
+
+type journalRow struct {
+	*apitypes.Delivery
+	stored *journalpb.Delivery
+}
+
+func (e *journalExport) run(ctx context.Context) error {
+	for row, err := range e.items.journal().Latest(ctx, journal.Query{Since: e.filter.Since, Until: e.filter.Until}) {
+		if err != nil {
+			return api.Unavailable("%v", err)
+		}
+		if row.GetDelivery() == nil {
+			continue
+		}
+		if err := e.addRow(ctx, row); err != nil {
+			return err
+		}
+	}
+	return e.flush(ctx)
+}
+
+func (e *journalExport) addRow(ctx context.Context, row journal.Stored) error {
+	if repeats, err := e.onlyConfirms(ctx, row); repeats || err != nil {
+		return err
+	}
+	if row.GetDelivery().GetJoinedBatch() != "" {
+		return e.addLateMember(ctx, row)
+	}
+	r := e.rowOf(row)
+	if err := e.add(ctx, r); err != nil || r.stored.GetCarriedBatch() == "" {
+		return err
+	}
+	return e.addMembers(ctx, row)
+}
+
+func (e *journalExport) rowOf(row journal.Stored) journalRow {
+	d := outcome.DeliveryOf(row.Record)
+	d.Message.Location = e.renames.Follow(d.Message.Location, d.At)
+	if d.Port.Port != "" {
+		d.Port.RenamedTo = e.items.currentName(d.Port.Port)
+	}
+	return journalRow{d, row.GetDelivery()}
+}
+
+// earlier returns the first row with a key, going back from a row, that matches. It may return nil.
+func (e *journalExport) earlier(ctx context.Context, q journal.Query, matches func(journal.Stored) bool) (*journal.Stored, error) {
+	for row, err := range e.items.journal().Latest(ctx, q) {
+		if err != nil || matches(row) {
+			return &row, err
+		}
+	}
+	return nil, nil
+}
+
+func (e *journalExport) onlyConfirms(ctx context.Context, row journal.Stored) (bool, error) {
+	d := row.GetDelivery()
+	if !d.GetReceipt().GetConfirms() {
+		return false, nil
+	}
+	q := journal.Query{Since: earliestRowOf(d.GetMessage()), Until: row.At(), Keys: []string{d.GetMessage()}}
+	found, err := e.earlier(ctx, q, func(other journal.Stored) bool { return outcome.OnlyConfirms(d, other.GetDelivery()) })
+	return found != nil, err
+}
+
+// decidingCarrier returns the row that decides the outcome of a batch's members before a time, or nil.
+func (e *journalExport) decidingCarrier(ctx context.Context, batch string, until time.Time) (deciding *journal.Stored, _ error) {
+	q := journal.Query{Since: batchconfig.OpenedAt(batch).Add(-journal.Slack), Until: until, Keys: []string{journal.CarriersOf + batch}}
+	_, err := e.earlier(ctx, q, func(row journal.Stored) bool {
+		d := row.GetDelivery()
+		givenUp := d.GetReceipt() == nil && d.GetOutcome() != apitypes.OutcomeReplaced
+		if d.GetReceipt() != nil && !d.GetAsFailed() || givenUp && deciding == nil {
+			deciding = &row
+		}
+		return false
+	})
+	return deciding, err
+}
+
+// addMembers adds a delivery for each member of the batch that a row delivers or gives up.
+func (e *journalExport) addMembers(ctx context.Context, carrier journal.Stored) error {
+	batch := carrier.GetDelivery().GetCarriedBatch()
+	deciding, err := e.decidingCarrier(ctx, batch, carrier.At().Add(1))
+	if err != nil || deciding == nil || deciding.GetAtNs() != carrier.GetAtNs() {
+		return err
+	}
+	opened := batchconfig.OpenedAt(batch).Add(-journal.Slack)
+	seen := map[string]bool{} // a successor may have added a member again
+	q := journal.Query{Since: opened, Until: carrier.At().Add(journal.Slack), Keys: []string{journal.MembersOf + batch}}
+	for member, err := range e.items.journal().Latest(ctx, q) {
+		if id := member.GetDelivery().GetMessage(); err == nil && !seen[id] {
+			seen[id] = true
+			err = e.add(ctx, e.memberOf(member, carrier))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if len(e.items.journal().Gaps(opened, carrier.At())) == 0 {
+		return nil
+	}
+	return e.items.v.eachMember(ctx, e.filter, e.rowOf(carrier).Delivery, func(d *apitypes.Delivery) error {
+		if seen[d.Message.ID] {
+			return nil
+		}
+		return e.add(ctx, journalRow{Delivery: d})
+	})
+}
+
+// addLateMember adds a member that was committed only long after its batch was delivered, as after an
+// outage. Any other is added with its batch.
+func (e *journalExport) addLateMember(ctx context.Context, member journal.Stored) error {
+	d := member.GetDelivery()
+	until := member.At().Add(-journal.Slack)
+	if until.UnixMilli() < d.GetReceivedMs() || until.Before(batchconfig.OpenedAt(d.GetJoinedBatch())) {
+		return nil
+	}
+	carrier, err := e.decidingCarrier(ctx, d.GetJoinedBatch(), until.Add(1))
+	if carrier == nil || err != nil {
+		return err
+	}
+	r := e.memberOf(member, *carrier)
+	r.At = member.At()
+	return e.add(ctx, r)
+}
+
+// memberOf returns a member's delivery. It has the batch's time, destination and answer, and its own checksum.
+func (e *journalExport) memberOf(member, carrier journal.Stored) journalRow {
+	r, batch := e.rowOf(member), e.rowOf(carrier)
+	own := r.Receipt.Parts
+	r.At = batch.At
+	r.Port.Outcome = batch.Port.Outcome
+	r.Port.Batch = r.stored.GetJoinedBatch()
+	r.Port.BatchMessage = batch.Message.ID
+	r.Port.Detail = "with batch " + r.Port.Batch
+	if r.Receipt = batch.Receipt; r.Receipt != nil {
+		r.Receipt.Parts = own
+	}
+	return r
+}
+
+func (e *journalExport) add(ctx context.Context, r journalRow) error {
+	if e.selects(r.Delivery) || r.isSplit() { // its ports are not known yet
+		e.page = append(e.page, r)
+	}
+	if len(e.page) < describeBatchSize {
+		return nil
+	}
+	return e.flush(ctx)
+}
+
+// isSplit reports whether the row ends a split message before all of its parts are finished.
+func (r journalRow) isSplit() bool { return r.stored.GetParts() > 0 && r.stored.GetPartOf() == "" }
+
+// needsHistory reports whether the row may have an error, a reason or a sender's receipt, which the
+// journal does not store.
+func (r journalRow) needsHistory() bool {
+	return r.stored != nil && (r.stored.GetReceipt() == nil || r.stored.GetHasSender())
+}
+
+func (e *journalExport) flush(ctx context.Context) error {
+	messages := e.messagesOfPage(ctx)
+	for _, r := range e.page {
+		for _, d := range r.withDetails(messages[r.Message.ID]) {
+			if !e.selects(d) {
+				continue
+			}
+			if err := e.emit(d); err != nil {
+				return err
+			}
+		}
+	}
+	e.page = e.page[:0]
+	return ctx.Err()
+}
+
+// messagesOfPage returns what the history still has of the rows that need it, by message ID.
+func (e *journalExport) messagesOfPage(ctx context.Context) map[string]*api.Message {
+	var records []tracking.Record
+	split := map[string]bool{}
+	for _, r := range e.page {
+		if _, listed := split[r.Message.ID]; r.needsHistory() && !listed {
+			records = append(records, tracking.Record{Message: r.Message.ID})
+			split[r.Message.ID] = r.isSplit()
+		}
+	}
+	e.items.v.completePartial(ctx, records)
+	records = slices.DeleteFunc(records, func(r tracking.Record) bool { return len(r.Steps) == 0 && !split[r.Message] })
+	byID := map[string]*api.Message{}
+	for _, m := range e.items.messagesOf(ctx, &api.MessageFilter{}, records) {
+		byID[m.ID] = &m
+	}
+	return byID
+}
+
+// withDetails returns the deliveries that a row stands for. m may be nil.
+func (r journalRow) withDetails(m *api.Message) (all []*apitypes.Delivery) {
+	if m == nil {
+		return []*apitypes.Delivery{r.Delivery}
+	}
+	if r.isSplit() {
+		summarize(m)
+		for _, d := range deliveriesOf(m, r.At) {
+			all = append(all, &d)
+		}
+		return all
+	}
+	r.Message.Reason = m.Reason
+	r.Message.Attempts = m.Attempts
+	r.Message.SenderReceipt = m.SenderReceipt
+	if r.Message.Parts == nil { // the ledger does not know the content of an item that an operator discards
+		r.Message.Name = m.Name
+		r.Message.Parts = m.Parts
+	}
+	for _, p := range m.Ports {
+		if p.Port == r.Port.Port && p.Outcome == r.Port.Outcome && r.Receipt == nil && p.Detail != "" {
+			r.Port.Detail = p.Detail
+		}
+	}
+	return []*apitypes.Delivery{r.Delivery}
+}
