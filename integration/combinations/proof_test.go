@@ -88,7 +88,6 @@ func (r *run) truth(busy bool) *proof.Truth {
 		Restored:  !r.restoredAt.IsZero(),
 		Busy:      busy || anyLocation(r.deployment(), func(l tree) bool { return plan{location: l}.retakes() }),
 	}
-	t.LostPower = r.s.has("cut")
 	t.Crashed = t.Restored || r.faultSince(r.began, isCrash) || slices.ContainsFunc(r.inputs, func(in *input) bool { return in.size == badSize && r.crashes() })
 	for _, in := range r.inputs {
 		if isFolder(adapterOf(in.source)) && !in.atSource && !in.replaced && !in.isVersion && len(r.namesakes(in)) == 0 && !r.isUntracked(in) {

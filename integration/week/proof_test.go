@@ -52,7 +52,6 @@ func (a *application) truth() *proof.Truth {
 		},
 		IsRequest: func(*apitypes.Message) bool { return a.locations[0].Adapter == "http" },
 		Crashed:   endured(func(m mishap) bool { return m.crashes }),
-		LostPower: endured(func(m mishap) bool { return m.name == "power-cut" }),
 		Restored:  endured(func(m mishap) bool { return m.name == "restore" }),
 	}
 	t.ItemsOf = func(m *apitypes.Message) []string {

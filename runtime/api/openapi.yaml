@@ -2040,7 +2040,7 @@ paths:
           description: Success.
           headers:
             Fairlead-Complete:
-              description: Whether the history covers the whole selection.
+              description: Whether the file covers the whole selection.
               schema: {type: boolean}
             Fairlead-Coverage:
               description: The `Coverage` as percent-encoded JSON, with at most ten gaps.
@@ -2315,7 +2315,7 @@ paths:
           description: Success.
           headers:
             Fairlead-Complete:
-              description: Whether the history covers the whole selection.
+              description: Whether the file covers the whole selection.
               schema: {type: boolean}
             Fairlead-Coverage:
               description: The `Coverage` as percent-encoded JSON, with at most ten gaps.

@@ -93,7 +93,7 @@ func (c *checker) checkMessage(m *apitypes.Message) {
 	consistent := true
 	switch m.Outcome {
 	case "":
-		if !c.Busy && !c.mayHaveLostBatch(m) {
+		if !c.Busy {
 			c.report(FalseOutcome, m, "is %s and has no outcome, although no delivery is pending", m.State)
 		}
 		return
@@ -115,12 +115,6 @@ func (c *checker) checkMessage(m *apitypes.Message) {
 	if want := c.OutcomeOf(m); want != "" && want != m.Outcome && !c.hasSuccessor(m) {
 		c.report(FalseOutcome, m, "is %s, want %s; its ports are %s", m.Outcome, want, describePorts(m))
 	}
-}
-
-// mayHaveLostBatch reports whether a message is in a batch whose own history lies in a reported gap.
-func (c *checker) mayHaveLostBatch(m *apitypes.Message) bool {
-	inBatch := slices.ContainsFunc(m.Ports, func(p apitypes.PortOutcome) bool { return p.Batch != "" && p.BatchMessage == "" })
-	return inBatch && c.LostPower && c.list.Coverage.IsIncomplete()
 }
 
 // hasSuccessor reports whether a message was given up, and its content became another message.

@@ -1,8 +1,8 @@
 // Package proof compares the receipts and outcomes in a cluster's history with what really arrived.
 //
 // A suite describes the [Truth] from its own consumers and model, and [Verify] asks every node. The
-// package shares no code with the product's rules for outcomes. After a crash, an outcome may be
-// unknown, and history may be missing if the answer says so. Nothing may ever be wrong.
+// package shares no code with the product's rules for outcomes. After a crash, a search may lack
+// messages if it says so, but the export of deliveries may not. Nothing may ever be wrong.
 package proof
 
 import (
@@ -44,8 +44,6 @@ type Truth struct {
 	Finished []string
 	// Crashed means that a process was killed or lost its lease, or that the cluster was restored.
 	Crashed bool
-	// LostPower means that all nodes lost power at once, and with it the last second of their histories.
-	LostPower bool
 	// Restored means that the ledger has forgotten deliveries, so an operator may have discarded
 	// a message that had arrived.
 	Restored bool
@@ -58,11 +56,7 @@ type Truth struct {
 // Check returns everything that is wrong with a list of all messages, including their history.
 func (t *Truth) Check(list *apitypes.MessageList) []Finding {
 	c := &checker{Truth: t, list: list, proven: map[*Arrival]bool{}, names: map[string]int{}}
-	c.eachPort(func(_ *apitypes.Message, p *apitypes.PortOutcome) {
-		for _, r := range p.Receipts {
-			c.names[r.Name]++
-		}
-	})
+	c.countNames()
 	c.eachPort(c.checkReceipts)
 	c.eachPort(c.checkPort) // needs to know which arrivals have receipts
 	for i := range list.Messages {
@@ -87,6 +81,14 @@ func (c *checker) report(kind string, m *apitypes.Message, format string, args .
 		detail = fmt.Sprintf("message %s (%s of %s) %s", m.ID, m.Name, m.Location, detail)
 	}
 	c.found = append(c.found, Finding{kind, detail})
+}
+
+func (c *checker) countNames() {
+	c.eachPort(func(_ *apitypes.Message, p *apitypes.PortOutcome) {
+		for _, r := range p.Receipts {
+			c.names[r.Name]++
+		}
+	})
 }
 
 func (c *checker) eachPort(do func(*apitypes.Message, *apitypes.PortOutcome)) {

@@ -26,6 +26,14 @@ func (t *Truth) Verify(ctx context.Context, nodes []*cluster.Node, application s
 			if found = t.Check(list); found == nil {
 				found, err = compareViews(ctx, c, list.Messages)
 			}
+			if found != nil || err != nil {
+				return err
+			}
+			var rows []Row
+			coverage, err := EachRow(ctx, c, apitypes.DeliveryFilter{Application: application}, func(r Row) { rows = append(rows, r) })
+			if err == nil {
+				found = t.CheckExport(rows, coverage, list)
+			}
 			return err
 		})
 		if err != nil {
