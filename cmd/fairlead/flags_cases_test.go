@@ -46,6 +46,7 @@ var cannedAnswers = map[string]string{
 	"GET /v1/secrets":                              `[{"name": "bank"}]`,
 	"GET /v1/deployments":                          `[{"version": 7}, {"version": 6}]`,
 	"GET /v1/messages/" + suspendedID + "/content": "content",
+	"POST /v1/messages/erase-preview":              `{"messages": [{"id": "` + suspendedID + `"}]}`,
 	"POST /v1/messages/resend-preview":             `{"messages": [{"id": "` + suspendedID + `"}]}`,
 
 	"GET /v1/locations/supplier-orders/traffic":         cannedTraffic,
@@ -167,6 +168,11 @@ var flagCases = []flagCase{
 	{command: "message content", args: suspendedID + " --port=erp", effects: map[string]string{"--response": "response=true", "--receipt=2": "receipt=2"}},
 	{command: "message replace", args: suspendedID + " node.log --yes", effects: map[string]string{"--part=3": `"part":3`, "--dry-run": "dry_run"}},
 	{command: "message replace", args: suspendedID + " node.log", effects: map[string]string{"--yes": "/replace"}},
+	{command: "message erase", args: "--yes --state=settled", effects: effects(filterEffects, map[string]string{
+		"--notice=file-replaced": "file-replaced", "--outcome=unknown": `"outcome":"unknown"`, "--dry-run": `!"ids"`, "--require-complete": `!"ids"`,
+	})},
+	{command: "message erase", args: "--yes", effects: map[string]string{"--state=discarded": "discarded"}},
+	{command: "message erase", args: "--state=settled", effects: map[string]string{"--yes": `"ids"`}},
 	{command: "message resend", args: suspendedID, effects: map[string]string{"--to=port2": "port2"}},
 	{command: "message resend", args: "--all --yes", effects: effects(filterEffects, map[string]string{
 		"--state=discarded": "discarded", "--notice=file-replaced": "file-replaced", "--resent-before=2021-01-02": "2021-01-02", "--dry-run": "!if_resends",

@@ -24,7 +24,7 @@ import (
 func newMessageCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "message",
-		Short:   "Find, export, resume, resend, replace and discard messages",
+		Short:   "Find, export, resume, resend, replace, discard and erase messages",
 		Example: "  fairlead message list --state suspended",
 	}
 	groupOnly(cmd)
@@ -54,6 +54,7 @@ available for as long as their history is kept.`,
 		newResendCommand(c),
 		newReplaceCommand(c),
 		newDiscardCommand(c),
+		newEraseCommand(c),
 	)
 	return cmd
 }

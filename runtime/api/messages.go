@@ -18,7 +18,7 @@ const (
 
 var messageRoutes = []*route{
 	listMessages, exportMessages, getMessage, getMessageContent, resumeMessages, resendMessage, discardMessages,
-	exportDeliveries, previewResend, replaceMessage, testRoute,
+	exportDeliveries, previewResend, replaceMessage, previewErase, eraseMessages, testRoute,
 }
 
 var listMessages = newRoute(routes.Route{

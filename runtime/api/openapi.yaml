@@ -2404,6 +2404,73 @@ paths:
         "503": {$ref: '#/components/responses/Unavailable'}
         "504": {$ref: '#/components/responses/TimedOut'}
         default: {$ref: '#/components/responses/Problem'}
+  /v1/messages/erase-preview:
+    post:
+      operationId: previewErase
+      tags: [Messages]
+      summary: List the matching messages that can be erased.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/EraseRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ErasePreview'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/messages/erase:
+    post:
+      operationId: eraseMessages
+      tags: [Messages]
+      summary: Erase the stored content and the properties of finished messages, on every node.
+      description: It erases the matches that are in `ids`. Repeat the request until `unconfirmed` is empty; that works even if nothing matches anymore.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/EraseRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/EraseReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
   /v1/routes/test:
     post:
       operationId: testRoute
@@ -4883,6 +4950,65 @@ components:
       additionalProperties: false
       type: object
       description: DrillRequest is the body of POST /v1/hosts/{name}/drill.
+    EraseCandidate:
+      properties:
+        id: {type: string}
+        location: {type: string}
+        name: {type: string}
+        state: {type: string}
+        received:
+          type: string
+          format: date-time
+          description: '`received` is when the item was read; absent if that is unknown.'
+      type: object
+      required: [id, location, name, state]
+      description: EraseCandidate is a message in an ErasePreview.
+    ErasePreview:
+      properties:
+        messages:
+          items: {$ref: '#/components/schemas/EraseCandidate'}
+          type: array
+          description: '`messages` are the finished matches, newest first.'
+        related:
+          type: integer
+          description: '`related` counts the messages that are erased with them: their parts, responses and resent copies, and the messages whose content includes a matching part or response.'
+        unfinished:
+          type: integer
+          description: '`unfinished` counts the messages that are left alone, because they or their items are not finished.'
+        coverage:
+          $ref: '#/components/schemas/Coverage'
+          description: '`coverage` says whether further messages may match.'
+      type: object
+      required: [messages, related, unfinished]
+      description: ErasePreview says what an erasure would cover.
+    EraseReply:
+      properties:
+        erased:
+          type: integer
+          description: '`erased` counts the erased messages, including the related ones.'
+        unfinished:
+          type: integer
+          description: '`unfinished` is as in ErasePreview.'
+        unconfirmed:
+          items: {$ref: '#/components/schemas/UnconfirmedNode'}
+          type: array
+          description: '`unconfirmed` lists the nodes that may still have data of this erasure, or of an earlier one.'
+      type: object
+      required: [erased, unfinished, unconfirmed]
+      description: EraseReply is the response of POST /v1/messages/erase.
+    EraseRequest:
+      properties:
+        filter:
+          $ref: '#/components/schemas/MessageFilter'
+          description: '`filter` selects at most 10000 messages. It always includes the history, and cannot be empty or have a limit.'
+        ids:
+          items: {type: string}
+          type: array
+          description: '`ids` are the matches to erase, usually all of the preview''s. The preview ignores them.'
+      additionalProperties: false
+      type: object
+      required: [filter]
+      description: EraseRequest is the body of POST /v1/messages/erase, and of its preview.
     Event:
       properties:
         index:
@@ -4893,7 +5019,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `endpoint-tested`, `position-set`, `batch-closed`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `content-erased`, `endpoint-tested`, `position-set`, `batch-closed`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
         node: {type: string}
         group: {type: string}
         host: {type: string}
@@ -6951,6 +7077,15 @@ components:
       type: object
       required: [locations, ports, links]
       description: TrafficSummary is the recent traffic of all endpoints. It omits those without traffic in the last 24 hours.
+    UnconfirmedNode:
+      properties:
+        node: {type: string}
+        reason:
+          type: string
+          description: '`reason` follows the node''s name in a sentence, such as "is down".'
+      type: object
+      required: [node, reason]
+      description: UnconfirmedNode is a node that has not confirmed an erasure.
     UnmuteRequest:
       properties:
         kind: {type: string}

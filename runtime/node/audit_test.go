@@ -204,8 +204,10 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 		"/v1/messages/{id}/resend":                  {nil, "message-resent"},   // see TestResendAndHistoryAfterLosingANode
 		"/v1/workbench/run":                         {nil, "content-read"},     // see integration/console
 		"/v1/workbench/open":                        {nil, ""},
-		"/v1/drafts/edit":                           {nil, ""}, // returns the edited text
-		"/v1/routes/test":                           {nil, ""}, // changes nothing
+		"/v1/drafts/edit":                           {nil, ""},               // returns the edited text
+		"/v1/routes/test":                           {nil, ""},               // changes nothing
+		"/v1/messages/erase":                        {nil, "content-erased"}, // see TestEraseOnEveryNode
+		"/v1/messages/erase-preview":                {nil, ""},
 		"/v1/messages/resend-preview":               {nil, ""},
 		"/v1/applications/{name}/notify/test":       {nil, ""},
 		"/v1/notify/test":                           {nil, ""},

@@ -17,6 +17,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/internal/erasure"
+	"github.com/fairlead-io/fairlead/runtime/internal/erasure/erasurepb"
 	"github.com/fairlead-io/fairlead/runtime/internal/historypages"
 	"github.com/fairlead-io/fairlead/runtime/internal/historypages/historypagespb"
 	"github.com/fairlead-io/fairlead/runtime/internal/sessions"
@@ -85,6 +87,7 @@ type backend struct {
 	configuration configurationCache
 	sessions      sessions.Shared
 	stored        *stored.Lister
+	erasures      *erasure.Service
 }
 
 // filteredBackend serves the API. The filter's methods shadow those of the backend, which is
@@ -184,6 +187,7 @@ func (n *Node) openAPI(context.Context) error {
 	keptdumppb.RegisterKeptContentServer(n.transport.Server(), keptdump.Server{Store: n.kept})
 	journalpb.RegisterJournalServer(n.transport.Server(), journal.Server{Store: n.journal})
 	historypagespb.RegisterHistoryPagesServer(n.transport.Server(), historypages.Server{History: n.backend.View})
+	erasurepb.RegisterErasuresServer(n.transport.Server(), n.backend.erasures)
 	storedpb.RegisterStoredMessagesServer(n.transport.Server(), n.backend.stored)
 	peerpb.RegisterTrafficServer(n.transport.Server(), traffic.Server{Store: n.traffic})
 	peerpb.RegisterAdaptersServer(n.transport.Server(), distribution.Server{Distributor: n.distributor})

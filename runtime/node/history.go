@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
+	"github.com/fairlead-io/fairlead/runtime/internal/erasure"
 	"github.com/fairlead-io/fairlead/runtime/internal/replicas"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -25,6 +27,12 @@ func (n *Node) openHistory(budget *datadir.Budget) (err error) {
 	dir, retention := n.cfg.File.Node.DataDir, n.settings.Current().History
 	cfg := tracking.Config{Dir: filepath.Join(dir, "history"), MaxBytes: retention.MaxBytes, MaxAge: historyAge(retention, nil), Disk: budget, Log: n.log}
 	cfg.ContentMaxAge = time.Duration(retention.ContentMaxAge)
+	erased, err := erasure.Open(filepath.Join(cfg.Dir, "erased"), n.log)
+	if err != nil {
+		return fmt.Errorf("open the message history: %w", err)
+	}
+	cfg.Erased = erased.Messages
+	n.backend.erasures = n.newErasures(erased)
 	if n.history, err = tracking.Open(cfg); err != nil {
 		return fmt.Errorf("open the message history: %w", err)
 	}
@@ -35,7 +43,11 @@ func (n *Node) openHistory(budget *datadir.Budget) (err error) {
 	return nil
 }
 
+// replicateHistory fetches the steps and the erasures of other nodes.
 func (n *Node) replicateHistory(ctx context.Context) {
+	var erasing sync.WaitGroup
+	defer erasing.Wait()
+	erasing.Go(func() { n.backend.erasures.Run(ctx) })
 	n.replicas.Run(ctx, replicas.Cluster{Node: n.name, Members: n.membership.Members, Dial: n.connTo})
 }
 

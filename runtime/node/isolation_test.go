@@ -172,6 +172,8 @@ func (c *teams) request(pattern string, a *team) (request, body string, aimed bo
 		"POST /v1/messages/resume":  fmt.Sprintf(`{"filter": {"application": %q}}`, a.application),
 		"POST /v1/messages/discard": fmt.Sprintf(`{"filter": {"application": %q}}`, a.application),
 
+		"POST /v1/messages/erase-preview":  fmt.Sprintf(`{"filter": {"application": %q}}`, a.application),
+		"POST /v1/messages/erase":          fmt.Sprintf(`{"filter": {"application": %q}}`, a.application),
 		"POST /v1/messages/resend-preview": fmt.Sprintf(`{"filter": {"application": %q}}`, a.application),
 	}[pattern]
 	if strings.HasPrefix(pattern, "POST") {
@@ -250,6 +252,7 @@ func (c *teams) checkForeignParameters(token string, other *team) {
 	}
 	c.probe(token, "GET /v1/messages/"+other.message[:8], "")
 	c.probe(token, "POST /v1/messages/resend-preview", `{"filter": {}}`)
+	c.probe(token, "POST /v1/messages/erase-preview", `{"filter": {"state": "settled"}}`)
 	for _, verb := range []string{"resume", "discard"} {
 		c.probe(token, "POST /v1/messages/"+verb, fmt.Sprintf(`{"ids": [%q]}`, other.message))
 		c.probe(token, "POST /v1/messages/"+verb, fmt.Sprintf(`{"filter": {"location": %q}}`, other.name("in")))

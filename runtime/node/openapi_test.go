@@ -124,6 +124,8 @@ func runCommands(t *testing.T, c *openapitest.Client, first, second string) {
 		{"POST /v1/messages/discard", fmt.Sprintf(`{"ids": [%q]}`, second)},
 		{"GET /v1/messages/" + second + "/test-case", ""},
 		{"POST /v1/messages/resend-preview", `{"filter": {}}`},
+		{"POST /v1/messages/erase-preview", `{"filter": {"state": "settled"}}`},
+		{"POST /v1/messages/erase", `{"filter": {"state": "settled"}}`},
 		{"POST /v1/messages/" + second + "/resend", `{"port": "out"}`},
 		{"POST /v1/locations/letters/poll", "{}"},
 		{"POST /v1/locations/letters/stop", "{}"},

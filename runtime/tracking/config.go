@@ -31,6 +31,9 @@ type Config struct {
 	MaxAge time.Duration
 	// ContentMaxAge, if set, is a shorter retention period for content.
 	ContentMaxAge time.Duration
+	// Erased returns the IDs of the messages that are stored without properties and error texts; see
+	// [Store.Erase]. It must not block, or change a set that it has returned. Default: none.
+	Erased func() map[string]bool
 	// Disk, if set, stops the history from growing before MaxBytes when disk space is short.
 	Disk *datadir.Budget
 	// Log receives the store's warnings. Default: none are logged.
@@ -59,6 +62,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.Erased == nil {
+		c.Erased = func() map[string]bool { return nil }
 	}
 	if c.Now == nil {
 		c.Now = time.Now

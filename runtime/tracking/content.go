@@ -25,13 +25,14 @@ import (
 //
 // The file name consists of a hash of the message ID, because the ID itself may not be a valid
 // file name, and the part number. The file's modification time determines the copy's age. An output
-// differs from an original only in that it has no manifest.
+// has no manifest, and the hash is that of its key. An empty owner file names its message.
 const (
 	contentMagic  = "FLCOPY01"
 	contentTail   = 8 + 4
 	contentFixed  = int64(len(contentMagic) + contentTail)
 	contentDir    = "content"
 	contentSuffix = ".part"
+	ownerSuffix   = ".owner"
 	unfinished    = ".unfinished"
 	contentChunk  = 64 << 10
 	// blockSize is the disk space used by the smallest file. Rounding sizes up to it limits the
@@ -59,9 +60,16 @@ func onDisk(size int64) int64 { return (size + blockSize - 1) / blockSize * bloc
 
 // contentName returns the file name of a part's copy.
 func contentName(message string, part int) string {
-	sum := sha256.Sum256([]byte(message))
-	return hex.EncodeToString(sum[:16]) + "-" + strconv.Itoa(part) + contentSuffix
+	return contentHash(message) + "-" + strconv.Itoa(part) + contentSuffix
 }
+
+func contentHash(message string) string {
+	sum := sha256.Sum256([]byte(message))
+	return hex.EncodeToString(sum[:16])
+}
+
+// ownerName returns the name of an output's owner file. owner is the hash of its message.
+func ownerName(name, owner string) string { return name + "." + owner + ownerSuffix }
 
 // manifestName returns the file name of the manifest that belongs to a copy's file.
 func manifestName(name string) string {
@@ -87,7 +95,7 @@ func (s *Store) removeContent(name string) {
 // After an error, nothing has been deleted and no partial copy remains. Delivery never depends on
 // the copy, so it can continue after any error.
 func (s *Store) Content(message string, part int, r io.Reader) error {
-	if err := s.copyContent(&s.content.originals, contentName(message, part), r); err != nil {
+	if err := s.copyContent(&s.content.originals, contentName(message, part), "", r); err != nil {
 		return fmt.Errorf("store a copy of part %d of message %s: %w", part, message, err)
 	}
 	return nil
@@ -95,9 +103,10 @@ func (s *Store) Content(message string, part int, r io.Reader) error {
 
 // Output is like [Store.Content] for what a port was sent or has responded, which becomes part 0 of key.
 // It never deletes an original. If the originals leave no room, it stores nothing and returns nil;
-// [Stats.Outputs] reports that.
+// [Stats.Outputs] reports that. The key starts with the message's ID and a slash.
 func (s *Store) Output(key string, r io.Reader) error {
-	err := s.copyContent(&s.content.outputs, contentName(key, 0), r)
+	message, _, _ := strings.Cut(key, "/")
+	err := s.copyContent(&s.content.outputs, contentName(key, 0), contentHash(message), r)
 	if err != nil && !errors.Is(err, errFullOfOriginals) {
 		return fmt.Errorf("store a copy of output %s: %w", key, err)
 	}
@@ -115,7 +124,7 @@ func (s *Store) CheckFit(sizes ...int64) error {
 	return s.checkRoomLocked(&s.content.originals, total)
 }
 
-func (s *Store) copyContent(to *tier, name string, r io.Reader) (err error) {
+func (s *Store) copyContent(to *tier, name, owner string, r io.Reader) (err error) {
 	if err := s.begin(); err != nil {
 		return err
 	}
@@ -142,11 +151,11 @@ func (s *Store) copyContent(to *tier, name string, r io.Reader) (err error) {
 	if err := w.copy(r); err != nil {
 		return err
 	}
-	return s.publish(&w, temporary, name)
+	return s.publish(&w, temporary, name, owner)
 }
 
 // publish renames the finished file to its final name, adds it to the index, and makes room for it.
-func (s *Store) publish(w *copyWriter, temporary, name string) error {
+func (s *Store) publish(w *copyWriter, temporary, name, owner string) error {
 	if err := w.f.Close(); err != nil {
 		return err
 	}
@@ -160,10 +169,16 @@ func (s *Store) publish(w *copyWriter, temporary, name string) error {
 	if err := s.checkRoomLocked(w.tier, w.reserved); err != nil {
 		return err
 	}
+	if owner != "" {
+		if err := os.WriteFile(s.contentPath(ownerName(name, owner)), nil, 0o600); err != nil {
+			return err
+		}
+	}
 	if err := os.Rename(temporary, s.contentPath(name)); err != nil {
 		return err
 	}
 	s.content.put(w.tier, name, w.reserved, now.UnixNano())
+	s.content.setOwner(name, owner)
 	s.evictContentLocked()
 	s.evictLocked()
 	return nil

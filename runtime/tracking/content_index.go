@@ -31,6 +31,7 @@ type copyInfo struct {
 	bytes, at int64
 	id        uint64
 	tier      *tier
+	owner     string // from an output's owner file
 }
 
 type orderEntry struct {
@@ -43,12 +44,22 @@ func (c *contents) bytes() int64 { return c.originals.bytes + c.outputs.bytes }
 func (c *contents) put(t *tier, name string, bytes, at int64) {
 	c.forget(name)
 	c.nextID++
-	c.copies[name] = copyInfo{bytes, at, c.nextID, t}
+	c.copies[name] = copyInfo{bytes: bytes, at: at, id: c.nextID, tier: t}
 	t.bytes += bytes
 	t.order = append(t.order, orderEntry{name, c.nextID})
 	if len(t.order) > 2*len(c.copies)+typicalProperties { // the same parts were written repeatedly
 		t.order = slices.DeleteFunc(t.order, c.isStale)
 	}
+}
+
+// setOwner reports whether the copy exists.
+func (c *contents) setOwner(name, owner string) bool {
+	info, exists := c.copies[name]
+	if exists {
+		info.owner = owner
+		c.copies[name] = info
+	}
+	return exists
 }
 
 // forget removes a copy from the index, and reports whether it existed.
@@ -93,6 +104,11 @@ func (s *Store) loadContent() error {
 		case err != nil || !info.Mode().IsRegular():
 		case strings.HasSuffix(e.Name(), unfinished):
 			s.removeContent(e.Name())
+		case strings.HasSuffix(e.Name(), ownerSuffix): // it sorts after its copy
+			hash, owner, _ := strings.Cut(strings.TrimSuffix(e.Name(), ownerSuffix), contentSuffix+".")
+			if !c.setOwner(hash+contentSuffix, owner) {
+				s.removeContent(e.Name())
+			}
 		case strings.HasSuffix(e.Name(), contentSuffix):
 			t := &c.outputs
 			if _, hasManifest := slices.BinarySearchFunc(entries, manifestName(e.Name()), byName); hasManifest {
@@ -147,9 +163,13 @@ func (s *Store) expireContentLocked(t *tier, before time.Time) {
 
 // dropContentLocked deletes a copy together with its manifest, which promises that it can be resent.
 func (s *Store) dropContentLocked(name string) {
+	owner := s.content.copies[name].owner
 	for _, file := range []string{manifestName(name), name} {
 		if s.content.forget(file) {
 			s.removeContent(file)
 		}
+	}
+	if owner != "" {
+		s.removeContent(ownerName(name, owner))
 	}
 }

@@ -29,5 +29,5 @@
 // index tables, by message and by location, so that queries read little. A Bloom filter for each
 // segment stays in memory. The oldest segment is deleted when space is needed or when its newest
 // step has expired. Steps are only appended at one end and deleted at the other, so plain files
-// suffice and no database is needed.
+// suffice and no database is needed. Only [Store.Erase] rewrites a segment.
 package tracking

@@ -99,10 +99,13 @@ func (s *Store) search(ctx context.Context, q Query, find func(*finder) error) (
 }
 
 // flush waits until the writer has written all steps noted before.
-func (s *Store) flush(ctx context.Context) error {
+func (s *Store) flush(ctx context.Context) error { return s.afterFlush(ctx, func() {}) }
+
+// afterFlush is like flush, and also runs f in the writer. f may still run after an error.
+func (s *Store) afterFlush(ctx context.Context, f func()) error {
 	done := make(chan struct{})
 	select {
-	case s.flushes <- done:
+	case s.flushes <- func() { f(); close(done) }:
 	case <-s.ended:
 		return ErrClosed
 	case <-ctx.Done():
@@ -167,6 +170,8 @@ func (s *Store) release(parts []part) {
 		g.refs--
 		if g.refs == 0 && g.dropped {
 			s.removeLocked(g)
+		} else if g.refs == 0 && g.replaced {
+			_ = g.file.Close() // it has no name anymore
 		}
 	}
 }

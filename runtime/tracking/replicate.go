@@ -30,7 +30,8 @@ func cursorOf(payload []byte, framed []byte) Cursor {
 }
 
 // ReadBatch returns the steps that were written after the cursor, encoded for [Store.AppendBatch],
-// and the cursor of the last one. It starts at the oldest step if the cursor's step does not exist.
+// and the cursor of the last one. It starts at the oldest step if the cursor's step does not exist, or at
+// the first step of its message if that was erased.
 // The batch is empty if there are no more steps.
 func (s *Store) ReadBatch(after Cursor) (batch []byte, next Cursor, err error) {
 	if err := s.begin(); err != nil {
@@ -51,6 +52,9 @@ func (s *Store) ReadBatch(after Cursor) (batch []byte, next Cursor, err error) {
 			if from, ok = f.after(after, f.places[i]); ok {
 				after.Segment, after.Offset = f.parts[from.part].id, f.places[i].offset
 			}
+		}
+		if !ok && len(f.places) > 0 && s.cfg.Erased()[after.Message] { // an erasure has changed the step
+			from = f.places[len(f.places)-1]
 		}
 	}
 	return f.readBatch(from, after)

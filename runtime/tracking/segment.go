@@ -63,9 +63,10 @@ type segment struct {
 	// synced and syncedUntil are the file's valid size and its newest step at the last sync.
 	synced, syncedUntil int64
 
-	refs    int   // number of views that read the segment
-	dropped bool  // the last view deletes the file
-	foreign int64 // size of an unreadable file
+	refs     int   // number of views that read the segment
+	dropped  bool  // the last view deletes the file
+	replaced bool  // the last view closes the file
+	foreign  int64 // size of an unreadable file
 }
 
 // disk returns the disk space of the segment once it is closed.

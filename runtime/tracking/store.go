@@ -36,12 +36,12 @@ type Store struct {
 	retention    atomic.Pointer[retention]
 
 	buf     buffer
-	flushes chan chan struct{} // asks the writer to write all noted steps
-	ending  chan struct{}      // closed by Close to make the writer flush and exit
-	ended   chan struct{}      // closed by the writer
-	changed chan struct{}      // wakes the syncer
-	synced  chan struct{}      // closed by the syncer
-	queries chan struct{}      // has an element for each running query
+	flushes chan func()   // asks the writer to write all noted steps, and then call the function
+	ending  chan struct{} // closed by Close to make the writer flush and exit
+	ended   chan struct{} // closed by the writer
+	changed chan struct{} // wakes the syncer
+	synced  chan struct{} // closed by the syncer
+	queries chan struct{} // has an element for each running query
 
 	mu       sync.Mutex
 	segments []*segment // sorted by ID; the last one is active unless it is closed
@@ -76,7 +76,7 @@ func Open(cfg Config) (*Store, error) {
 		maxBytes:     cfg.MaxBytes,
 		segmentBytes: segmentBytesFor(cfg.MaxBytes),
 		buf:          newBuffer(),
-		flushes:      make(chan chan struct{}),
+		flushes:      make(chan func()),
 		ending:       make(chan struct{}),
 		ended:        make(chan struct{}),
 		changed:      make(chan struct{}, 1),

@@ -28,9 +28,9 @@ func (s *Store) write() {
 		case <-s.buf.full:
 		case <-due.C:
 		case <-cleanup.C:
-		case done := <-s.flushes:
+		case then := <-s.flushes:
 			w.flush()
-			close(done)
+			then()
 			continue
 		case <-s.ending:
 			w.flush()
@@ -59,6 +59,7 @@ func (w *writer) flush() {
 	w.swapped = w.cfg.Now()
 	frames, steps := w.buf.swap(w.spare)
 	w.spare = frames
+	frames = redactFrames(frames, w.cfg.Erased())
 	for len(frames) > 0 {
 		n, written, err := w.writeSome(frames)
 		if err != nil {

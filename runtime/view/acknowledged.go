@@ -22,7 +22,7 @@ func (x *items) addSenderReceipts(ctx context.Context, messages []api.Message, r
 		if parent == "" {
 			continue
 		}
-		if _, hasSender := itemcontext.Find(r.Context, "from"); hasSender {
+		if _, hasSender := itemcontext.Find(r.Context, "from"); hasSender || r.Context[apitypes.ErasedProperty] != "" {
 			parts[parent] = append(parts[parent], &messages[i])
 		}
 	}

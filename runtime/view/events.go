@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -38,6 +39,9 @@ func eventOf(e *pb.Event) api.Event {
 	}
 	s := eventtext.SubjectOf(e)
 	out.Subject = apitypes.EventSubject{Kind: s.GetKind(), Name: s.GetName(), Message: s.GetMessage(), Alert: s.GetAlertKey()}
+	if e.GetKind() == ledger.NoteQueuePurged && e.GetSubject().GetKind() == "location" {
+		out.Kind = "content-erased" // released ledgers reject a new kind of note
+	}
 	if e.GetKind() == "attention-over" {
 		out.Text = recoveryText(s, e.GetText())
 	}

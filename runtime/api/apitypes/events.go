@@ -68,7 +68,7 @@ var EventKinds = []string{
 	"secret-set", "secret-removed", "key-changed", "key-shared", "token-made", "token-removed", "node-admitted",
 	"location-released", "cluster-restored", "cluster-set",
 	// Operator commands that are recorded only for auditing.
-	"location-polled", "backup-made", "secrets-exported", "queue-put", "queue-purged", "queue-deleted", "message-resent", "endpoint-tested", "position-set", "batch-closed",
+	"location-polled", "backup-made", "secrets-exported", "queue-put", "queue-purged", "queue-deleted", "message-resent", "content-erased", "endpoint-tested", "position-set", "batch-closed",
 	// An alert was raised or resolved.
 	"attention-needed", "attention-over", "grants-changed", "content-read",
 	"adapter-uploaded", "adapter-pushed", "adapter-stored", "adapter-refused",

@@ -124,6 +124,23 @@ func (s *Set) SetRetention(maxBytes int64, maxAge time.Duration) (err error) {
 	return err
 }
 
+// Erase calls [tracking.Store.Erase] on every replica. It fails if one of them is not open.
+func (s *Set) Erase(ctx context.Context) error {
+	entries, err := os.ReadDir(s.cfg.Dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	all := s.all()
+	for _, e := range entries {
+		if r := all[e.Name()]; r != nil {
+			err = errors.Join(err, r.store.Erase(ctx))
+		} else if e.IsDir() {
+			err = errors.Join(err, fmt.Errorf("%s is unreadable; delete it", filepath.Join(s.cfg.Dir, e.Name())))
+		}
+	}
+	return err
+}
+
 // prune deletes the replicas that have expired or exceed maxOrigins, except that of current. Live
 // nodes go first, because another node replicates them now.
 func (s *Set) prune(ctx context.Context, current string, live []string) (err error) {

@@ -151,7 +151,7 @@ var extracted = []string{"custom", "counter", "edi", "hl7", "xml"}
 var generated = setOf(`size modified etag date timestamp expires_at time_to_live uid done_file
 	sequence group_sequence partition first_offset last_offset records rows count file_count file_number
 	part parts position error.position origin.part origin.parts origin.position response_call tracestate
-	mail.message_id fairlead.lane fairlead.sealed (cut)`)
+	mail.message_id fairlead.lane fairlead.sealed fairlead.erased (cut)`)
 
 var generatedHeaders = setOf(`content-length content-md5 content-range digest content-digest date expires
 	last-modified etag if-match if-none-match if-modified-since tracestate x-amzn-trace-id x-forwarded-port

@@ -112,7 +112,7 @@ func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content
 
 // explainNoContent adds to a reason where to look for content of which no running node has a copy.
 func (f *Finder) explainNoContent(m *api.Message, why string) string {
-	if down := f.explainDownNodes(); down != "" {
+	if down := f.explainDownNodes(); down != "" && !isErased(m) {
 		why = down + "; otherwise " + why
 	}
 	if m.State == api.MessageSuspended && !m.Gone && m.Where != "" {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -18,7 +19,8 @@ const (
 	// reportsFresh keeps the preview of a bulk resend from asking every node about every message.
 	reportsFresh = 5 * time.Second
 
-	copiesLimit = "copies use at most half of history.max_bytes"
+	copiesLimit  = "copies use at most half of history.max_bytes"
+	reasonErased = "it was erased by an operator"
 )
 
 // reportCache has the nodes' recent reports.
@@ -61,11 +63,15 @@ func copiesSuspended(l config.ReceiveLocation) bool {
 	return l.Track == config.TrackContent || l.Keep == config.KeepSuspended
 }
 
+func isErased(m *api.Message) bool { return m.Context[apitypes.ErasedProperty] != "" }
+
 // explainMissing says why a message has no stored original. It advises only a setting that would help.
 func (f *Finder) explainMissing(ctx context.Context, m *api.Message) string {
 	l := f.location(m.Location)
 	suspended := m.State == api.MessageSuspended
 	switch {
+	case isErased(m):
+		return reasonErased
 	case suspended && l.Keep != config.KeepCluster && !copiesSuspended(l):
 		return "its content was not kept; to keep copies, set track: content or keep: suspended on location " + m.Location
 	case l.Track != config.TrackContent && !(suspended && copiesSuspended(l)):

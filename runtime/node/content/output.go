@@ -111,6 +111,9 @@ func (f *Finder) outputWith(ctx context.Context, m *api.Message, sum apitypes.Ch
 }
 
 func (f *Finder) explainNoOutput(ctx context.Context, m *api.Message, s api.OutputSelector, sent time.Time) string {
+	if isErased(m) {
+		return reasonErased
+	}
 	var d *config.Deployment
 	f.cfg.Deployed.View(func(state *pb.State) { d = f.cfg.Deployed.Of(state) })
 	why := "no copy was kept; to keep copies, set track: content on location " + m.Location

@@ -108,6 +108,8 @@ func (f *Finder) checkResend(ctx context.Context, m *api.Message, port string) (
 	switch parent, _ := pipeline.ParentOf(m.ID, m.Context); {
 	case parent != "":
 		return "", api.Conflict("message %s is a part, and parts are not stored; resending its item, %s, sends all parts again", m.ID, parent)
+	case isErased(m):
+		return "", api.Conflict("cannot resend message %s: %s", m.ID, reasonErased)
 	case m.ReplacedBy != "":
 		return "", api.Conflict("message %s was replaced; resend its replacement, %s, instead", m.ID, m.ReplacedBy)
 	case m.State == apitypes.MessageUnknown:

@@ -28,6 +28,7 @@ type Source interface {
 	api.DeliveryCoverageReporter
 	api.DeliveryExporter
 	api.DeploymentStore
+	api.Eraser
 	api.MessageExporter
 	api.MuteLister
 	api.OutputStore

@@ -50,7 +50,7 @@ func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
 		return e.Application != "" && own.Has(e.Application)
 	case "location-started", "location-stopped", "location-polled", "location-released", "position-set",
 		"port-started", "port-stopped", "port-acknowledged", "batch-closed", "counter-set", "counter-released", "counter-forgotten",
-		"item-suspended", "items-resumed", "items-discarded", "message-resent", "message-replaced", "content-read", "attention-needed", "attention-over", "adapter-exited",
+		"item-suspended", "items-resumed", "items-discarded", "message-resent", "message-replaced", "content-read", "content-erased", "attention-needed", "attention-over", "adapter-exited",
 		apitypes.NoticePossibleDuplicate, apitypes.NoticeFileReplaced, apitypes.NoticeDeliveryInferred, apitypes.NoticeResponseLost,
 		apitypes.NoticeCleanupPostponed:
 		switch e.Subject.Kind {

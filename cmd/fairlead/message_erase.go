@@ -1,0 +1,169 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+)
+
+const notErased = `These are not erased:
+  - names, keys, addresses, destinations' answers and checksums, in the history and the journal
+  - backups and exports, and errors in logs, events and alerts
+  - the ledger's copy of a suspended message's properties, until the ledger is compacted
+  - content at sources and destinations, including embedded queues and batches`
+
+// eraseCommand erases the content and properties of the messages that match a filter.
+type eraseCommand struct {
+	c *cli
+
+	request  apitypes.EraseRequest
+	dry, yes bool
+	coverage coverageCheck
+}
+
+func newEraseCommand(c *cli) *cobra.Command {
+	o := &eraseCommand{c: c, coverage: coverageCheck{c: c}}
+	cmd := &cobra.Command{
+		Use:   "erase [ID]",
+		Short: "Erase the stored content and properties of finished messages",
+		Long: `List the finished messages that match the filters, ask for confirmation, and erase their stored
+content, properties and error texts on every node. Their parts, responses and resent copies are
+erased with them. Unfinished messages are left alone.
+
+If a node does not confirm the erasure, the exit status is 1. That node catches up when it is back.
+Run the command again to check, even if nothing matches anymore.
+
+` + notErased,
+		Example: `  fairlead message erase --search customer-4711 --dry-run
+  fairlead message erase --location applications --until 2026-01-01`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, ids []string) error {
+			if err := o.check(cmd, ids); err != nil {
+				return &usageError{err}
+			}
+			return o.run(cmd, ids)
+		},
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	c.filterFlags(cmd, &o.request.Filter)
+	o.coverage.addFlag(cmd)
+	outcomeFlag(cmd, &o.request.Filter)
+	flags := cmd.Flags()
+	flags.StringVar(&o.request.Filter.State, "state", "", "only messages in this state")
+	flags.StringVar(&o.request.Filter.Notice, "notice", "", "only messages with this notice")
+	flags.BoolVar(&o.dry, "dry-run", false, "only list the selected messages")
+	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
+	return cmd
+}
+
+// check rejects command lines that could erase more than intended.
+func (o *eraseCommand) check(cmd *cobra.Command, ids []string) error {
+	if err := rejectEmptyFilters(cmd, "find", "search", "application", "location", "port", "where", "state", "notice", "outcome"); err != nil {
+		return err
+	}
+	filtered := o.request.Filter != api.MessageFilter{}
+	switch {
+	case filtered == (len(ids) > 0):
+		return errors.New("specify either a message ID or filters, such as --search")
+	case !o.yes && !o.dry && !o.c.canPrompt():
+		return errors.New("erasing cannot be undone: add --yes to confirm, or --dry-run to list the messages")
+	}
+	_, err := o.request.Filter.Matcher()
+	return err
+}
+
+func (o *eraseCommand) run(cmd *cobra.Command, ids []string) error {
+	client, err := o.c.dial()
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	preview, err := o.preview(cmd, client, ids)
+	if err != nil {
+		return err
+	}
+	if o.dry {
+		return o.c.print(preview, func(p *page) { renderErasePreview(p, preview) })
+	}
+	if !o.yes && len(preview.Messages) > 0 {
+		p := o.c.newPage()
+		renderErasePreview(p, preview)
+		fmt.Fprint(p, "Erase their content and properties? This cannot be undone. [y/N] ")
+		if agreed, err := o.c.confirmMessages(cmd.Context(), p, "erased"); err != nil || !agreed {
+			return err
+		}
+	}
+	for _, m := range preview.Messages {
+		o.request.IDs = append(o.request.IDs, m.ID)
+	}
+	ctx, cancel := o.c.withTimeout(cmd, changeTimeout)
+	defer cancel()
+	reply, err := client.EraseMessages(ctx, o.request)
+	if err != nil {
+		return o.c.explainNoQuorum(cmd.Context(), client, err)
+	}
+	return errors.Join(o.c.print(reply, func(p *page) { renderErased(p, reply) }), unconfirmedError(reply.Unconfirmed))
+}
+
+func (o *eraseCommand) preview(cmd *cobra.Command, client *api.Client, ids []string) (*apitypes.ErasePreview, error) {
+	ctx, cancel := o.c.withTimeout(cmd, changeTimeout)
+	defer cancel()
+	if len(ids) > 0 { // as a filter, a prefix could select several messages
+		m, err := client.Message(ctx, ids[0])
+		if err != nil {
+			return nil, err
+		}
+		o.request.Filter.ID = m.ID
+	}
+	preview, err := client.PreviewErase(ctx, o.request)
+	if err != nil {
+		return nil, o.c.explainNoQuorum(cmd.Context(), client, err)
+	}
+	if len(preview.Messages) == 0 {
+		o.c.explainNoMatches(ctx, client, o.request.Filter)
+	}
+	return preview, o.coverage.check(api.MessageFilter{History: true}, preview.Coverage)
+}
+
+func renderErasePreview(p *page, preview *apitypes.ErasePreview) {
+	rows := make([][]cell, 0, len(preview.Messages))
+	for _, m := range preview.Messages {
+		rows = append(rows, []cell{{text: m.ID}, {text: m.Location}, {text: localTime(m.Received)}, {m.Name, bold}, {text: m.State}})
+	}
+	p.table([]string{"ID", "LOCATION", "RECEIVED", "NAME", "STATE"}, rows)
+	p.linef(bold, "%s to erase, and %d related (parts, items, responses and copies).", plural(len(rows), "message"), preview.Related)
+	renderNotErased(p, preview.Unfinished)
+}
+
+func renderErased(p *page, reply *apitypes.EraseReply) {
+	p.linef(bold, "Erased the content and properties of %s.", plural(reply.Erased, "message"))
+	if len(reply.Unconfirmed) == 0 {
+		p.linef(plain, "Every node has confirmed all erasures.")
+	}
+	renderNotErased(p, reply.Unfinished)
+}
+
+func renderNotErased(p *page, unfinished int) {
+	if unfinished > 0 {
+		p.linef(warn, "Skipped %s. Resume or discard such messages, and then run the command again.", plural(unfinished, "unfinished message"))
+	}
+	for line := range strings.SplitSeq(notErased, "\n") {
+		p.linef(dim, "%s", line)
+	}
+}
+
+func unconfirmedError(nodes []apitypes.UnconfirmedNode) error {
+	if len(nodes) == 0 {
+		return nil
+	}
+	var causes []string
+	for _, n := range nodes {
+		causes = append(causes, "node "+n.Node+" "+sanitize(n.Reason))
+	}
+	return fmt.Errorf("the erasure is incomplete: %s; fix that, and run the command again", strings.Join(causes, ", and "))
+}

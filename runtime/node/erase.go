@@ -1,0 +1,119 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/erasure"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/membership"
+)
+
+func (n *Node) newErasures(list *erasure.List) *erasure.Service {
+	return erasure.New(erasure.Config{
+		Node: n.name, List: list, Peers: n.historyPeers, Dial: n.connTo, Log: n.log,
+		MaxAge: func() time.Duration { return n.maxAge(n.settings.Current().History) },
+		Erase:  func(ctx context.Context) error { return errors.Join(n.history.Erase(ctx), n.replicas.Erase(ctx)) },
+	})
+}
+
+// historyPeers reports, for each other member that is not a witness, whether it is up.
+func (n *Node) historyPeers() map[string]bool {
+	up := map[string]bool{}
+	n.ledger.View(func(s *pb.State) {
+		for name, node := range s.GetNodes() {
+			if node.GetRegistered() != 0 && node.GetOrder() != pb.SetNode_REMOVE {
+				up[name] = false
+			}
+		}
+	})
+	for _, m := range n.membership.Members() {
+		if m.Role == "witness" {
+			delete(up, m.Name)
+		} else if m.State == membership.Alive {
+			up[m.Name] = true
+		}
+	}
+	delete(up, n.name)
+	return up
+}
+
+// PreviewErase implements api.Eraser.
+func (b *backend) PreviewErase(ctx context.Context, r apitypes.EraseRequest) (*apitypes.ErasePreview, error) {
+	plan, err := b.planErase(ctx, r.Filter, func(string) bool { return true })
+	if err != nil {
+		return nil, err
+	}
+	preview := &apitypes.ErasePreview{
+		Messages: []apitypes.EraseCandidate{}, Related: len(plan.Locations) - len(plan.Selected), Unfinished: len(plan.Unfinished),
+	}
+	for _, m := range plan.Selected {
+		name := credential.Declared().Text(mask.Data(m.Name))
+		preview.Messages = append(preview.Messages, apitypes.EraseCandidate{ID: m.ID, Location: m.Location, Name: name, State: m.State, Received: m.Received})
+	}
+	preview.Coverage, err = b.Coverage(ctx, r.Filter)
+	return preview, err
+}
+
+// EraseMessages implements api.Eraser.
+func (b *backend) EraseMessages(ctx context.Context, r apitypes.EraseRequest) (*apitypes.EraseReply, error) {
+	slices.Sort(r.IDs)
+	plan, err := b.planErase(ctx, r.Filter, func(id string) bool {
+		_, confirmed := slices.BinarySearch(r.IDs, id)
+		return confirmed
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := b.recordErase(ctx, plan); err != nil {
+		return nil, api.Unavailable("nothing was erased, because the event cannot be recorded: %v", err)
+	}
+	if err := b.erasures.Add(slices.Sorted(maps.Keys(plan.Locations))); err != nil {
+		return nil, api.Unavailable("%s cannot store the list of erased messages: %v; try again on another node", b.node.name, err)
+	}
+	return &apitypes.EraseReply{Erased: len(plan.Locations), Unfinished: len(plan.Unfinished), Unconfirmed: b.erasures.Confirm(ctx)}, nil
+}
+
+// planErase plans the erasure of the confirmed messages that match a filter.
+func (b *backend) planErase(ctx context.Context, f api.MessageFilter, confirmed func(id string) bool) (*erasure.Plan, error) {
+	var matches []api.Message
+	err := b.ExportMessages(ctx, f, func(m *api.Message) error {
+		if m.ID != "" {
+			matches = append(matches, api.Message{ID: m.ID, Location: m.Location, Name: m.Name, State: m.State, Received: m.Received})
+		}
+		if len(matches) > api.MaxMessages {
+			return api.BadRequest("more than %d messages match; select a shorter period", api.MaxMessages)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return erasure.NewPlan(ctx, matches, confirmed, b.Relatives)
+}
+
+// recordErase adds an event for each location. It omits the search, which may be personal data.
+// Released ledgers reject a new kind of note, so it is stored as the purge of a location; see view.eventOf.
+func (b *backend) recordErase(ctx context.Context, plan *erasure.Plan) error {
+	counts := map[string]int{}
+	for _, location := range plan.Locations {
+		counts[location]++
+	}
+	for _, location := range slices.Sorted(maps.Keys(counts)) {
+		text := fmt.Sprintf("location %s: erased the content and properties of %s", location, alerts.Count(counts[location], "message"))
+		if err := b.node.peers.NoteAbout(ctx, ledger.NoteQueuePurged, &pb.Subject{Kind: "location", Name: location}, text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
