@@ -212,7 +212,7 @@ func TestExitStatus(t *testing.T) {
 		"no such host":            {[]string{"host", "show", "x", "--address", good}, 4, `no host "x"`},
 		"group node alone":        {[]string{"node"}, 2, "needs a subcommand"},
 		"no node named":           {[]string{"node", "drain"}, 2, "usage: fairlead node drain NODE"},
-		"negative --since":        {[]string{"events", "--since", "-1h", "--address", good}, 2, "must be a positive duration"},
+		"negative --since":        {[]string{"events", "--since", "-1h", "--address", good}, 2, "must be a duration"},
 		"change without quorum":   {[]string{"node", "cordon", "node-a", "--address", failing(api.Unavailable("no leader: 1 of 3"))}, 3, "1 of 3"},
 		"uncordon unknown node":   {[]string{"node", "resume", "x", "--address", failing(api.NotFound("no node x"))}, 4, "no node x"},
 		"stop unknown host":       {[]string{"host", "stop", "x", "--address", good}, 4, `no host "x"`},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
@@ -19,36 +21,46 @@ const reconnectDelay = time.Second
 
 // eventFilter selects the events to show. The zero value shows all.
 type eventFilter struct {
-	group string
-	// node selects events about the node, and changes of owner from or to the node.
-	node string
-	// kinds lists the event kinds to show. If it is empty, all are shown.
-	kinds []string
-	// from is the earliest time.
-	from time.Time
+	apitypes.EventFilter
+	// after is an index.
+	after uint64
 	// brief hides events that are internal steps of a single command.
 	brief bool
 }
 
 func (f *eventFilter) matches(e api.Event) bool {
-	switch {
-	case f.group != "" && e.Group != f.group:
-		return false
-	case f.node != "" && e.Node != f.node && e.From != f.node && e.To != f.node:
-		return false
-	case len(f.kinds) > 0 && !slices.Contains(f.kinds, e.Kind):
-		return false
-	case f.brief && internalSecret(e) == secrets.Credentials: // one rotate-keys emits three of these
+	if f.brief && internalSecret(e) == secrets.Credentials { // one rotate-keys emits three of these
 		return false
 	}
-	return f.from.IsZero() || !e.At.Before(f.from)
+	return f.Matches(&e)
+}
+
+// sinceFlag is a timeFlag that was released as a duration, of which zero means no limit.
+type sinceFlag struct{ *timeFlag }
+
+// Set implements pflag.Value.
+func (f sinceFlag) Set(text string) error {
+	if ago, err := time.ParseDuration(text); err == nil && ago == 0 {
+		*f.timeFlag = timeFlag{}
+		return nil
+	}
+	return f.timeFlag.Set(text)
+}
+
+// Type implements pflag.Value.
+func (sinceFlag) Type() string { return "duration" }
+
+// eventsCommand has the flags of fairlead events.
+type eventsCommand struct {
+	c             *cli
+	filter        eventFilter
+	kinds         []string
+	follow, asCSV bool
+	coverage      coverageCheck
 }
 
 func newEventsCommand(c *cli) *cobra.Command {
-	var follow bool
-	var after uint64
-	var since time.Duration
-	var filter eventFilter
+	o := &eventsCommand{c: c, coverage: coverageCheck{c: c}}
 	cmd := &cobra.Command{
 		Use:   "events",
 		Short: "Show the cluster's event log",
@@ -56,39 +68,55 @@ func newEventsCommand(c *cli) *cobra.Command {
 the length of the interruption), operator commands, deployments, suspended, resumed and discarded
 items, possible duplicates and replaced files.
 
-Every node shows the same events. The cluster keeps the latest 1,000 about messages, and 1,000 others.`,
-		Example: "  fairlead events --follow --group edi --since 2h",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			for _, kind := range filter.kinds {
-				if !slices.Contains(api.EventKinds, kind) {
-					return &usageError{fmt.Errorf("invalid --kind %q: must be one of %s", kind, strings.Join(api.EventKinds, ", "))}
-				}
-			}
-			if since < 0 {
-				return &usageError{fmt.Errorf("invalid --since %s: must be a positive duration, such as 2h", since)}
-			}
-			if since > 0 {
-				filter.from = time.Now().Add(-since)
-			}
-			filter.brief = c.output == "table"
-			return c.events(cmd, filter, after, follow)
-		},
+Every node shows the same events: the latest 1,000 about messages, and 1,000 others. With --since,
+--until or --csv, the command searches the journal instead, which also has older events, sign-ins and
+exports. --follow does not use the journal.`,
+		Example: `  fairlead events --follow --group edi --since 2h
+  fairlead events --since 30d --kind signed-in,exported
+  fairlead events --since 2026-03-01 --until 2026-04-01 --csv > events.csv`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	f := cmd.Flags()
-	f.BoolVarP(&follow, "follow", "f", false, "keep printing new events until interrupted")
-	f.Uint64Var(&after, "after", 0, "only events after this index")
-	f.StringVar(&filter.group, "group", "", "only events for this group")
-	f.StringVar(&filter.node, "node", "", "only events for this node, including groups that moved to or from it")
-	f.StringSliceVar(&filter.kinds, "kind", nil, "only events of these kinds, such as item-suspended,items-resumed")
-	f.DurationVar(&since, "since", 0, "only events newer than this, such as 2h, by this machine's clock")
+	f.BoolVarP(&o.follow, "follow", "f", false, "keep printing new events until interrupted")
+	f.Uint64Var(&o.filter.after, "after", 0, "only events after this index")
+	f.StringVar(&o.filter.Group, "group", "", "only events for this group")
+	f.StringVar(&o.filter.Node, "node", "", "only events for this node, including groups that moved to or from it")
+	f.StringSliceVar(&o.kinds, "kind", nil, "only events of these kinds, such as item-suspended,items-resumed")
+	f.Var(sinceFlag{(*timeFlag)(&o.filter.Since)}, "since", "only events since this `time`: a duration such as 2h or 1d, today, yesterday, or 2026-03-29T01:30:00Z")
+	f.Var((*timeFlag)(&o.filter.Until), "until", "only events before this time, in the format of --since")
+	f.BoolVar(&o.asCSV, "csv", false, "print CSV, with any number of events, latest first")
+	o.coverage.addFlag(cmd)
 	must(cmd.RegisterFlagCompletionFunc("group", c.completeFlag(groupNames)))
 	must(cmd.RegisterFlagCompletionFunc("node", c.completeFlag(nodeNames)))
 	must(cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(api.EventKinds, cobra.ShellCompDirectiveNoFileComp)))
 	return cmd
 }
 
-func (c *cli) events(cmd *cobra.Command, filter eventFilter, after uint64, follow bool) error {
+func (o *eventsCommand) run(cmd *cobra.Command) error {
+	for _, kind := range o.kinds {
+		if !slices.Contains(api.EventKinds, kind) {
+			return &usageError{fmt.Errorf("invalid --kind %q: must be one of %s", kind, strings.Join(api.EventKinds, ", "))}
+		}
+	}
+	o.filter.Kind = strings.Join(o.kinds, ",")
+	o.filter.brief = o.c.output == "table"
+	needsJournal := o.asCSV || !o.filter.Until.IsZero() || o.coverage.required
+	switch {
+	case o.follow && needsJournal:
+		return &usageError{errors.New("--follow cannot be combined with --until, --csv or --require-complete")}
+	case o.asCSV && o.filter.after > 0:
+		return &usageError{errors.New("--csv cannot be combined with --after; use --since")}
+	case o.asCSV:
+		return exportCSV(cmd, o.coverage, api.MessageFilter{}, func(ctx context.Context, n *api.Client) (*api.Export, error) {
+			return n.EventExport(ctx, o.filter.EventFilter)
+		})
+	}
+	return o.list(cmd, !o.follow && (needsJournal || !o.filter.Since.IsZero()))
+}
+
+func (o *eventsCommand) list(cmd *cobra.Command, fromJournal bool) error {
+	c, after := o.c, o.filter.after
 	client, err := c.dial()
 	if err != nil {
 		return err
@@ -96,18 +124,18 @@ func (c *cli) events(cmd *cobra.Command, filter eventFilter, after uint64, follo
 	defer client.Close()
 	ctx, cancel := c.withTimeout(cmd, readTimeout)
 	defer cancel()
-	all, err := client.Events(ctx, after)
+	all, err := o.fetch(ctx, client, fromJournal)
 	if err != nil {
 		return c.explainNoQuorum(cmd.Context(), client, err)
 	}
 	past := make([]api.Event, 0, len(all))
 	for _, e := range all {
-		if filter.matches(e) {
+		if e.Index > o.filter.after && o.filter.matches(e) {
 			past = append(past, e)
 		}
 		after = e.Index
 	}
-	if !follow {
+	if !o.follow {
 		return c.print(past, func(p *page) {
 			for _, e := range past {
 				renderEvent(p, e)
@@ -119,7 +147,24 @@ func (c *cli) events(cmd *cobra.Command, filter eventFilter, after uint64, follo
 			return err
 		}
 	}
-	return c.followEvents(cmd.Context(), client, filter, after)
+	return c.followEvents(cmd.Context(), client, o.filter, after)
+}
+
+// fetch falls back on the ledger's latest events if the node has no journal.
+func (o *eventsCommand) fetch(ctx context.Context, client *api.Client, fromJournal bool) ([]api.Event, error) {
+	if fromJournal {
+		list, err := client.SearchEvents(ctx, o.filter.EventFilter)
+		if err == nil {
+			return list.Events, o.coverage.check(api.MessageFilter{}, list.Coverage)
+		}
+		if p := (*api.Problem)(nil); !errors.As(err, &p) || p.Status != http.StatusNotFound {
+			return nil, err
+		}
+		if o.coverage.required {
+			return nil, errors.New("the node has no journal, so it keeps only the latest events; upgrade it, or omit --require-complete")
+		}
+	}
+	return client.Events(ctx, o.filter.after)
 }
 
 // followEvents prints new events. If the connection breaks, it reconnects and continues where it

@@ -39,11 +39,7 @@ func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 	case p != nil:
 		return r, p
 	case h != nil:
-		who := h.Name
-		if !here {
-			who += " from " + remoteIP(r).String()
-		}
-		return s.authorize(r.WithContext(WithPrincipal(WithCaller(r.Context(), who), h)), h)
+		return s.authorize(r.WithContext(WithPrincipal(WithCaller(r.Context(), callerName(h.Name, r)), h)), h)
 	case s.opts.CurrentTokensOnly(r.Context()):
 		return r, unauthorized("authentication required: create a token on the node with `fairlead token create NAME`, and pass it in FAIRLEAD_TOKEN")
 	case (r.Method == http.MethodPost || s.router.roleFor(r) != RoleViewer) && !here && !s.opts.RemoteChanges:

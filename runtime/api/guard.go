@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// guarded wraps every request with the cross-origin check, access control and logging.
+// guarded wraps every request with the cross-origin check, access control, auditing and logging.
 func (s *Server) guarded(next http.Handler) http.Handler {
 	// Browsers send the request's origin. Scripts do not, and pass this check.
 	crossOrigin := http.NewCrossOriginProtection()
@@ -29,7 +29,7 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 		} else if p != nil {
 			s.fail(rec, r, p)
 		} else {
-			r = s.withServer(admitted)
+			r = s.withAudit(rec, s.withServer(admitted))
 			s.serveAdmitted(rec, r, next)
 		}
 		s.logRequest(r, rec, time.Since(began))
@@ -92,6 +92,9 @@ func (s *Server) logRequest(r *http.Request, rec *recorder, took time.Duration) 
 		level = slog.LevelWarn
 	}
 	attrs := []any{"method", r.Method, "path", r.URL.Path, "status", rec.status, "took", took, "peer", peerOf(r)}
+	if caller := Caller(r.Context()); caller != "" {
+		attrs = append(attrs, "by", caller)
+	}
 	if rec.problem != "" {
 		attrs = append(attrs, "problem", rec.problem)
 	}
@@ -105,19 +108,27 @@ type recorder struct {
 	problem string
 	// beforeWrite, if set, is called before each write of the body and can reject it.
 	beforeWrite func() error
+	// beforeResponse, if set, is called once, when the status is known.
+	beforeResponse func(status int)
+}
+
+func (r *recorder) begin(status int) {
+	if r.status != 0 {
+		return
+	}
+	r.status = status
+	if r.beforeResponse != nil {
+		r.beforeResponse(status)
+	}
 }
 
 func (r *recorder) WriteHeader(status int) {
-	if r.status == 0 {
-		r.status = status
-	}
+	r.begin(status)
 	r.ResponseWriter.WriteHeader(status)
 }
 
 func (r *recorder) Write(p []byte) (int, error) {
-	if r.status == 0 {
-		r.status = http.StatusOK
-	}
+	r.begin(http.StatusOK)
 	if r.beforeWrite != nil {
 		if err := r.beforeWrite(); err != nil {
 			return 0, err

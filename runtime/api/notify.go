@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/fairlead-io/fairlead/runtime/internal/audit"
 	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
@@ -22,7 +23,7 @@ type ApplicationNotifyTester interface {
 var notifyRoutes = []*route{testNotification, testApplicationNotification}
 
 var testNotification = newRoute(routes.Route{
-	Pattern: "POST /v1/notify/test", ID: "testNotification", Role: RoleAdmin, Access: routes.Cluster,
+	Pattern: "POST /v1/notify/test", ID: "testNotification", Role: RoleAdmin, Access: routes.Cluster, Event: audit.NotificationTested,
 	Summary: "Send a test notification from this node.",
 	Reply:   []NotifyResult{},
 }, change(func(r *http.Request, tester NotifyTester) (any, error) {
@@ -31,6 +32,7 @@ var testNotification = newRoute(routes.Route{
 
 var testApplicationNotification = newRoute(routes.Route{
 	Pattern: "POST /v1/applications/{name}/notify/test", ID: "testApplicationNotification", Role: RoleOperator, Access: routes.ByApplication,
+	Event:   audit.NotificationTested,
 	Summary: "Send a test notification from this node to an application's recipients.",
 	Reply:   []NotifyResult{},
 }, change(func(r *http.Request, tester ApplicationNotifyTester) (any, error) {

@@ -9,6 +9,7 @@ servers:
     description: The node that served this document.
 tags:
   - {name: Status}
+  - {name: Events and the journal}
   - {name: Nodes and hosts}
   - {name: Locations and ports}
   - {name: Traffic}
@@ -184,49 +185,6 @@ paths:
         "403": {$ref: '#/components/responses/Forbidden'}
         "503": {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Problem'}
-  /v1/events:
-    get:
-      operationId: listEvents
-      tags: [Status]
-      summary: List or follow events.
-      description: In a stream, each `data` line is an Event, and its `id` is the event's index.
-      x-required-role: viewer
-      security:
-        - token: [viewer]
-        - certificate: [viewer]
-        - {}
-      parameters:
-        - name: after
-          in: query
-          description: Return only events with a higher index.
-          schema: {type: integer}
-        - name: follow
-          in: query
-          description: Stream server-sent events.
-          schema: {type: boolean}
-        - name: Last-Event-ID
-          in: header
-          description: Overrides `after`.
-          schema: {type: integer}
-      responses:
-        "200":
-          description: Success.
-          headers:
-            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
-          content:
-            application/json:
-              schema:
-                items: {$ref: '#/components/schemas/Event'}
-                type: array
-            text/event-stream:
-              schema:
-                type: string
-                format: binary
-        "400": {$ref: '#/components/responses/BadRequest'}
-        "401": {$ref: '#/components/responses/Unauthorized'}
-        "403": {$ref: '#/components/responses/Forbidden'}
-        "503": {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Problem'}
   /v1/adapters:
     get:
       operationId: listAdapters
@@ -371,6 +329,184 @@ paths:
         "422": {$ref: '#/components/responses/Invalid'}
         "503": {$ref: '#/components/responses/Unavailable'}
         "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/events:
+    get:
+      operationId: listEvents
+      tags: [Events and the journal]
+      summary: List or follow events.
+      description: In a stream, each `data` line is an Event, and its `id` is the event's index.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: after
+          in: query
+          description: Return only events with a higher index.
+          schema: {type: integer}
+        - name: follow
+          in: query
+          description: Stream server-sent events.
+          schema: {type: boolean}
+        - name: Last-Event-ID
+          in: header
+          description: Overrides `after`.
+          schema: {type: integer}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/Event'}
+                type: array
+            text/event-stream:
+              schema:
+                type: string
+                format: binary
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/events/search:
+    get:
+      operationId: searchEvents
+      tags: [Events and the journal]
+      summary: List the events of a period from the journal, including sign-ins and exports.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: since
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time of the event.'
+          schema:
+            type: string
+            format: date-time
+        - name: until
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time of the event.'
+          schema:
+            type: string
+            format: date-time
+        - name: kind
+          in: query
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `content-erased`, `endpoint-tested`, `position-set`, `batch-closed`, `signed-in`, `signed-out`, `sign-in-refused`, `exported`, `journal-read`, `messages-retried`, `notification-tested`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`, or several separated by commas.'
+          schema: {type: string}
+        - name: group
+          in: query
+          schema: {type: string}
+        - name: node
+          in: query
+          description: '`node` selects the events about a node, and the changes of owner from or to it.'
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/EventList'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/events/export:
+    get:
+      operationId: exportEvents
+      tags: [Events and the journal]
+      summary: Export the events of a period, latest first, as CSV that is safe to open in a spreadsheet.
+      description: If the export fails after it has started, the connection is aborted.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: since
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time of the event.'
+          schema:
+            type: string
+            format: date-time
+        - name: until
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time of the event.'
+          schema:
+            type: string
+            format: date-time
+        - name: kind
+          in: query
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `content-erased`, `endpoint-tested`, `position-set`, `batch-closed`, `signed-in`, `signed-out`, `sign-in-refused`, `exported`, `journal-read`, `messages-retried`, `notification-tested`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`, or several separated by commas.'
+          schema: {type: string}
+        - name: group
+          in: query
+          schema: {type: string}
+        - name: node
+          in: query
+          description: '`node` selects the events about a node, and the changes of owner from or to it.'
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-Complete:
+              description: Whether the file covers the whole selection.
+              schema: {type: boolean}
+            Fairlead-Coverage:
+              description: The `Coverage` as percent-encoded JSON, with at most ten gaps.
+              schema: {type: string}
+          content:
+            text/csv:
+              schema:
+                type: string
+                format: binary
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/journal:
+    get:
+      operationId: readJournal
+      tags: [Events and the journal]
+      summary: Read the journal's deliveries and events from a position.
+      description: The status is 409 if the node lacks the records that follow the position.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: after
+          in: query
+          description: The `next` of the previous page. The default is the start of the node's journal.
+          schema: {type: string}
+        - name: exclude
+          in: query
+          description: Leave out the deliveries of these applications, separated by commas.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/JournalPage'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Problem'}
   /v1/nodes:
     get:
@@ -5019,7 +5155,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `content-erased`, `endpoint-tested`, `position-set`, `batch-closed`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `content-erased`, `endpoint-tested`, `position-set`, `batch-closed`, `signed-in`, `signed-out`, `sign-in-refused`, `exported`, `journal-read`, `messages-retried`, `notification-tested`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
         node: {type: string}
         group: {type: string}
         host: {type: string}
@@ -5054,7 +5190,18 @@ components:
           description: '`subject` is set if the event is about an endpoint, a message, a counter, an adapter process or an alert.'
       type: object
       required: [index, at, kind, text]
-      description: Event is a cluster event from this node's replica of the ledger. Events from the same ledger entry share an `index`.
+      description: Event is a cluster event from this node's replica of the ledger, or from its journal. Events from the same ledger entry share an `index`.
+    EventList:
+      properties:
+        events:
+          items: {$ref: '#/components/schemas/Event'}
+          type: array
+        coverage:
+          $ref: '#/components/schemas/Coverage'
+          description: '`coverage` is incomplete if the journal has gaps, or if more than 10,000 events match.'
+      type: object
+      required: [events, coverage]
+      description: EventList has the events of a period, oldest first.
     EventSubject:
       properties:
         kind:
@@ -5261,6 +5408,110 @@ components:
       type: object
       required: [valid_for_ms]
       description: JoinTokenRequest is the body of POST /v1/join-tokens.
+    JournalChunk:
+      properties:
+        id:
+          type: string
+          description: '`id` identifies the chunk. It is also the position that follows it.'
+        date:
+          type: string
+          description: '`date` is the day of its records in UTC, such as 2026-03-29. `records` that were committed together have the day of the first one.'
+        records:
+          items: {$ref: '#/components/schemas/JournalRecord'}
+          type: array
+          description: '`date` is the day of its records in UTC, such as 2026-03-29. `records` that were committed together have the day of the first one.'
+      type: object
+      required: [id, date, records]
+      description: JournalChunk has about 1,000 records at most. Every node returns the same chunks for the same request.
+    JournalDelivery:
+      properties:
+        message: {type: string}
+        name: {type: string}
+        location: {type: string}
+        port:
+          type: string
+          description: '`port` is omitted if the message never had one.'
+        outcome:
+          type: string
+          description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`. For a member of a batch, it says only whether the message joined that batch.'
+        received:
+          type: string
+          format: date-time
+          description: '`received` is when the message was received, and `content` describes its body at that time.'
+        content:
+          $ref: '#/components/schemas/Checksum'
+          description: '`received` is when the message was received, and `content` describes its body at that time.'
+        receipt: {$ref: '#/components/schemas/DeliveryReceipt'}
+        joined_batch:
+          type: string
+          description: '`joined_batch` is the ID of the batch to which the port added the message. `carried_batch` is that of the batch that the message delivers.'
+        carried_batch:
+          type: string
+          description: '`joined_batch` is the ID of the batch to which the port added the message. `carried_batch` is that of the batch that the message delivers.'
+        part_of:
+          type: string
+          description: '`part_of`, `resend_of` and `replaces` are the IDs of the message that this one was split from, is a resent copy of, or corrects. `result` is the ID of the message that the port''s response became.'
+        resend_of:
+          type: string
+          description: '`part_of`, `resend_of` and `replaces` are the IDs of the message that this one was split from, is a resent copy of, or corrects. `result` is the ID of the message that the port''s response became.'
+        replaces:
+          type: string
+          description: '`part_of`, `resend_of` and `replaces` are the IDs of the message that this one was split from, is a resent copy of, or corrects. `result` is the ID of the message that the port''s response became.'
+        result:
+          type: string
+          description: '`part_of`, `resend_of` and `replaces` are the IDs of the message that this one was split from, is a resent copy of, or corrects. `result` is the ID of the message that the port''s response became.'
+        as_failed:
+          type: boolean
+          description: '`as_failed` means that the port got the message as a failed_to port.'
+      type: object
+      required: [message, location]
+      description: JournalDelivery is what became of a message at one port. It has the names of that time.
+    JournalGap:
+      properties:
+        cause:
+          type: string
+          description: '`cause` is restore (which includes a recovery), skipped, at-least-once, untracked or earlier-release.'
+        location:
+          type: string
+          description: '`location` is set if the gap concerns only its deliveries.'
+        from:
+          type: string
+          format: date-time
+          description: '`from` is omitted if it is unknown.'
+        to:
+          type: string
+          format: date-time
+      type: object
+      required: [cause, to]
+      description: JournalGap is a period of which the journal may lack records.
+    JournalPage:
+      properties:
+        chunks:
+          items: {$ref: '#/components/schemas/JournalChunk'}
+          type: array
+        next:
+          type: string
+          description: '`next` is the position at which to continue. It is never empty.'
+        more:
+          type: boolean
+          description: '`more` is false if the page reaches the end of the journal.'
+      type: object
+      required: [chunks, next, more]
+      description: JournalPage is a part of the journal, oldest first.
+    JournalRecord:
+      properties:
+        id:
+          type: string
+          description: '`id` is unique, and the same on every node.'
+        at:
+          type: string
+          format: date-time
+        delivery: {$ref: '#/components/schemas/JournalDelivery'}
+        event: {$ref: '#/components/schemas/Event'}
+        gap: {$ref: '#/components/schemas/JournalGap'}
+      type: object
+      required: [id, at]
+      description: JournalRecord has a delivery, an event or a gap. Later versions may add other kinds.
     LastDrill:
       properties:
         at:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/profiling"
+	"github.com/fairlead-io/fairlead/runtime/internal/audit"
 	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
@@ -37,7 +38,7 @@ func (r PprofRequest) Duration() time.Duration {
 }
 
 var getPprof = newRoute(routes.Route{
-	Pattern: "GET /v1/pprof", ID: "getPprof", Role: RoleAdmin, Access: routes.Cluster,
+	Pattern: "GET /v1/pprof", ID: "getPprof", Role: RoleAdmin, Access: routes.Cluster, Event: audit.Exported,
 	Summary: "Download a pprof profile of this node or of one of its adapters.",
 	Details: "The status is 409 if the process is already being profiled, or if the adapter does not support profiling.",
 	Media:   []string{binaryType},

@@ -31,6 +31,7 @@ var sections = []struct {
 	routes []*route
 }{
 	{"Status", slices.Concat(healthRoutes, statusRoutes, muteRoutes)},
+	{"Events and the journal", []*route{listEvents, searchEvents, exportEvents, readJournal}},
 	{"Nodes and hosts", slices.Concat(nodeRoutes, hostRoutes)},
 	{"Locations and ports", slices.Concat(locationRoutes, portRoutes, counterRoutes)},
 	{"Traffic", trafficRoutes},

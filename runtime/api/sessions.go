@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/internal/audit"
 	"github.com/fairlead-io/fairlead/runtime/internal/sessions"
 )
 
@@ -44,9 +45,11 @@ func BeginSession(r *http.Request, token string) (id string, err error) {
 	if !ok || sessions.IsID(token) { // a session must not extend itself
 		return "", unauthorized("the token is not valid")
 	}
-	if _, p := s.bearer(r, "Bearer "+token, fromLoopback(r)); p != nil {
+	h, p := s.bearer(r, "Bearer "+token, fromLoopback(r))
+	if p != nil {
 		return "", p
 	}
+	audit.Note(r.Context(), audit.SignIn(h.Name, h.Role, h.Applications))
 	if sharer, ok := s.backend.(sessionSharer); ok && sharer.TokenOf(token) != nil {
 		id = sessions.NewID()
 		sharer.SharedSessions().Begin(id, token, s.sessionKey(id), time.Now())
@@ -58,6 +61,9 @@ func BeginSession(r *http.Request, token string) (id string, err error) {
 // EndSession ends a session that [BeginSession] started.
 func EndSession(r *http.Request, id string) {
 	if s, ok := r.Context().Value(serverKey{}).(*Server); ok {
+		if h, p := s.bearer(r, "Bearer "+id, fromLoopback(r)); p == nil && sessions.IsID(id) {
+			audit.Note(r.Context(), audit.Event{Kind: audit.SignedOut, User: h.Name, Text: "web console"})
+		}
 		s.sessions.End(id)
 		if sharer, ok := s.backend.(sessionSharer); ok {
 			sharer.SharedSessions().End(id, time.Now())

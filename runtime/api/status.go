@@ -8,7 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
-var statusRoutes = []*route{getOpenAPI, getVersion, getStatus, listEvents, listAdapters, getAdapter}
+var statusRoutes = []*route{getOpenAPI, getVersion, getStatus, listAdapters, getAdapter}
 
 var getVersion = newRoute(routes.Route{
 	Pattern: "GET /v1/version", ID: "getVersion", Role: RoleViewer, Access: routes.Shared,

@@ -179,6 +179,13 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 			_, err := a.backend.TestDraft(api.WithCaller(ctx, "anna"), api.DraftTestRequest{Name: "a.yaml", Source: desks, Port: "out"})
 			return err
 		}, "endpoint-tested"},
+		"/v1/deliveries/export": {func() error {
+			export, err := c.DeliveryExport(ctx, apitypes.DeliveryFilter{Port: "out"})
+			if err != nil {
+				return err
+			}
+			return export.Close()
+		}, "exported"},
 		"/v1/alerts/mute": {func() error { _, err := c.Mute(ctx, muteForAnHour("port", "out")); return err }, "alerts-muted"},
 		"/v1/alerts/unmute": {func() error {
 			_, err := c.Unmute(ctx, apitypes.UnmuteRequest{Kind: "port", Name: "out"})
@@ -209,8 +216,8 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 		"/v1/messages/erase":                        {nil, "content-erased"}, // see TestEraseOnEveryNode
 		"/v1/messages/erase-preview":                {nil, ""},
 		"/v1/messages/resend-preview":               {nil, ""},
-		"/v1/applications/{name}/notify/test":       {nil, ""},
-		"/v1/notify/test":                           {nil, ""},
+		"/v1/applications/{name}/notify/test":       {nil, "notification-tested"}, // the server records Route.Event
+		"/v1/notify/test":                           {nil, "notification-tested"},
 	}
 	for route := range api.Rights() {
 		path, changes := strings.CutPrefix(route, "POST ")
@@ -284,8 +291,12 @@ func recorded(ctx context.Context, t *testing.T, c *api.Client, path string, o c
 	}
 	var since []api.Event
 	until(t, path+" is recorded as "+o.kind+" with who has ordered it", func() bool {
-		since, err = c.Events(ctx, before[len(before)-1].Index)
-		return err == nil && slices.ContainsFunc(since, func(e api.Event) bool {
+		list, err := c.SearchEvents(ctx, apitypes.EventFilter{})
+		if err != nil {
+			return false
+		}
+		since = slices.DeleteFunc(list.Events, func(e api.Event) bool { return e.Index <= before[len(before)-1].Index })
+		return slices.ContainsFunc(since, func(e api.Event) bool {
 			who, at, _ := strings.Cut(e.By, " on ")
 			return e.Kind == o.kind && who != "" && at == "node-a"
 		})

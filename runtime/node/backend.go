@@ -32,6 +32,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/deployments"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/access"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/alertlog"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/auditlog"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/commands"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/distribution"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/grants"
@@ -82,6 +83,7 @@ type backend struct {
 	*settings.Settings
 	*grants.Store
 	*workbench.Bench
+	*auditlog.Recorder
 	api.TrafficReader
 	node          *Node
 	configuration configurationCache
@@ -104,6 +106,7 @@ func (n *Node) openBackend(context.Context) error {
 	b := &n.backend
 	b.node, b.Distributor, b.Vault, b.Credentials, b.Cluster, b.Settings = n, n.distributor, n.vault, n.credentials, n.cluster, n.settings
 	b.TrafficReader = n.traffic
+	b.Recorder = &auditlog.Recorder{Node: n.name, Commit: n.peers.Journal, Log: n.log}
 	b.Store = &grants.Store{Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, SettingUsers: n.vault.SettingUsers}
 	b.Deployer = deployments.New(deployments.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Members: n.membership.Members,
@@ -129,7 +132,7 @@ func (n *Node) openBackend(context.Context) error {
 		},
 		Totals: n.traffic, LastReceived: n.traffic.LastReceived, QueueUsers: n.queues.Users, QueueReaders: n.queues.Readers,
 		InFlight: n.groups.Describe, HideCredentials: n.settings.HideCredentials, Replicas: n.replicas.Stores, ReplicaStats: n.replicas.Stats,
-		Journal: n.journal, CatchUp: func(ctx context.Context) error { return n.peers.Journal(ctx) },
+		Journal: n.journal, CommitRecords: n.peers.Journal, CatchUp: func(ctx context.Context) error { return n.peers.Journal(ctx) },
 		Lifetime: n.ctx, Log: n.log,
 	})
 	b.Runner = commands.New(commands.Config{

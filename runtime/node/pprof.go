@@ -25,7 +25,7 @@ func (b *backend) Pprof(ctx context.Context, r api.PprofRequest) ([]byte, error)
 		}
 		collect, process = p.Pprof, "adapter "+r.Adapter
 	}
-	b.node.log.Info("collecting a profile", "kind", r.Kind, "process", process, "by", api.Caller(ctx))
+	b.node.log.Info("collecting a profile", "kind", r.Kind, "process", process)
 	data, err := collect(ctx, r.Kind, r.Duration())
 	switch {
 	case errors.Is(err, profiling.ErrBusy), errors.Is(err, profiling.ErrUnsupported):

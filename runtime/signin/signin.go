@@ -19,6 +19,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/internal/audit"
 	"github.com/fairlead-io/fairlead/runtime/internal/sessions"
 )
 
@@ -143,10 +144,11 @@ func (p *Provider) done(w http.ResponseWriter, r *http.Request) {
 		} else if errors.Is(err, errTooManyGroups) {
 			why = WhyTooManyGroups
 		}
+		audit.Note(r.Context(), audit.Event{Kind: audit.SignInRefused, Text: "web console, through " + p.Issuer()})
 		back(w, r, why)
 		return
 	}
-	p.cfg.Log.Info("user signed in", "who", h.Name, "role", h.Role, "from", r.RemoteAddr)
+	audit.Note(r.Context(), audit.SignIn(h.Name, h.Role, h.Applications))
 	session := p.sessions.Begin(h, time.Now())
 	p.setCookie(w, r, http.Cookie{ //nolint:gosec // setCookie adds HttpOnly and Secure
 		Name: api.TokenCookie, Value: session, Path: "/",

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/fairlead-io/fairlead/internal/control/journal"
+	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -37,6 +38,8 @@ type Config struct {
 	// once this node has applied every entry that was committed before.
 	Journal *journal.Store
 	CatchUp func(context.Context) error
+	// CommitRecords adds records to the journal, and returns once this node has them. ReadJournal requires it.
+	CommitRecords func(context.Context, ...*journalpb.Record) error
 	// Replicas, if not nil, returns this node's copies of other nodes' histories.
 	Replicas func() []*tracking.Store
 	// ReplicaStats, if not nil, describes those that are not empty, by the node that wrote them.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/audit"
 	"github.com/fairlead-io/fairlead/runtime/signin"
 )
 
@@ -61,6 +62,7 @@ func (p *pages) signedIn(w http.ResponseWriter, r *http.Request) {
 			why = signin.WhyInsecure
 		}
 		p.log.Warn("sign-in refused", "from", r.RemoteAddr, "error", err)
+		audit.Note(r.Context(), audit.Event{Kind: audit.SignInRefused, Text: "web console, with a token"})
 		http.Redirect(w, r, api.SignInPath+"?why="+why, http.StatusSeeOther)
 		return
 	}

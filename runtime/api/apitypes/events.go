@@ -2,7 +2,7 @@ package apitypes
 
 import "time"
 
-// Event is a cluster event from this node's replica of the ledger. Events from the same ledger
+// Event is a cluster event from this node's replica of the ledger, or from its journal. Events from the same ledger
 // entry share an Index.
 type Event struct {
 	Index uint64    `json:"index"`
@@ -69,6 +69,8 @@ var EventKinds = []string{
 	"location-released", "cluster-restored", "cluster-set",
 	// Operator commands that are recorded only for auditing.
 	"location-polled", "backup-made", "secrets-exported", "queue-put", "queue-purged", "queue-deleted", "message-resent", "content-erased", "endpoint-tested", "position-set", "batch-closed",
+	// Actions that are only in the journal.
+	"signed-in", "signed-out", "sign-in-refused", "exported", "journal-read", "messages-retried", "notification-tested",
 	// An alert was raised or resolved.
 	"attention-needed", "attention-over", "grants-changed", "content-read",
 	"adapter-uploaded", "adapter-pushed", "adapter-stored", "adapter-refused",

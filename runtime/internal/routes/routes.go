@@ -23,6 +23,9 @@ type Route struct {
 	Role string
 	// Access applies to callers who lack the role, but have rights in some applications.
 	Access Access
+	// Event is the kind of audit event that the server records for a successful request. A route needs none
+	// if its command leaves an event in the ledger, or if it returns CSV, which counts as an export.
+	Event string
 	// NoSessionKey lets a web console session use an admin route with only its cookie.
 	NoSessionKey bool
 	// MatchMethod leaves requests with other methods to another route, or to 404, instead of

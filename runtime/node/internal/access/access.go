@@ -37,6 +37,7 @@ type Source interface {
 	api.Replacer
 	api.Resender
 	api.ResendPreviewer
+	journalSource
 	secretSource
 	api.TrafficReader
 	api.Workbench

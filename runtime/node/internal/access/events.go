@@ -7,26 +7,27 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/audit"
 )
 
 // Events implements api.Backend.
 func (f *Filter) Events(ctx context.Context, after uint64) ([]api.Event, error) {
 	events, err := f.source.Events(ctx, after)
-	if own := visible(ctx); !own.All {
-		events = only(events, func(e api.Event) bool { return ownsEvent(own, &e) })
-		for i := range events {
-			events[i].Applications = ownPart(own, events[i].Applications)
+	own := visible(ctx)
+	shown := []api.Event{}
+	for _, e := range events {
+		if restrictEvent(own, &e) {
+			shown = append(shown, e)
 		}
 	}
-	return events, err
+	return shown, err
 }
 
 // FollowEvents implements api.Backend.
 func (f *Filter) FollowEvents(ctx context.Context, after uint64, each func(api.Event) error) error {
 	own := visible(ctx)
 	return f.source.FollowEvents(ctx, after, func(e api.Event) error {
-		if own.All || ownsEvent(own, &e) {
-			e.Applications = ownPart(own, e.Applications)
+		if restrictEvent(own, &e) {
 			return each(e)
 		}
 		return nil
@@ -46,6 +47,11 @@ func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
 	case "group-owned", "group-unowned", "group-moving", "group-failed", "group-reset", "group-resumed",
 		"host-started", "host-stopped", "drill-passed", "drill-failed", "dependency-met", "dependency-failed":
 		return own.Owns(cmp.Or(e.Host, e.Group))
+	case audit.Exported, audit.MessagesRetried, audit.NotificationTested:
+		if e.Subject.Kind == "application" {
+			return own.Has(e.Subject.Name)
+		}
+		return own.Owns(e.Subject.Name)
 	case "secret-set": // an admin's change has no application
 		return e.Application != "" && own.Has(e.Application)
 	case "location-started", "location-stopped", "location-polled", "location-released", "position-set",

@@ -9,7 +9,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/audit"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
@@ -92,6 +95,7 @@ func (rn *Runner) retryInFlight(ctx context.Context, chosen []api.Message, reply
 		}
 	}
 	calls.Wait()
+	var retried []api.Message
 	for i, m := range chosen {
 		switch {
 		case m.State == api.MessageSuspended:
@@ -99,9 +103,16 @@ func (rn *Runner) retryInFlight(ctx context.Context, chosen []api.Message, reply
 		case errs[i] != nil:
 			reply.Skipped = append(reply.Skipped, api.SkippedMessage{ID: m.ID, Reason: errs[i].Error()})
 		default:
-			reply.Done++
-			rn.note(ctx, chosen[i:i+1], &pb.OrderItems{Order: pb.OrderItems_RESUME}, began)
+			retried = append(retried, m)
 		}
+	}
+	if len(retried) > 0 { // a retry changes nothing in the ledger, so it leaves no event there
+		reply.Done += len(retried)
+		rn.note(ctx, retried, &pb.OrderItems{Order: pb.OrderItems_RESUME}, began)
+		audit.Note(ctx, audit.Event{
+			Kind: audit.MessagesRetried, Text: humanize.Plural(len(retried), "message"),
+			Subject: apitypes.EventSubject{Kind: "location", Name: retried[0].Location, Message: retried[0].ID},
+		})
 	}
 	return suspended
 }
