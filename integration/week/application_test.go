@@ -159,7 +159,7 @@ func (a *application) collect() {
 		for _, arrived := range arrivals {
 			p.taken.Add(proof.Arrival{Name: arrived.name, Items: anyTag.FindAllString(arrived.content, -1)}, proof.Sum([]byte(arrived.content)))
 			if p.Batch != nil {
-				a.oracle.receivedBatch(p.name, splitRows([]arrival{arrived}))
+				a.oracle.receivedBatch(p.name, splitRows(arrived, p.Batch["format"] == "csv"))
 			} else {
 				a.oracle.received(p.name, arrived)
 			}
@@ -167,13 +167,15 @@ func (a *application) collect() {
 	}
 }
 
-// splitRows turns each row of some CSV files into a file of its own, in order.
-func splitRows(files []arrival) (rows []arrival) {
-	for _, file := range files {
-		header, body, _ := strings.Cut(file.content, "\n")
-		for i, row := range strings.SplitAfter(strings.TrimSuffix(body, "\n"), "\n") {
-			rows = append(rows, arrival{content: header + "\n" + row, at: file.at.Add(time.Duration(i))})
-		}
+// splitRows turns each row of a file into a file of its own, in order.
+func splitRows(file arrival, hasHeader bool) (rows []arrival) {
+	header := ""
+	if hasHeader {
+		header = strings.SplitAfter(file.content, "\n")[0]
+	}
+	body := strings.TrimPrefix(file.content, header)
+	for i, row := range strings.SplitAfter(strings.TrimSuffix(body, "\n"), "\n") {
+		rows = append(rows, arrival{content: header + row, at: file.at.Add(time.Duration(i))})
 	}
 	return rows
 }

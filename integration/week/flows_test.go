@@ -50,6 +50,8 @@ var flows = []flow{
 	{name: "github-to-folder", api: &githubAPI},
 	{name: "graphql-to-folder", api: &shopifyAPI},
 	{name: "hl7-to-json", samples: []sample{{mark: `(M17)`}}, spoil: replaceWithText},
+	{name: "journal-archive", api: &journalAPI, samples: []sample{{mark: `c:(17)`}}},
+	{name: "journal-log", api: &journalAPI, samples: []sample{{mark: `c:(17)`}}},
 	{name: "json-to-xml", samples: []sample{{mark: `(0042)`}}, spoil: truncate},
 	{name: "mail-attachments-to-folder", spoil: misname},
 	{name: "microsoft-graph-to-folder", api: &graphAPI},

@@ -85,10 +85,18 @@ var salesforceAPI = dialect{
 	},
 }
 
+// journalAPI stands in for the cluster's own journal, whose records the oracle cannot predict.
+var journalAPI = dialect{
+	secret: "token", appendOnly: true,
+	write: func(w http.ResponseWriter, p page) {
+		json.NewEncoder(w).Encode(object{"chunks": p.records, "more": p.more, "next": "c:" + p.cursor})
+	},
+}
+
 // These match a request's time filter and cursor, in its query or its body.
 var (
 	timestamp   = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
-	afterCursor = regexp.MustCompile(`after\W+(\d+)`)
+	afterCursor = regexp.MustCompile(`after\W+(?:c:)?(\d+)`)
 )
 
 func connectPolledAPI(t *testing.T, e *endpoint) {

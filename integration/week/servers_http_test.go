@@ -40,7 +40,7 @@ type service struct {
 	calls    map[string]int // by tag
 }
 
-var urlHost = regexp.MustCompile(`^https://[^/]+`)
+var urlHost = regexp.MustCompile(`^https?://[^/]+`)
 
 // serve starts a service, and points the endpoint's URLs at it.
 func (e *endpoint) serve(t *testing.T, handle func(w http.ResponseWriter, r *http.Request, body string)) {
@@ -92,6 +92,8 @@ func connectHTTP(t *testing.T, e *endpoint) {
 		connectUploader(t, e)
 	case e.ResponseTo != nil:
 		connectLookup(t, e)
+	case strings.HasSuffix(e.property("url"), "/_bulk"):
+		connectLogSystem(t, e)
 	default:
 		connectWebhook(t, e)
 	}
@@ -138,6 +140,31 @@ func connectWebhook(t *testing.T, e *endpoint) {
 		e.service.mu.Lock()
 		defer e.service.mu.Unlock()
 		taken, booked = booked, nil
+		return taken, nil
+	}
+}
+
+// connectLogSystem starts a bulk API, in which a repeated document replaces itself.
+func connectLogSystem(t *testing.T, e *endpoint) {
+	var indexed []arrival
+	seen := map[string]bool{}
+	e.serve(t, func(w http.ResponseWriter, r *http.Request, body string) {
+		if _, password, _ := r.BasicAuth(); password != e.service.password {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		if !seen[body] {
+			seen[body] = true
+			indexed = append(indexed, arrival{content: body, at: time.Now()})
+		}
+		fmt.Fprint(w, `{"errors": false}`)
+	})
+	e.useSecret("password", firstPassword)
+	e.changePassword = e.service.changePassword
+	e.take = func() (taken []arrival, err error) {
+		e.service.mu.Lock()
+		defer e.service.mu.Unlock()
+		taken, indexed = indexed, nil
 		return taken, nil
 	}
 }
