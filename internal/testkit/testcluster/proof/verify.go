@@ -57,6 +57,9 @@ func compareViews(ctx context.Context, c *api.Client, messages []apitypes.Messag
 		if err != nil {
 			return found, err
 		}
+		for i := range single.Ports {
+			single.Ports[i].PickedUpAs = nil // lists do not follow queues
+		}
 		if single.Outcome != listed.Outcome || !reflect.DeepEqual(single.Ports, listed.Ports) {
 			found = append(found, Finding{FalseOutcome, fmt.Sprintf("message %s is %s with %+v in a list, but %s with %+v on its own",
 				listed.ID, listed.Outcome, listed.Ports, single.Outcome, single.Ports)})
