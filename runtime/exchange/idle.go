@@ -14,7 +14,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -31,7 +30,6 @@ type idleItems struct {
 	committer        *commit.Committer
 	propose          ProposeFunc
 	addHistory       func(Event) // nil without a history
-	ports            *ports.Set
 	removeOrphans    func(key string, was *pb.Fate)
 	log              *slog.Logger
 }
@@ -134,7 +132,7 @@ func (t *idleItems) recordEnd(key string, f *pb.Fate, text string, end *tracking
 	if t.addHistory == nil || f.GetMessageId() == "" {
 		return
 	}
-	for _, e := range delivery.EndEvents(t.event(key, f, "settled", text), f, end, t.ports) {
+	for _, e := range delivery.EndEvents(t.event(key, f, "settled", text), f, end) {
 		t.addHistory(e)
 	}
 }

@@ -38,7 +38,6 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	}
 	if !l.Quiet {
 		r.idle.addHistory = cfg.Tell
-		r.idle.ports = e.sendPorts
 	}
 	r.kept = &keptItems{ctx: e.ctx, store: store, node: cfg.Node, hasReplies: l.ReplyFrom != "", intake: in, idle: r.idle, log: log}
 	r.kept.responses = &responseStore{ctx: r.tasks.ctx, store: store, open: l.OpenResponseStore}

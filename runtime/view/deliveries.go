@@ -40,10 +40,14 @@ func (v *View) ExportDeliveries(ctx context.Context, f apitypes.DeliveryFilter, 
 		}
 		return emit(d)
 	}
-	if err := e.run(ctx); err != nil {
-		return err
+	failure := e.run(ctx)
+	if failure == nil {
+		failure = emitGapsAfter(time.Time{})
 	}
-	return emitGapsAfter(time.Time{})
+	if errors.Is(failure, journal.ErrUnreadable) {
+		return api.Unavailable("%v", failure)
+	}
+	return failure
 }
 
 // deliverySelector returns the part of a filter that does not concern time.
@@ -107,7 +111,7 @@ func (e *journalExport) has(ctx context.Context, d *apitypes.Delivery) (bool, er
 	q := journal.Query{Since: earliestRowOf(d.Message.ID), Until: d.At.Add(longestTakeover), Keys: []string{d.Message.ID}}
 	for row, err := range e.items.journal().Latest(ctx, q) {
 		if err != nil {
-			return false, api.Unavailable("%v", err)
+			return false, err
 		}
 		stored := row.GetDelivery()
 		samePort := stored.GetPort() == "" || d.Port.Port == "" || stored.GetPort() == d.Port.Port

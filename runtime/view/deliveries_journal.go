@@ -35,7 +35,7 @@ type journalRow struct {
 func (e *journalExport) run(ctx context.Context) error {
 	for row, err := range e.items.journal().Latest(ctx, journal.Query{Since: e.filter.Since, Until: e.filter.Until}) {
 		if err != nil {
-			return api.Unavailable("%v", err)
+			return err
 		}
 		if row.GetDelivery() == nil {
 			continue
@@ -55,6 +55,9 @@ func (e *journalExport) addRow(ctx context.Context, row journal.Stored) error {
 		return e.addLateMember(ctx, row)
 	}
 	r := e.rowOf(row)
+	if err := e.markRepeat(ctx, r); err != nil {
+		return err
+	}
 	if err := e.add(ctx, r); err != nil || r.stored.GetCarriedBatch() == "" {
 		return err
 	}
@@ -88,6 +91,17 @@ func (e *journalExport) onlyConfirms(ctx context.Context, row journal.Stored) (b
 	q := journal.Query{Since: earliestRowOf(d.GetMessage()), Until: row.At(), Keys: []string{d.GetMessage()}}
 	found, err := e.earlier(ctx, q, func(other journal.Stored) bool { return outcome.OnlyConfirms(d, other.GetDelivery()) })
 	return found != nil, err
+}
+
+// markRepeat covers a receipt for an earlier attempt, whose owner failed. That attempt may itself have been a repeat.
+func (e *journalExport) markRepeat(ctx context.Context, r journalRow) error {
+	if !r.stored.GetReceipt().GetConfirms() || r.Receipt.Repeat {
+		return nil
+	}
+	q := journal.Query{Since: earliestRowOf(r.Message.ID), Until: r.At, Keys: []string{journal.DuplicatesOf + r.Message.ID}}
+	found, err := e.earlier(ctx, q, func(journal.Stored) bool { return true })
+	r.Receipt.Repeat = found != nil
+	return err
 }
 
 // decidingCarrier returns the row that decides the outcome of a batch's members before a time, or nil.

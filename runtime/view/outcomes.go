@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -164,16 +163,9 @@ func (x *items) endInLedger(m *api.Message) (end *tracking.Decision) {
 	}
 	x.v.cfg.Deployed.View(func(s *pb.State) {
 		f := s.GetLocations()[m.Record].GetFates()[m.Key]
-		if f.GetMessageId() != m.ID {
-			return
+		if f.GetMessageId() == m.ID {
+			end = outcome.OfFate(f)
 		}
-		end = outcome.OfFate(f)
-		outcome.Presume(end, f, func(name string) (stepless time.Time) {
-			if port, deployed := x.port(name); deployed && len(port.Steps) == 0 {
-				return deployedAt(s, appname.Of(name))
-			}
-			return time.Time{}
-		})
 	})
 	return end
 }
@@ -183,16 +175,6 @@ func (x *items) port(name string) (port config.SendPort, deployed bool) {
 		port, deployed = x.deployment.SendPorts[name]
 	}
 	return port, deployed
-}
-
-// deployedAt returns the time of an application's latest deployment, or the zero time.
-func deployedAt(s *pb.State, application string) time.Time {
-	for _, d := range slices.Backward(s.GetDeployments()) {
-		if cmp.Or(d.GetApplication(), appname.Default) == application {
-			return time.UnixMilli(d.GetAtMs())
-		}
-	}
-	return time.Time{}
 }
 
 // member is a message at a port that has added it, or its parts, to batches.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"container/heap"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -16,6 +17,9 @@ import (
 
 // A Reader caches this many indexes and blocks, because its lookups tend to be close to each other.
 const cachedItems = 8
+
+// ErrUnreadable means that a file is damaged, or has expired since the reader was created.
+var ErrUnreadable = errors.New("cannot read the journal")
 
 // Reader reads the journal as it was when the reader was created. It is not safe for concurrent use.
 type Reader struct {
@@ -95,7 +99,7 @@ func (r *Reader) explain(g *segment, err error) error {
 	case r.broken <- g:
 	default: // the periodic check will find it
 	}
-	return fmt.Errorf("read %s: %w; try again, or ask another node", g.path, err)
+	return fmt.Errorf("%w: %s: %w; try again, or ask another node", ErrUnreadable, g.path, err)
 }
 
 // Query selects records.

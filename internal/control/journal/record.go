@@ -11,6 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // Slack is how far a record's time may be from that of its ledger entry, or from the clock of another
@@ -58,13 +59,15 @@ func printable(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), maxText)], "\ufffd")
 }
 
-// Prefixes of the keys that select other deliveries than a message's own.
+// Prefixes of the keys that select other records than a message's own deliveries.
 const (
 	// PartsOf precedes the ID of a split message.
 	PartsOf = "parts of "
 	// MembersOf and CarriersOf precede the ID of a batch.
 	MembersOf  = "members of "
 	CarriersOf = "carriers of "
+	// DuplicatesOf precedes the ID of a message, and selects the events that report a possible duplicate.
+	DuplicatesOf = "duplicates of "
 )
 
 // keysOf returns the keys by which a record can be found. Some may be empty.
@@ -74,6 +77,9 @@ func keysOf(r *journalpb.Record) [4]string {
 			return ""
 		}
 		return prefix + id
+	}
+	if e := r.GetEvent(); e.GetKind() == apitypes.NoticePossibleDuplicate {
+		return [4]string{key(DuplicatesOf, e.GetSubject().GetMessage())}
 	}
 	d := r.GetDelivery()
 	return [...]string{d.GetMessage(), key(PartsOf, d.GetPartOf()), key(MembersOf, d.GetJoinedBatch()), key(CarriersOf, d.GetCarriedBatch())}

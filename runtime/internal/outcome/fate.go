@@ -2,7 +2,6 @@ package outcome
 
 import (
 	"slices"
-	"time"
 
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -96,21 +95,6 @@ func Redirected(f *pb.Fate) []string {
 		failed := slices.ContainsFunc(f.GetFailures(), func(m *pb.MessageFailure) bool { return m.GetFrom() == port })
 		return failed || slices.Contains(f.GetCorrection().GetServed(), port) || slices.Contains(f.GetPending(), port)
 	})
-}
-
-// Presume marks a finished port as delivered if it cannot have dropped the message, so that the outcome
-// does not depend on a receipt that a crash may have lost. steplessSince returns since when a port has had
-// no steps, or the zero time. d may be nil.
-func Presume(d *tracking.Decision, f *pb.Fate, steplessSince func(port string) time.Time) {
-	refused := f.GetRequest().GetReply().GetNegative() // that port counts as finished
-	if d == nil || d.Parts > 0 || refused {
-		return
-	}
-	for _, port := range d.Finished {
-		if since := steplessSince(port); !since.IsZero() && since.UnixMilli() < f.GetIntendedAtMs() {
-			setPort(d, port, delivered)
-		}
-	}
 }
 
 func setPort(d *tracking.Decision, port, outcome string) {

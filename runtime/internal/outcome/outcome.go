@@ -1,8 +1,9 @@
 // Package outcome defines what became of a message, at each port and as a whole.
 //
 // The owner records each decision in the history when it makes it: a receipt, a filter, a redirect, and
-// finally the message's end, which [OfFate] reads from the fate. [Of] only collects these records. It
-// concludes nothing from a missing one, so a crash can make an outcome unknown, but not wrong.
+// finally the message's end, which [OfFate] reads from the fate. [Of] only collects these records, and
+// concludes nothing from a missing one. The decisions that are committed are also rows of the journal
+// (rows.go), from which a [Proof] restores what the history has lost.
 package outcome
 
 import (

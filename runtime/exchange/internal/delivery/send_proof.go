@@ -162,25 +162,19 @@ func (f *itemFate) recordEndAs(kind, text string, fate *pb.Fate, d *tracking.Dec
 	if !j.hasHistory() {
 		return
 	}
-	for _, e := range EndEvents(j.event(Event{Kind: kind, Text: text}), fate, d, f.ports) {
+	for _, e := range EndEvents(j.event(Event{Kind: kind, Text: text}), fate, d) {
 		j.emit(e)
 	}
 }
 
 // EndEvents returns e with the end of its message, and an event for each part or result that ends with it.
 // d may be nil.
-func EndEvents(e Event, fate *pb.Fate, d *tracking.Decision, deployed *ports.Set) []Event {
+func EndEvents(e Event, fate *pb.Fate, d *tracking.Decision) []Event {
 	if d == nil {
 		d = &tracking.Decision{}
 	}
 	e.Decision = d
 	events := []Event{e}
-	outcome.Presume(d, fate, func(name string) time.Time {
-		if port := deployed.Get(name); port != nil && port.Policy().Steps == nil {
-			return port.Policy().DeployedAt
-		}
-		return time.Time{}
-	})
 	if d.Incomplete {
 		outcome.Nested(fate, e.Message, d.End, func(id string, d *tracking.Decision) {
 			text := "together with message " + e.Message
