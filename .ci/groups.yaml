@@ -127,6 +127,14 @@ long:
       - cmd/fairlead TestTokenRenewsExpiredCertificateInPlace
       - runtime/node TestCAAndConsoleCertificateAlertUntilReplaced
 
+  - name: journal
+    in: [gate]
+    tests:
+      - internal/control/journal TestSyncedEntriesSurviveAPowerCut
+      - integration/cluster TestSingleNodeKeepsEveryReceiptThroughKills
+      - integration/cluster TestWitnessSuppliesTheJournalWhileTheOtherMemberIsDown
+      - integration/cluster TestEraseOnEveryNode
+
   - name: seeds
     about: generated scenarios with a long lease, which need not run alone
     in: [gate]

@@ -19,7 +19,7 @@ type coverageCheck struct {
 }
 
 func (k *coverageCheck) addFlag(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&k.required, "require-complete", false, "fail with status 1 unless the history covers the whole selection")
+	cmd.Flags().BoolVar(&k.required, "require-complete", false, "fail with status 1 unless the answer covers the whole selection")
 	k.detailed = cmd.Flags().Bool("coverage", false, "print every gap and note about what the answer covers, on standard error")
 }
 
@@ -33,7 +33,7 @@ func (k coverageCheck) check(f api.MessageFilter, coverage *apitypes.Coverage) e
 	}
 	k.report(coverage)
 	if k.required && !coverage.Complete {
-		return errors.New("the history does not cover the whole selection; choose another period, or omit --require-complete")
+		return errors.New("the answer would not cover the whole selection; choose another period, or omit --require-complete")
 	}
 	return nil
 }

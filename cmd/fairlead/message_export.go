@@ -25,10 +25,10 @@ func newMessageExportCommand(c *cli) *cobra.Command {
 		Short: "Export deliveries with their receipts, as CSV",
 		Long: `Print the deliveries of a period as CSV, latest first. Each row has the outcome at one port and its
 receipt: the address or final name, the size and SHA-256 of what was sent, and the answer. A message
-that a port did not get has a row too, once it is finished. The members of a batch have its time.
+that a port did not get has a row too. The members of a batch have its time.
 
-If the history does not cover the period, the heading of the last column says what the file lacks,
-and so does a warning.`,
+Any member answers from its journal. If the file cannot cover the period, the heading of its last
+column says what it lacks, and so does a warning.`,
 		Example: "  fairlead message export --port partner --since 2026-03-01 --until 2026-04-01 > march.csv",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -6,6 +6,9 @@
 // outages, and an owner is killed every few minutes. Growth detection is a pure function of the
 // samples, and its unit test always runs.
 //
-// Run `make` first to build the binaries. The soak test is skipped unless FAIRLEAD_SOAK is set,
+// TestJournalLasts delivers 250,000 messages through kills and power cuts, replaces every node, and
+// restores a backup. Each export must then match what has arrived. It needs root.
+//
+// Run `make` first to build the binaries. TestSoak is skipped unless FAIRLEAD_SOAK is set,
 // because it is too slow for CI.
 package soak

@@ -61,7 +61,7 @@ func TestJournalLasts(t *testing.T) {
 
 	for i, n := range c.Nodes {
 		other := c.Nodes[(i+1)%len(c.Nodes)]
-		t.Log(c.CLI(t, other).AwaitSuccess("node", "drain", n.Name))
+		c.CLI(t, other).AwaitOutput("nothing stops", "node", "drain", n.Name)
 		c.Stop(t, n)
 		must(t, nodeDisks[n.Name].Close())
 		delete(nodeDisks, n.Name)

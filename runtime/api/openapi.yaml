@@ -4628,7 +4628,7 @@ components:
       properties:
         complete:
           type: boolean
-          description: '`complete` is true if the history covers the whole selection.'
+          description: '`complete` is true if the answer covers the whole selection.'
         since:
           type: string
           format: date-time

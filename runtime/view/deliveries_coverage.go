@@ -2,6 +2,7 @@ package view
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,6 +37,9 @@ func (v *View) DeliveryCoverage(ctx context.Context, f apitypes.DeliveryFilter) 
 		c.Gaps = append(c.Gaps, lag)
 	}
 	facts := v.historyFacts(&filter)
+	if len(facts.unknown) > 0 && v.hasDeliveries(ctx, f) { // the journal outlasts the ledger's memory of names
+		facts.unknown = nil
+	}
 	gaps := gapsFor(reader.Gaps(f.Since, f.Until), facts)
 	var page clusterPage
 	if len(gaps) > 0 {
@@ -52,6 +56,11 @@ func (v *View) DeliveryCoverage(ctx context.Context, f apitypes.DeliveryFilter) 
 	c.MissingNodes = withoutRepeats(c.MissingNodes)
 	c.Complete = len(c.Gaps) == 0
 	return c, nil
+}
+
+func (v *View) hasDeliveries(ctx context.Context, f apitypes.DeliveryFilter) bool {
+	err := v.ExportDeliveries(ctx, f, func(*apitypes.Delivery) error { return errExportStopped })
+	return errors.Is(err, errExportStopped)
 }
 
 // currentJournal returns a reader that has every entry that was committed before a time, or before now if

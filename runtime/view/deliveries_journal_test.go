@@ -212,6 +212,9 @@ func TestCoverageOfDeliveries(t *testing.T) {
 		want(apitypes.DeliveryFilter{}, 0, 90*time.Minute, true, "location fast delivered at least once")
 		want(apitypes.DeliveryFilter{}, 0, 3*time.Hour, false, "location other.quiet delivered messages with track: none")
 		want(apitypes.DeliveryFilter{Application: "default"}, 90*time.Minute, 3*time.Hour, true, "")
+		v.deliver(time.Minute, v.about("m", "in"), "retired", "", false)
+		want(apitypes.DeliveryFilter{Port: "retired"}, 0, time.Hour, true, "")
+		want(apitypes.DeliveryFilter{Port: "retried"}, 0, time.Hour, false, "check its spelling")
 		v.cfg.CatchUp = func(context.Context) error { return errors.New("no leader") }
 		want(apitypes.DeliveryFilter{}, 3*time.Hour, 4*time.Hour, true, "")
 		want(apitypes.DeliveryFilter{}, 3*time.Hour, 6*time.Hour, false, "cannot reach a quorum")

@@ -138,7 +138,7 @@ func (x *items) addLedgerOutcomes(ctx context.Context, messages []api.Message) {
 		default: // no port has an outcome, so the history is not needed
 			start := len(pending)
 			for _, port := range m.Pending {
-				pending = append(pending, apitypes.PortOutcome{Port: port})
+				pending = append(pending, apitypes.PortOutcome{Port: port, RenamedTo: x.currentName(port)})
 			}
 			m.Ports = slices.Clip(pending[start:])
 			slices.SortFunc(m.Ports, func(a, b apitypes.PortOutcome) int { return cmp.Compare(a.Port, b.Port) })

@@ -7,7 +7,7 @@ import (
 
 // Coverage says whether an answer from the message history can lack messages, and why.
 type Coverage struct {
-	// Complete is true if the history covers the whole selection.
+	// Complete is true if the answer covers the whole selection.
 	Complete bool `json:"complete"`
 	// Since is where the history begins. It is omitted if nothing has ever been removed from it.
 	Since *time.Time `json:"since,omitempty"`
