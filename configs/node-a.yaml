@@ -195,6 +195,13 @@ secrets:
 #   # Disk space for this node's history, and for each of its replicas of other nodes'. Default: 256 MiB.
 #   max_bytes: 1073741824
 
+# Retention of receipts and events. Usually set for all nodes with `fairlead cluster set`.
+# journal:
+#   # Default: 400d.
+#   max_age: 9600h
+#   # Disk space on each node. Default: 2 GiB.
+#   max_bytes: 2147483648
+
 # Export OpenTelemetry spans over OTLP/HTTP. Default: off.
 # tracing:
 #   url: https://collector.example:4318

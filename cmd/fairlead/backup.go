@@ -16,13 +16,14 @@ import (
 
 func newBackupCommand(c *cli) *cobra.Command {
 	var phrase passphraseFlag
+	var request api.BackupRequest
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Write an encrypted backup of the cluster's state",
 		Long: `Write the cluster's state to a file encrypted with a passphrase. The backup contains deployments,
-delivery states, settings, tokens, secrets, the certificate authority, and the messages in embedded
-queues, batches and on the nodes' disks. Other content stays at the sources. Check the file with
-'fairlead restore --verify-only'. If FILE is -, the backup goes to standard output.
+delivery states, settings, tokens, secrets, the certificate authority, the journal, and the messages
+in embedded queues, batches and on the nodes' disks. Other content stays at the sources. Check the file
+with 'fairlead restore --verify-only'. If FILE is -, the backup goes to standard output.
 
 If the node has no quorum, or cannot read a queue or messages that only another node has, the command
 writes the rest, prints what is missing, and exits with status 3.`,
@@ -36,12 +37,13 @@ writes the rest, prints what is missing, and exits with status 3.`,
 			if err != nil {
 				return err
 			}
+			request.Passphrase = text
 			client, err := c.dial()
 			if err != nil {
 				return err
 			}
 			defer client.Close()
-			made, err := c.downloadBackup(cmd, client, args[0], text)
+			made, err := c.downloadBackup(cmd, client, args[0], request)
 			if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 				err = fmt.Errorf("%w; if the node was killed, give it more memory: encrypting a backup takes another 256 MiB", err)
 			}
@@ -64,6 +66,7 @@ writes the rest, prints what is missing, and exits with status 3.`,
 		},
 	}
 	phrase.add(cmd)
+	cmd.Flags().BoolVar(&request.NoJournal, "no-journal", false, "leave out the journal, with its receipts and events")
 	return cmd
 }
 
@@ -85,7 +88,7 @@ func (c *cli) checkBackupFile(file string) error {
 const backupStall = 10 * time.Minute
 
 // downloadBackup replaces the file only once the whole backup has arrived.
-func (c *cli) downloadBackup(cmd *cobra.Command, client *api.Client, file, passphrase string) (backupResult, error) {
+func (c *cli) downloadBackup(cmd *cobra.Command, client *api.Client, file string, request api.BackupRequest) (backupResult, error) {
 	ctx, cancel := c.withTimeout(cmd, api.BackupTimeout)
 	defer cancel()
 	ctx, abort := context.WithCancelCause(ctx)
@@ -103,12 +106,12 @@ func (c *cli) downloadBackup(cmd *cobra.Command, client *api.Client, file, passp
 	var downloadErr error
 	if file == standardOutput {
 		made.File = "standard output"
-		made.BackupReport, downloadErr = client.WriteBackup(ctx, passphrase, io.MultiWriter(c.env.out, received))
+		made.BackupReport, downloadErr = client.WriteBackupWith(ctx, request, io.MultiWriter(c.env.out, received))
 		made.Bytes = progress.bytes.Load()
 		return made, downloadErr
 	}
 	err := durable.ReplaceWith(file, func(w io.Writer) error {
-		made.BackupReport, downloadErr = client.WriteBackup(ctx, passphrase, io.MultiWriter(w, received))
+		made.BackupReport, downloadErr = client.WriteBackupWith(ctx, request, io.MultiWriter(w, received))
 		if downloadErr != nil || !made.Incomplete {
 			return downloadErr
 		}

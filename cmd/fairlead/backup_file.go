@@ -9,6 +9,7 @@ import (
 	"os"
 	"sync/atomic"
 
+	"github.com/fairlead-io/fairlead/internal/control/journal"
 	"github.com/fairlead-io/fairlead/internal/control/keptdump"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
@@ -88,16 +89,26 @@ func (f *backupFile) afterQueues(ctx context.Context) (*queuedump.Manifest, *buf
 	return manifest, r, asDamage(ctx, err)
 }
 
+// dumps describes the parts of a backup that are not held in memory.
+type dumps struct {
+	manifest *queuedump.Manifest // nil if the backup has no queues
+	content  keptdump.Index
+	journal  journal.Spans
+}
+
 // verify reads the whole file. It returns what the dumps contain, and the rest of the backup.
-func (f *backupFile) verify(ctx context.Context) (manifest *queuedump.Manifest, content keptdump.Index, rest []byte, err error) {
-	manifest, r, err := f.afterQueues(ctx)
-	if err != nil {
-		return nil, nil, nil, err
+func (f *backupFile) verify(ctx context.Context) (d dumps, rest []byte, err error) {
+	var r *bufio.Reader
+	if d.manifest, r, err = f.afterQueues(ctx); err != nil {
+		return d, nil, err
 	}
-	if content, err = keptdump.Verify(r); err == nil {
+	if d.content, err = keptdump.Verify(r); err == nil {
+		d.journal, err = journal.Verify(journal.DumpReader(r))
+	}
+	if err == nil {
 		rest, err = io.ReadAll(r)
 	}
-	return manifest, content, rest, asDamage(ctx, err)
+	return d, rest, asDamage(ctx, err)
 }
 
 func asDamage(ctx context.Context, err error) error {

@@ -15,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	"github.com/fairlead-io/fairlead/runtime/node"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
@@ -116,6 +117,9 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm, queueMode 
 		const remedy = "start this node and the other remaining nodes instead of recovering; if they cannot form a quorum, stop them first"
 		if err := checkVotersUnreachable(ctx, remains.Others(cfg.Node.Name), remedy); err != nil {
 			return err
+		}
+		if err := node.CompleteJournal(ctx, cfg); err != nil {
+			return fmt.Errorf("save the latest receipts in the journal: %w; the ledger is unchanged, so fix the cause and recover again", err)
 		}
 		if remains, err = ledger.RecoverWithQueues(cfg.Node.Name, cfg.Node.DataDir, cfg.Listen.Cluster, queues.record); err != nil {
 			return err

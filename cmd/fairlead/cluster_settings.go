@@ -39,8 +39,9 @@ func newClusterSetCommand(c *cli) *cobra.Command {
 		Use:   "set [KEY=VALUE]...",
 		Short: "Change settings on every node, without a restart",
 		Long: `Store settings in the cluster. They take effect on every node without a restart, including nodes
-that join later. The keys are those of the node file: notify.*, sign_in.*, history.*, console.*, masking.*,
-listen.http_access and queue_server.* except its addresses. Write lists as a,b and maps as a=b,c=d.
+that join later. The keys are those of the node file: notify.*, sign_in.*, history.*, journal.*, console.*,
+masking.*, listen.http_access and queue_server.* except its addresses.
+Write lists as a,b and maps as a=b,c=d.
 
 A cluster setting overrides the node files; notify and sign_in override their whole section. The
 HTTP API requires authentication if either the cluster or the node file requires it.

@@ -215,6 +215,7 @@ var flagCases = []flagCase{
 	}},
 	{command: "node pprof", args: "cpu out.pprof", effects: map[string]string{"--seconds=7": "seconds=7", "--adapter=ftp": "adapter=ftp", "--host=edi": "host=edi"}},
 	{command: "backup", args: "out.age", effects: map[string]string{"--passphrase-file=passphrase": flagPassphrase}},
+	{command: "backup", args: "out.age --passphrase-file=passphrase", effects: map[string]string{"--no-journal": "no_journal"}},
 	{command: "restore", args: "${BACKUP} --host=127.0.0.1", setup: withBackup, effects: effects(placeEffects, map[string]string{"--passphrase-file=node.log": "!exit 0", "--revoke-token=token1": "token1", "--verify-only": "can be restored", "--rehearsal": "This is a rehearsal"})},
 	{command: "secret export", args: "out.age", effects: map[string]string{"--passphrase-file=passphrase": flagPassphrase}},
 	{command: "secret import", args: "${FILE}", setup: withSecretExport, effects: map[string]string{

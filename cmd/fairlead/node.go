@@ -73,6 +73,9 @@ func newDrainCommand(c *cli) *cobra.Command {
 the node owns nothing. The node gets no groups, even after a restart, until you run
 'fairlead node uncordon'. A group that no other node can own stays where it is.
 
+The command also waits up to 30s for the other members to copy the node's journal, and warns about
+receipts and stored content that only this node has.
+
 If --timeout expires first, the command lists the remaining groups and exits with status 1. The
 drain continues in the background.`,
 		Example:           "  fairlead node drain node-a --timeout 10m",
@@ -153,6 +156,9 @@ func renderNodeReply(p *page, r *api.NodeReply) {
 		renderReadiness(p, "If you stop "+r.Node+" now", r.Readiness)
 	}
 	renderOnlyHistory(p, r.Node, r.OnlyHistoryOf)
+	for _, warning := range r.Warnings {
+		p.linef(warn, "%s", warning)
+	}
 	if r.State == "removed" {
 		p.linef(plain, "Its replicas of previously removed nodes' message history, if any, are no longer available.")
 	}

@@ -7,7 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 func newNodeShowCommand(c *cli) *cobra.Command {
@@ -48,7 +51,7 @@ func renderNode(p *page, n *api.NodeStatus) {
 	}
 	p.facts([]fact{
 		{"role", role}, {"version", n.Version}, {"owns", strings.Join(n.Owns, ", ")},
-		{"adapters", adapterNames(*n)}, {"queue server", queueServer},
+		{"adapters", adapterNames(*n)}, {"queue server", queueServer}, {"journal", journalText(n.Journal)},
 	})
 	if n.State == "dead" || n.State == "left" {
 		return
@@ -60,6 +63,27 @@ func renderNode(p *page, n *api.NodeStatus) {
 	}
 	renderReadiness(p, "If "+n.Name+" fails now", n.Readiness)
 	renderOnlyHistory(p, n.Name, n.OnlyHistoryOf)
+}
+
+func journalText(j *apitypes.JournalStatus) string {
+	if j == nil || j.Since == nil {
+		return ""
+	}
+	return "back to " + alerts.Local(j.Since) + ", " + humanize.Bytes(float64(j.Bytes)) + " of " + humanize.Bytes(float64(j.MaxBytes))
+}
+
+// renderJournal describes the journal that reaches back the furthest.
+func renderJournal(p *page, nodes []api.NodeStatus) {
+	var oldest *apitypes.JournalStatus
+	for _, n := range nodes {
+		if j := n.Journal; j != nil && j.Since != nil && n.Role != "witness" && (oldest == nil || j.Since.Before(*oldest.Since)) {
+			oldest = j
+		}
+	}
+	if oldest != nil {
+		p.WriteByte('\n')
+		p.linef(plain, "journal: %s", journalText(oldest))
+	}
 }
 
 // renderOnlyHistory warns about the message history that would be lost with a node's disk.

@@ -20,7 +20,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/control/nodename"
 	"github.com/fairlead-io/fairlead/internal/control/rehearsal"
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
-	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -41,9 +40,9 @@ func newRestoreCommand(c *cli) *cobra.Command {
 		Use:   "restore FILE",
 		Short: "Create a one-node cluster from a backup, after all disks are lost",
 		Long: `Create the first node of a new cluster from a backup, with the same certificate authority, HTTP
-access, settings, tokens and secrets. Stop the node first. An existing node file for the cluster
-is kept. If there is none, or only the package's default, a new one is written. Then start the
-node and let the other nodes join with empty data directories.
+access, settings, tokens, secrets and journal. Stop the node first. An existing node file for the
+cluster is kept. If there is none, or only the package's default, a new one is written. Then
+start the node and let the other nodes join with empty data directories.
 
 Embedded queues and batches are restored too, unless the data directory still has its own. Messages
 that were on any node's disk are restored to this node.
@@ -69,7 +68,7 @@ A backup has no record of later deliveries, so every location is held until you 
 				return err
 			}
 			c.startProgress(cmd.Context(), "Checking the backup", file.progress.text)
-			manifest, content, data, err := file.verify(cmd.Context())
+			found, data, err := file.verify(cmd.Context())
 			if err != nil {
 				return &usageError{fmt.Errorf("%s: %w", args[0], err)}
 			}
@@ -78,8 +77,7 @@ A backup has no record of later deliveries, so every location is held until you 
 				return fmt.Errorf("%s is not a valid backup: %w", args[0], err)
 			}
 			b.file = file
-			b.manifest = manifest
-			b.content = content
+			b.dumps = found
 			if verifyOnly {
 				return c.verifyBackup(args[0], b)
 			}
@@ -105,9 +103,8 @@ type backup struct {
 	state *pb.State
 	ca    *authority.Authority // nil if the cluster had no built-in CA
 
-	file     *backupFile
-	manifest *queuedump.Manifest // nil if the backup has no queues
-	content  keptdump.Index
+	file *backupFile
+	dumps
 }
 
 func decodeBackup(data []byte) (b backup, err error) {
@@ -232,6 +229,8 @@ type restored struct {
 	// StoredMessages counts the messages from the nodes' disks, which are now all on this node.
 	StoredMessages int  `json:"stored_messages,omitempty"`
 	Rehearsal      bool `json:"rehearsal,omitempty"`
+	// JournalSince is the time of the oldest journal entry that comes back.
+	JournalSince *time.Time `json:"journal_since,omitempty"`
 }
 
 func (r *restored) table(p *page) {
@@ -239,7 +238,7 @@ func (r *restored) table(p *page) {
 	p.facts([]fact{
 		{"node file", r.Config}, {"TLS between nodes", map[bool]string{true: "on", false: "off"}[r.TLS]},
 		{"HTTP access", r.HTTPAccess}, {"cluster settings", strings.Join(r.Settings, ", ")},
-		{"queues", strings.Join(r.Queues, ", ")}, {"messages on disk", strconv.Itoa(r.StoredMessages)},
+		{"queues", strings.Join(r.Queues, ", ")}, {"messages on disk", strconv.Itoa(r.StoredMessages)}, journalFact(r.JournalSince),
 	})
 	for _, note := range r.Notes {
 		p.linef(warn, "%s", note)
@@ -300,6 +299,9 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string, rehea
 			return nil, err
 		}
 	}
+	if rehearse { // it is another cluster, so the original's receipts and events are not its own
+		b.journal = nil
+	}
 	var queues queuePlan
 	r.PrepareQueues = func() (_ *pb.QueueImport, err error) {
 		// The mark precedes the ledger, so that an interrupted rehearsal cannot start as a real cluster.
@@ -307,6 +309,9 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string, rehea
 			return nil, err
 		}
 		if queues, err = b.restoreQueues(ctx, cfg); err != nil {
+			return nil, err
+		}
+		if err := b.restoreJournal(ctx, cfg.Node.DataDir); err != nil {
 			return nil, err
 		}
 		return queues.record, b.restoreContent(ctx, cfg)
@@ -328,7 +333,7 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string, rehea
 		Node: cfg.Node.Name, Config: p.file, At: r.At.UTC(), Deployment: remains.Deployment, Cluster: remains.ClusterID,
 		TLS: cfg.TLS.Enabled(), HTTPAccess: "open", Settings: api.List(slices.Sorted(maps.Keys(values))),
 		Tokens: b.validTokens(revoke, time.Now()), Notes: slices.Concat(target.notes, b.GetWarnings(), queues.notes), Queues: queues.queues,
-		StoredMessages: len(b.content), Rehearsal: rehearse,
+		StoredMessages: len(b.content), Rehearsal: rehearse, JournalSince: api.Time(b.journal.Since()),
 	}
 	if rehearse { // it needs no second node
 		done.Notes = slices.DeleteFunc(done.Notes, func(note string) bool { return note == importNote })

@@ -69,7 +69,7 @@ func (t *restoreTarget) hasOtherCA() bool {
 func (t *restoreTarget) inUseError(old ledger.OfflineState) error {
 	remedy := "it belongs to another cluster, so move everything out of that directory first"
 	if id := t.backup.state.GetClusterId(); old.ClusterID == id || ledger.Succeeds(old.ClusterID, id) {
-		remedy = "if that ledger is current, use `fairlead cluster recover`; to go back to the backup, move everything out of that directory first"
+		remedy = "if that ledger is current, use `fairlead cluster recover`; to go back to the backup, move everything except journal out of that directory first"
 	}
 	return fmt.Errorf("%s already contains a ledger with a deployment; %s", t.setup.dataDir, remedy)
 }

@@ -76,10 +76,10 @@ func TestRestoreRefusesQueuesOlderThanTheBackup(t *testing.T) {
 		{"deleted", 1, -time.Hour, false},
 		{"added", 1, time.Hour, true},
 	} {
-		b := backup{manifest: &queuedump.Manifest{Streams: []queuedump.Stream{{
+		b := backup{dumps: dumps{manifest: &queuedump.Manifest{Streams: []queuedump.Stream{{
 			Config: jetstream.StreamConfig{Name: c.queue},
 			State:  jetstream.StreamState{LastSeq: c.last, LastTime: now.Add(c.later)},
-		}}}}
+		}}}}}
 		_, err := b.restoreQueues(t.Context(), cfg)
 		if refused := err != nil && strings.Contains(err.Error(), "older than the backup"); refused != c.refused {
 			t.Errorf("%+v: got %v", c, err)

@@ -22,6 +22,8 @@ type verifiedBackup struct {
 	// Queues has the embedded queues and stores. StoredMessages counts the messages from the nodes' disks.
 	Queues         []string `json:"queues"`
 	StoredMessages int      `json:"stored_messages"`
+	// JournalSince is the time of the journal's oldest entry.
+	JournalSince *time.Time `json:"journal_since,omitempty"`
 	api.BackupReport
 }
 
@@ -37,7 +39,7 @@ func (c *cli) verifyBackup(file string, b backup) error {
 		File: file, ClusterName: b.GetCluster(), At: time.UnixMilli(b.GetAtMs()).UTC(),
 		Applications: api.List(slices.Sorted(maps.Keys(ledger.Applications(b.state)))),
 		Queues:       api.List(withoutInternal(b.streams())), StoredMessages: len(b.content),
-		BackupReport: b.report(),
+		JournalSince: api.Time(b.journal.Since()), BackupReport: b.report(),
 	}
 	if err := c.print(v, v.table); err != nil {
 		return err
@@ -93,7 +95,7 @@ func (v verifiedBackup) table(p *page) {
 	}
 	p.facts([]fact{
 		{"cluster", v.ClusterName}, {"taken", v.At.Format(time.RFC3339)}, {"applications", strings.Join(v.Applications, ", ")},
-		{"queues", strings.Join(v.Queues, ", ")}, {"messages on disk", strconv.Itoa(v.StoredMessages)},
+		{"queues", strings.Join(v.Queues, ", ")}, {"messages on disk", strconv.Itoa(v.StoredMessages)}, journalFact(v.JournalSince),
 	})
 	for _, warning := range v.Warnings {
 		p.linef(warn, "%s", warning)

@@ -124,6 +124,7 @@ func renderStatus(p *page, s *api.Status) {
 			{text: n.Version}, {text: adapterNames(n)}, {n.Reason, warn}})
 	}
 	p.section("NODES", []string{"NAME", "ROLE", "STATE", "LEASE", "VERSION", "ADAPTERS", "REASON"}, rows)
+	renderJournal(p, s.Nodes)
 	renderHosts(p, s.Hosts)
 	renderQueues(p, s.Nodes)
 

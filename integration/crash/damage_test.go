@@ -44,8 +44,8 @@ var damages = map[string]func(data []byte) []byte{
 var fileKinds = []string{
 	"adapter-store/*/fairlead-adapter-file", "settings.json", "history/*.steps", "history/content/*.part",
 	"history/coverage.json", "history/default-days", "history-replicas/*/*.steps", "history-replicas/*/coverage.json",
-	"identity", "profile", "raft/disk", "raft/last-used", "raft/log.db", "raft/name", "raft/snapshots/*/meta.json",
-	"raft/snapshots/*/state.bin", "tls/ca.pem", "tls/gossip.key", "tls/node.pem", "traffic",
+	"identity", "journal/*.blocks", "journal/*.index", "profile", "raft/disk", "raft/last-used", "raft/log.db", "raft/name",
+	"raft/snapshots/*/meta.json", "raft/snapshots/*/state.bin", "tls/ca.pem", "tls/gossip.key", "tls/node.pem", "traffic",
 }
 
 // A node with a damaged file either works as before, or says what is wrong while the others deliver.
@@ -145,6 +145,7 @@ func (c *damagedCluster) suffer(kind string, damage func([]byte) []byte) string 
 	if complaint == "" {
 		c.deliverOn(c.sick)
 		c.checkHistory(kind)
+		c.checkJournal(kind)
 		return "works"
 	}
 	c.alertOf(c.Nodes[0], func(a api.Attention) bool { return a.Name == c.sick.Name && a.Severity != "info" })
@@ -243,6 +244,21 @@ func (c *damagedCluster) checkHistory(kind string) {
 			c.t.Errorf("the stored content of %s is %q, want %q or an error", id, got, want)
 		}
 	}
+}
+
+// checkJournal requires that the other nodes repair a damaged journal.
+func (c *damagedCluster) checkJournal(kind string) {
+	if !strings.HasPrefix(kind, "journal/") {
+		return
+	}
+	await.Success(c.t, await.Limit, func() error {
+		out, err := c.CLI(c.t, c.sick).Try("message", "export", "--require-complete")
+		if rows := strings.Count(out, ",delivered,"); err != nil || rows != c.sent {
+			return fmt.Errorf("after damage to %s, the export has %d of %d deliveries: %v", kind, rows, c.sent, err)
+		}
+		return nil
+	})
+	c.alertOf(c.Nodes[0], func(a api.Attention) bool { return a.Name == c.sick.Name && a.Type == "journal-damaged" })
 }
 
 // Kept content has no second copy, so damage to it must raise an alert and send nothing.

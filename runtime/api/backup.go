@@ -40,10 +40,10 @@ func sealed[B any](file func(backend B, ctx context.Context, passphrase string) 
 	return func(s *Server) (http.Handler, bool) {
 		backend, ok := s.backend.(B)
 		return s.timed(http.MethodPost, changeTimeout, func(w http.ResponseWriter, r *http.Request) {
-			passphrase, err := passphraseOf(r)
+			q, err := backupRequestOf(r)
 			var data []byte
 			if err == nil {
-				data, err = file(backend, r.Context(), passphrase)
+				data, err = file(backend, r.Context(), q.Passphrase)
 			}
 			if err != nil {
 				s.fail(w, r, err)
@@ -55,13 +55,12 @@ func sealed[B any](file func(backend B, ctx context.Context, passphrase string) 
 	}
 }
 
-func passphraseOf(r *http.Request) (string, error) {
-	var q BackupRequest
-	err := decode(r, maxSmallBody, &q)
+func backupRequestOf(r *http.Request) (q BackupRequest, err error) {
+	err = decode(r, maxSmallBody, &q)
 	if err == nil && q.Passphrase == "" {
 		err = BadRequest("the passphrase is empty")
 	}
-	return q.Passphrase, err
+	return q, err
 }
 
 var _ BackupMaker = (*Client)(nil)

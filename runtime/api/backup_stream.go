@@ -33,6 +33,17 @@ type BackupWriter interface {
 	WriteBackup(ctx context.Context, passphrase string, w io.Writer) (BackupReport, error)
 }
 
+// writeBackup passes the whole request to a backend that has a journal.
+func writeBackup(ctx context.Context, backend BackupWriter, q BackupRequest, w io.Writer) (BackupReport, error) {
+	type withOptions interface {
+		WriteBackupWith(context.Context, BackupRequest, io.Writer) (BackupReport, error)
+	}
+	if b, ok := backend.(withOptions); ok {
+		return b.WriteBackupWith(ctx, q, w)
+	}
+	return backend.WriteBackup(ctx, q.Passphrase, w)
+}
+
 func serveBackup(s *Server) (http.Handler, bool) {
 	backend, ok := s.backend.(BackupWriter)
 	if !ok {
@@ -41,14 +52,14 @@ func serveBackup(s *Server) (http.Handler, bool) {
 	return s.timed(http.MethodPost, BackupTimeout, func(w http.ResponseWriter, r *http.Request) {
 		rc := http.NewResponseController(w)
 		_ = rc.SetReadDeadline(time.Now().Add(changeTimeout))
-		passphrase, err := passphraseOf(r)
+		q, err := backupRequestOf(r)
 		if err != nil {
 			s.fail(w, r, err)
 			return
 		}
 		_ = rc.SetReadDeadline(time.Now().Add(BackupTimeout))
 		body := &backupResponse{w: w}
-		switch report, err := backend.WriteBackup(r.Context(), passphrase, body); {
+		switch report, err := writeBackup(r.Context(), backend, q, body); {
 		case err == nil:
 			w.Header().Set(backupTrailer, report.trailer())
 		case !body.started:
@@ -93,8 +104,13 @@ func (b *backupResponse) Write(data []byte) (int, error) {
 var _ BackupWriter = (*Client)(nil)
 
 // WriteBackup implements BackupWriter.
-func (c *Client) WriteBackup(ctx context.Context, passphrase string, w io.Writer) (report BackupReport, err error) {
-	resp, err := c.send(ctx, http.MethodPost, createBackup.path(), binaryType, BackupRequest{Passphrase: passphrase})
+func (c *Client) WriteBackup(ctx context.Context, passphrase string, w io.Writer) (BackupReport, error) {
+	return c.WriteBackupWith(ctx, BackupRequest{Passphrase: passphrase}, w)
+}
+
+// WriteBackupWith is WriteBackup with options.
+func (c *Client) WriteBackupWith(ctx context.Context, q BackupRequest, w io.Writer) (report BackupReport, err error) {
+	resp, err := c.send(ctx, http.MethodPost, createBackup.path(), binaryType, q)
 	if err != nil {
 		return report, err
 	}

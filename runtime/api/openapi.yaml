@@ -4348,6 +4348,9 @@ components:
     BackupRequest:
       properties:
         passphrase: {type: string}
+        no_journal:
+          type: boolean
+          description: '`no_journal` leaves the journal, with its receipts and events, out of a backup.'
       additionalProperties: false
       type: object
       required: [passphrase]
@@ -5512,6 +5515,34 @@ components:
       type: object
       required: [id, at]
       description: JournalRecord has a delivery, an event or a gap. Later versions may add other kinds.
+    JournalStatus:
+      properties:
+        since:
+          type: string
+          format: date-time
+          description: '`since` is the time of its oldest entry.'
+        bytes:
+          type: integer
+          format: int64
+        max_bytes:
+          type: integer
+          format: int64
+          description: '`max_bytes` and `max_age_ms` are the limits in effect on the node.'
+        max_age_ms:
+          type: integer
+          format: int64
+          description: '`max_bytes` and `max_age_ms` are the limits in effect on the node.'
+        disk_limit_bytes:
+          type: integer
+          format: int64
+          description: '`disk_limit_bytes` is set if the disk has room for less than `max_bytes`.'
+        reach_ms:
+          type: integer
+          format: int64
+          description: '`reach_ms` is the period that fits at the current rate. It is set only if that is less than `max_age_ms`.'
+      type: object
+      required: [bytes, max_bytes, max_age_ms]
+      description: JournalStatus describes a node's copy of the journal.
     LastDrill:
       properties:
         at:
@@ -5995,6 +6026,10 @@ components:
           items: {type: string}
           type: array
           description: '`only_history_of` lists, after a drain, the other nodes whose oldest message history only this node has.'
+        warnings:
+          items: {type: string}
+          type: array
+          description: '`warnings` describe, after a drain or removal, other data that only this node has.'
         readiness:
           $ref: '#/components/schemas/Readiness'
           description: '`readiness` says, after a drain, what stops or is lost if the node is stopped now.'
@@ -6073,6 +6108,9 @@ components:
         data_dir:
           $ref: '#/components/schemas/DataDir'
           description: '`data_dir` is absent if the node is not responding, or runs a version that does not report it.'
+        journal:
+          $ref: '#/components/schemas/JournalStatus'
+          description: '`journal` is absent in the same cases.'
         deploy_file_error:
           type: string
           description: '`deploy_file_error` explains why the file in the node''s deploy setting was not applied, and how to fix it.'

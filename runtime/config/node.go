@@ -24,6 +24,7 @@ type Node struct {
 	// QueueServer only has an effect if it is enabled.
 	QueueServer QueueServerSection `json:"queue_server,omitzero" jsonschema_description:"The embedded queue server, which stores replicated queues for endpoints with broker: \"embedded:\"."`
 	History     HistorySection     `json:"history,omitzero" jsonschema_description:"Retention of the message history. Set it for all nodes with fairlead cluster set."`
+	Journal     JournalSection     `json:"journal,omitzero" jsonschema_description:"Retention of the journal, which has receipts and events. Set it for all nodes with fairlead cluster set."`
 	Masking     MaskingSection     `json:"masking,omitzero" jsonschema_description:"Credentials to hide. Set it for all nodes with fairlead cluster set."`
 	Tracing     TracingSection     `json:"tracing,omitzero" jsonschema_description:"Export of OpenTelemetry spans for the messages that this node delivers."`
 	Deploy      string             `json:"deploy,omitempty" jsonschema_description:"Deployment file or application directory to deploy at startup and whenever it changes. Intended for single nodes and development. Default: none."`
@@ -169,6 +170,12 @@ type HistorySection struct {
 	MaxAge        sdk.Duration `json:"max_age,omitempty" jsonschema_description:"How long the history of a message is kept, such as 30d. Default: 90d, or 7d in a cluster created before 0.7.0."`
 	ContentMaxAge sdk.Duration `json:"content_max_age,omitempty" jsonschema_description:"How long the stored content of a message is kept, such as 3d. Content never outlasts max_age. Default: max_age."`
 	MaxBytes      int64        `json:"max_bytes,omitempty" jsonschema:"minimum=1048576,maximum=68719476736" jsonschema_description:"Maximum disk space for the history of each node, in bytes or with a unit, such as 2GiB. When it is full, the oldest entries are deleted. Stored content uses at most half. A node also stores replicas of up to three other nodes' histories, each with the same limit. Default: 256 MiB."`
+}
+
+// JournalSection configures the retention of the journal. Zero selects the default.
+type JournalSection struct {
+	MaxAge   sdk.Duration `json:"max_age,omitempty" jsonschema_description:"How long receipts and events are kept; at least 1d. A witness keeps at most 7d. Default: 400d."`
+	MaxBytes int64        `json:"max_bytes,omitempty" jsonschema:"minimum=16777216,maximum=68719476736" jsonschema_description:"Maximum disk space for the journal on each node, in bytes or with a unit, such as 8GiB. When it is full, the oldest entries are deleted. Default: 2 GiB."`
 }
 
 // MaskingSection extends the built-in definition of a credential.

@@ -39,7 +39,7 @@ func (c *nodeCheck) run() {
 	c.signIn()
 	c.security()
 	c.queueServer()
-	c.history()
+	c.retention()
 	c.tracing()
 }
 
@@ -402,12 +402,15 @@ func loopback(address string) bool {
 	return strings.EqualFold(host, "localhost")
 }
 
-// history rejects a retention so short that it is probably a mistake, such as 1m for one month.
-func (c *nodeCheck) history() {
+// retention rejects a period so short that it is probably a mistake, such as 1m for one month.
+func (c *nodeCheck) retention() {
 	if age := time.Duration(c.node.History.MaxAge); age != 0 && age < time.Hour {
 		c.errorf(keyPath{"history", "max_age"}, "use at least 1h, or set track: none on the locations", "is too short")
 	}
 	if age := time.Duration(c.node.History.ContentMaxAge); age != 0 && age < time.Hour {
 		c.errorf(keyPath{"history", "content_max_age"}, "use at least 1h, or remove track: content from the locations", "is too short")
+	}
+	if age := time.Duration(c.node.Journal.MaxAge); age != 0 && age < 24*time.Hour {
+		c.errorf(keyPath{"journal", "max_age"}, "use at least 1d", "is too short")
 	}
 }

@@ -37,7 +37,7 @@ const (
 const hiddenValue = "(hidden)"
 
 // clusterSections are the sections that have cluster-wide keys.
-var clusterSections = []string{"console", "history", "listen", "masking", "notify", "queue_server", "sign_in"}
+var clusterSections = []string{"console", "history", "journal", "listen", "masking", "notify", "queue_server", "sign_in"}
 
 // ClusterKeys returns the keys of the node file that can be set cluster-wide, sorted.
 func ClusterKeys() []string {

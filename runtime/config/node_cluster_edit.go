@@ -35,7 +35,17 @@ func (v ClusterValues) Edit(e ClusterEdit) (ClusterValues, error) {
 		return nil, err
 	}
 	d := &document{file: cmp.Or(e.FileName, editOrigin), minimal: "a section such as notify: {url: ...}", origins: map[string]string{}}
-	if d.value, err = v.editLayers(d, s, e); err != nil {
+	// A newer release may have stored other keys. They stay, unless the edit unsets them.
+	known, unknown := ClusterValues{}, ClusterValues{}
+	for key, value := range v {
+		if slices.Contains(ClusterKeys(), key) {
+			known[key] = value
+		} else if !slices.Contains(e.Unset, key) {
+			unknown[key] = value
+		}
+	}
+	e.Unset = slices.DeleteFunc(slices.Clone(e.Unset), func(key string) bool { return v[key] != "" && known[key] == "" })
+	if d.value, err = known.editLayers(d, s, e); err != nil {
 		return nil, err
 	}
 	if !d.failed() {
@@ -50,6 +60,7 @@ func (v ClusterValues) Edit(e ClusterEdit) (ClusterValues, error) {
 	if edited.HasSection("sign_in") { // so that removing sign_in later does not open the API
 		edited[KeyHTTPAccess] = strconv.Quote(HTTPToken)
 	}
+	maps.Copy(edited, unknown)
 	return edited, nil
 }
 
@@ -118,7 +129,7 @@ func (d *document) checkClusterKey(p keyPath, allowSection bool) bool {
 	if slices.Contains(keys, key) || allowSection && slices.Contains(clusterSections, key) {
 		return true
 	}
-	remedy := "use listen.http_access or a key of console, history, masking, notify, queue_server or sign_in"
+	remedy := "use listen.http_access or a key of console, history, journal, masking, notify, queue_server or sign_in"
 	if siblings := slices.DeleteFunc(keys, func(k string) bool { return !strings.HasPrefix(k, p[0]+".") }); len(siblings) > 0 {
 		remedy = "use " + strings.Join(siblings, ", ")
 	}
@@ -145,7 +156,7 @@ func (d *document) checkClusterValues(s *schema) error {
 	c.notify()
 	c.signIn()
 	c.queueServer()
-	c.history()
+	c.retention()
 	if d.failed() {
 		return nil
 	}

@@ -136,3 +136,10 @@ func TestNodeLimitsAcceptUnits(t *testing.T) {
 		t.Errorf("the node file has %+v", n.History)
 	}
 }
+
+func TestEditKeepsTheKeysOfANewerRelease(t *testing.T) {
+	v, err := ClusterValues{"future.limit": "1", "history.future": "2"}.Edit(ClusterEdit{Set: map[string]string{"journal.max_bytes": "8GiB"}, Unset: []string{"history.future"}})
+	if err != nil || len(v) != 2 || v["future.limit"] != "1" || v["journal.max_bytes"] != "8589934592" {
+		t.Errorf("got %v, %v", v, err)
+	}
+}

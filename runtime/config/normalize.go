@@ -56,14 +56,14 @@ func (d *document) normalize(t *tree, p keyPath) {
 // normalizeLimits rewrites the durations and sizes of a node's settings, from any layer.
 func (d *document) normalizeLimits(k *koanf.Koanf) error {
 	var errs []error
-	for _, key := range []string{"history.max_age", "history.content_max_age"} {
+	for _, key := range []string{"history.max_age", "history.content_max_age", "journal.max_age"} {
 		if text, ok := k.Get(key).(string); ok {
 			if age, ok := normalizeDuration(strings.TrimSpace(text)); ok {
 				errs = append(errs, k.Set(key, age))
 			}
 		}
 	}
-	for _, key := range []string{"history.max_bytes", "queue_server.max_bytes"} {
+	for _, key := range []string{"history.max_bytes", "journal.max_bytes", "queue_server.max_bytes"} {
 		if text, ok := k.Get(key).(string); ok {
 			if size := d.normalizeSize(splitKey(key), strings.TrimSpace(text)); size != nil {
 				errs = append(errs, k.Set(key, size))

@@ -14,7 +14,7 @@ func InspectVault(node, dataDir string) (_ *pb.Vault, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.close()) }()
-	m, err := d.replay()
+	m, err := d.replay(nil)
 	if err != nil {
 		return nil, err
 	}

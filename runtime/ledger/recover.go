@@ -98,7 +98,7 @@ func (d *offline) inspect() (r OfflineState, err error) {
 		node, id := splitID(s.ID)
 		r.Servers = append(r.Servers, Server{Node: node, Address: string(s.Address), Voter: s.Suffrage == raft.Voter, Disk: id})
 	}
-	m, err := d.replay()
+	m, err := d.replay(nil)
 	if err != nil {
 		return r, err
 	}
@@ -114,10 +114,22 @@ func (d *offline) inspect() (r OfflineState, err error) {
 	return r, nil
 }
 
+// Replay calls onEntry for each entry after a stopped node's snapshot, without changing its ledger.
+// These are the entries that Recover adopts.
+func Replay(node, dataDir string, onEntry func(Entry)) error {
+	d, err := openDisk(node, dataDir)
+	if err != nil {
+		return err
+	}
+	_, err = d.replay(onEntry)
+	return errors.Join(err, d.close())
+}
+
 // replay returns the state after applying all entries on the disk, committed or not. During a
 // recovery, no other node can confirm which of the last entries were committed.
-func (d *offline) replay() (*Machine, error) {
+func (d *offline) replay(onEntry func(Entry)) (*Machine, error) {
 	f := newFSM(nil)
+	f.onEntry = onEntry
 	list, err := d.snapshots.List()
 	if err != nil {
 		return nil, fmt.Errorf("list snapshots: %w", err)

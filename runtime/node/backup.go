@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"maps"
 	"runtime/debug"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/internal/control/journal"
 	"github.com/fairlead-io/fairlead/internal/control/keptdump"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -45,8 +47,13 @@ func (b *backend) Backup(ctx context.Context, passphrase string) ([]byte, error)
 	return file.Bytes(), nil
 }
 
-// WriteBackup implements api.BackupWriter. The file has the dumps of the messages, and then a pb.Backup.
-func (b *backend) WriteBackup(ctx context.Context, passphrase string, w io.Writer) (report api.BackupReport, err error) {
+// WriteBackup implements api.BackupWriter.
+func (b *backend) WriteBackup(ctx context.Context, passphrase string, w io.Writer) (api.BackupReport, error) {
+	return b.WriteBackupWith(ctx, api.BackupRequest{Passphrase: passphrase}, w)
+}
+
+// WriteBackupWith writes the dumps of the messages, the journal, and then a pb.Backup.
+func (b *backend) WriteBackupWith(ctx context.Context, q api.BackupRequest, w io.Writer) (report api.BackupReport, err error) {
 	n := b.node
 	if n.rehearsal { // a scheduled job could replace production's backup with this outdated state
 		return report, rehearsalRefusal("creates no backups")
@@ -56,7 +63,7 @@ func (b *backend) WriteBackup(ctx context.Context, passphrase string, w io.Write
 		return report, err
 	}
 	buffered := bufio.NewWriter(w) // holds the header back, so that an early error reaches the client
-	sealed, err := secrets.SealStream(passphrase, buffered)
+	sealed, err := secrets.SealStream(q.Passphrase, buffered)
 	if err != nil {
 		return report, err
 	}
@@ -64,6 +71,13 @@ func (b *backend) WriteBackup(ctx context.Context, passphrase string, w io.Write
 	data, err := b.writeMessages(ctx, sealed)
 	if err != nil {
 		return report, err
+	}
+	if !q.NoJournal { // after the snapshot, so that it has all of the snapshot's entries
+		warnings, err := b.writeJournal(ctx, sealed)
+		if err != nil {
+			return report, err
+		}
+		data.Warnings = append(data.Warnings, warnings...)
 	}
 	if !current {
 		data.Incomplete = new(true)
@@ -114,6 +128,30 @@ func (b *backend) writeMessages(ctx context.Context, w io.Writer) (data *pb.Back
 	data.Incomplete = new(len(missing) > 0)
 	data.Warnings = slices.Concat(missing, queues.Inexact, content.Lost)
 	return data, err
+}
+
+// writeJournal writes this node's journal, and describes what that lacks.
+func (b *backend) writeJournal(ctx context.Context, w io.Writer) (warnings []string, _ error) {
+	n := b.node
+	journals := map[string]*journal.Report{}
+	for name, r := range b.Reports(ctx) {
+		journals[name] = r.Journal
+	}
+	own := journals[n.name]
+	if sources := own.Sources(journals, time.Now()); len(sources) > 0 {
+		warnings = append(warnings, "The journal of node "+n.name+" lacks entries that "+sources[0]+" has; repeat the backup on that node, or later")
+	}
+	err := n.journal.Reader().Export(ctx, journal.DumpWriter{W: w}, nil)
+	expired := errors.Is(err, fs.ErrNotExist) && n.journal.Stats().Spans.Since().After(own.Spans.Since())
+	switch {
+	case err != nil && !errors.As(err, &journal.UnreadableError{}):
+		return nil, err
+	case err != nil && !expired:
+		warnings = append(warnings, "The backup lacks a part of the journal: "+err.Error())
+	case time.Since(own.DamagedAt) < 24*time.Hour:
+		warnings = append(warnings, "The journal of node "+n.name+" was damaged recently, and lacks any entries that no other node could supply")
+	}
+	return warnings, nil
 }
 
 // knownNodes returns the nodes that may have content, running or not, unless an operator has removed them.

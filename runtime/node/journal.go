@@ -1,16 +1,23 @@
 package node
 
 import (
+	"cmp"
 	"context"
-	"path/filepath"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/journal"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/internal/applied"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
+	"github.com/fairlead-io/fairlead/runtime/node/settings"
 )
 
 const (
@@ -20,11 +27,13 @@ const (
 	// journalSyncTimeout is how long a snapshot waits for the journal's disk. Without snapshots the
 	// ledger's log would grow, and backups would stop.
 	journalSyncTimeout = 5 * time.Second
+	// journalGrace is how long an operator has to undo a lower limit.
+	journalGrace = 10 * time.Minute
 )
 
 // openJournal must precede the ledger, so that the journal closes after its last entry.
 func (n *Node) openJournal(budget *datadir.Budget) (err error) {
-	n.journal, err = journal.Open(journal.Config{Dir: filepath.Join(n.cfg.File.Node.DataDir, "journal"), Disk: budget, Log: n.log})
+	n.journal, err = journal.Open(journal.Config{Dir: journal.DirIn(n.cfg.File.Node.DataDir), Disk: budget, Grace: journalGrace, Log: n.log})
 	if err != nil {
 		return err
 	}
@@ -32,12 +41,73 @@ func (n *Node) openJournal(budget *datadir.Budget) (err error) {
 	return nil
 }
 
-func (n *Node) setJournalRetention() {
-	var r journal.Retention
+// journalRetention decodes only the journal's keys, so that another setting's error does not affect them.
+func (n *Node) journalRetention(values config.ClusterValues) (journal.Retention, error) {
+	values = maps.Clone(values)
+	maps.DeleteFunc(values, func(key, _ string) bool { return !strings.HasPrefix(key, "journal.") })
+	file, err := n.cfg.File.WithCluster(values)
+	return journal.Retention{MaxAge: time.Duration(file.Journal.MaxAge), MaxBytes: file.Journal.MaxBytes}.WithDefaults(), err
+}
+
+// setJournalRetention is first called once the node has the cluster's current values.
+func (n *Node) setJournalRetention(values config.ClusterValues) {
+	r, err := n.journalRetention(values)
+	if err != nil { // a default could delete what the setting keeps
+		n.log.Error("cannot read the journal's settings; its limits are unchanged", "error", err)
+		return
+	}
 	if n.cfg.File.Node.Role == "witness" {
-		r.MaxAge = witnessJournalAge
+		r.MaxAge = min(r.MaxAge, witnessJournalAge)
 	}
 	n.journal.SetRetention(r)
+}
+
+// journalWarnings describes the consequences of new limits.
+func (n *Node) journalWarnings(ctx context.Context, before, after *settings.Effective) (warnings []string) {
+	old, _ := n.journalRetention(before.Values) // the defaults, after an error
+	limits, err := n.journalRetention(after.Values)
+	if err != nil || limits == old {
+		return nil
+	}
+	largest := &journal.Report{}
+	for name, r := range n.backend.Reports(ctx) {
+		if r.Journal == nil && after.Values.HasSection("journal") {
+			warnings = append(warnings, "Node "+name+" runs an earlier release, which cannot change settings while journal.* is set; use an upgraded node for that")
+		} else if r.Journal != nil && r.Journal.Bytes > largest.Bytes {
+			largest = r.Journal
+		}
+	}
+	bytes, through := largest.Excess(limits, time.Now())
+	if raised := limits.MaxAge >= old.MaxAge && limits.MaxBytes >= old.MaxBytes; raised || bytes == 0 {
+		return warnings
+	}
+	return append(warnings, fmt.Sprintf("In %.0f minutes, the nodes will delete the journal's receipts and events from %s to about %s (about %s of %s). To keep them, raise the limit again now",
+		journalGrace.Minutes(), largest.Spans.Since().Format(time.DateOnly), through.UTC().Format(time.DateOnly),
+		humanize.Bytes(float64(bytes)), humanize.Bytes(float64(largest.Bytes))))
+}
+
+// CompleteJournal adds the entries in a stopped node's log to its journal. Call it before [ledger.Recover],
+// which discards the log: a node that has crashed has its latest receipts only there.
+func CompleteJournal(ctx context.Context, file *config.Node) error {
+	const syncBytes = 4 << 20 // the store drops entries if too many wait for the disk
+	store, err := journal.Open(journal.Config{Dir: journal.DirIn(file.Node.DataDir)})
+	if err != nil {
+		return err
+	}
+	var unsynced int
+	var syncErr error
+	err = ledger.Replay(file.Node.Name, file.Node.DataDir, func(e ledger.Entry) {
+		entry := applied.JournalEntry(e)
+		store.Add(entry)
+		for _, record := range entry.Records {
+			unsynced += len(record)
+		}
+		if unsynced > syncBytes {
+			unsynced = 0
+			syncErr = cmp.Or(syncErr, store.Sync(ctx))
+		}
+	})
+	return errors.Join(cmp.Or(err, syncErr, store.Sync(ctx)), store.Close(ctx))
 }
 
 func (n *Node) addToJournal(e ledger.Entry) { n.journal.Add(applied.JournalEntry(e)) }
@@ -51,6 +121,7 @@ func (n *Node) syncJournal() {
 }
 
 func (n *Node) repairJournal(ctx context.Context) {
+	n.journal.SetCluster(n.ledger.ClusterID())
 	n.journal.Repair(ctx, journal.Cluster{
 		Dial: n.connTo,
 		Applied: func() (p journal.Position) {

@@ -44,6 +44,7 @@ func (n *Node) report() view.Report {
 	s.ShortHistory = n.shortHistory(stats.CutShort)
 	s.Originals = n.storedCopies(stats.Originals)
 	s.Outputs = n.storedCopies(stats.Outputs)
+	s.Journal = n.journal.Report()
 	n.groups.Report(&s)
 	return s
 }
@@ -90,6 +91,8 @@ func (n *Node) snapshot() telemetry.Snapshot {
 	}
 	disk := n.monitor.Health()
 	snap.DiskFreeBytes, snap.DiskTotalBytes = disk.Free, disk.Total
+	stats := n.journal.Stats()
+	snap.JournalBytes, snap.JournalLimitBytes, snap.JournalSince = stats.Bytes, stats.Limit, stats.Spans.Since()
 	acting := map[string]bool{}
 	if n.leaseHolder.Lease().Valid() {
 		for _, group := range n.groups.Names() {

@@ -14,8 +14,9 @@ func (n *Node) followSettings() {
 		Changed: func(e *settings.Effective) {
 			n.queues.Configure(e.QueueServer, e.Err)
 			n.setRetention(e.History)
-			n.setJournalRetention()
+			n.setJournalRetention(e.Values)
 		},
+		Warnings:              n.journalWarnings,
 		QueueServersAnnounced: n.queues.Announced,
 		QueueUser: func() string {
 			var d *config.Deployment

@@ -140,6 +140,11 @@ func (p emitter) node(s *Snapshot) {
 		p.add(nodeDiskFree, float64(s.DiskFreeBytes))
 		p.add(nodeDiskSize, float64(s.DiskTotalBytes))
 	}
+	if !s.JournalSince.IsZero() {
+		p.add(journalOldest, float64(s.JournalSince.Unix()))
+		p.add(journalBytes, float64(s.JournalBytes))
+		p.add(journalLimit, float64(s.JournalLimitBytes))
+	}
 	p.add(nodeRenewals, float64(s.LeaseRenewals))
 	p.add(nodeRenewalFailures, float64(s.LeaseRenewalFailures))
 	p.add(nodeLeasesLost, float64(s.LeaseLost))

@@ -71,6 +71,12 @@ var (
 		"Free space on the file system of this node's data directory. The node stops working at 0.")
 	nodeDiskSize = gauge("node_data_dir_size_bytes",
 		"Size of the file system of this node's data directory.")
+	journalOldest = gauge("node_journal_oldest_timestamp_seconds",
+		"Time of the oldest entry in this node's journal, in Unix time.")
+	journalBytes = gauge("node_journal_bytes",
+		"Size of this node's journal.")
+	journalLimit = gauge("node_journal_limit_bytes",
+		"Size at which the journal deletes its oldest entries: journal.max_bytes, or less if disk space is short.")
 	nodeRenewals = counter("node_lease_renewals_total",
 		"Successful renewals of this node's lease.")
 	nodeRenewalFailures = counter("node_lease_renewal_failures_total",
@@ -174,7 +180,8 @@ var (
 
 // families lists all metric families.
 var families = []metric{
-	nodeInfo, nodeLeader, nodeLease, nodeCertificate, nodeDiskFree, nodeDiskSize, nodeRenewals, nodeRenewalFailures, nodeLeasesLost, nodeState, nodeFailoverRisks, clusterQuorum,
+	nodeInfo, nodeLeader, nodeLease, nodeCertificate, nodeDiskFree, nodeDiskSize, journalOldest, journalBytes, journalLimit,
+	nodeRenewals, nodeRenewalFailures, nodeLeasesLost, nodeState, nodeFailoverRisks, clusterQuorum,
 	groupOwners, groupOwnerInfo, groupActing, groupEpoch, groupUnowned, groupChanges, groupFailed, groupPlanned, groupTakeover, hostDependency,
 	locationState, locationReceived, locationInFlight, locationInDoubt, locationSuspended, locationHeld, locationSettling,
 	locationUndelivered, locationBacklogUnknown, locationUndeliveredAge, locationMissing, attention,

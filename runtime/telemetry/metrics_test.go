@@ -28,6 +28,7 @@ func busy() Snapshot {
 	noon := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	return Snapshot{
 		At: noon, Node: "node-a", Leader: true, Quorum: true, LeaseSeconds: 1.25, CertificateEnds: 1.8e9, DiskFreeBytes: 1 << 30, DiskTotalBytes: 8 << 30,
+		JournalSince: noon.AddDate(0, -1, 0), JournalBytes: 1 << 20, JournalLimitBytes: 2 << 30,
 		Groups: []GroupSample{
 			{Name: "edi", Owner: "node-a", Owners: 1, Acting: true, Epoch: 4, Changes: map[string]uint64{"death": 2, "move": 1}},
 			{Name: "mail", Owners: 0, Epoch: 9, SinceOwnedSeconds: 31.5, Changes: map[string]uint64{"failure": 3}, Failed: true},

@@ -23,6 +23,9 @@ type Snapshot struct {
 	// DiskFreeBytes and DiskTotalBytes describe the data directory's file system; a total of 0 means
 	// unknown.
 	DiskFreeBytes, DiskTotalBytes uint64
+	// JournalSince is the time of the journal's oldest entry, or zero if there is none.
+	JournalSince                    time.Time
+	JournalBytes, JournalLimitBytes int64
 	// Groups are the groups of the running deployment.
 	Groups []GroupSample
 	// Nodes are the states of all nodes by name, as in the API's NodeStatus.

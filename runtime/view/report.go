@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/control/journal"
 	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -56,6 +57,8 @@ type Report struct {
 	ShortHistory *alerts.ShortHistory `json:",omitempty"`
 	// Originals and Outputs describe the stored content in that history.
 	Originals, Outputs alerts.StoredCopies `json:",omitzero"`
+	// Journal is nil for older versions.
+	Journal *journal.Report `json:",omitempty"`
 	// Credentials are compared between nodes during a rotation.
 	Credentials Credentials
 	// Kept counts, by record, the items stored on this node that the ledger does not know about.

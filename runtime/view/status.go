@@ -108,6 +108,7 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 			s.FormerSources, facts.FormerFolders = formerSources(state, undecided)
 		}
 	})
+	facts.Journals = addJournals(s.Nodes, reports, time.Now())
 	v.setTotals(s, reports)
 	v.setLastReceived(s.ReceiveLocations)
 	addConnectErrors(s, v.cfg.Node, reports)

@@ -45,6 +45,8 @@ type Facts struct {
 	ShortHistories []ShortHistory
 	// ShortOriginals and ShortOutputs are the same for its stored content.
 	ShortOriginals, ShortOutputs []ShortHistory
+	// Journals has the problems of the journal, by node.
+	Journals map[string]JournalFacts
 	// DueCertificates has the certificates that must be replaced, by node.
 	DueCertificates map[string][]nodecerts.Expiry
 	// ExpiredCertificate is set if this node has no quorum and its certificate has expired.
@@ -153,6 +155,7 @@ func (l *list) collect() {
 	l.absentNodes()
 	l.expiringTokens()
 	l.shortHistory()
+	l.shortJournal()
 	l.notifyFailures()
 	l.missingAdapters()
 	l.hosts()

@@ -25,14 +25,14 @@ type StoredCopies struct {
 	Short *ShortHistory `json:",omitempty"`
 }
 
-// largestHistory is the maximum of history.max_bytes.
+// largestHistory is the maximum of history.max_bytes and journal.max_bytes.
 const largestHistory = 64 << 30
 
 // shortHistory adds one note of each kind for the cluster, because the settings are usually the same on every node.
 func (l *list) shortHistory() {
 	if len(l.facts.ShortHistories) > 0 {
 		h := shortest(l.facts.ShortHistories)
-		l.addShort(h, "history.max_age", alert{
+		l.addShort(h, "history.max_age", "history.max_bytes", alert{
 			typ: typeHistoryShort, id: "history",
 			title:  "the message history reaches back only to " + dateTime(&h.Since, l.zone),
 			cause:  fmt.Sprintf("node %s has reached history.max_bytes, which is %s", h.Node, binarySize(h.MaxBytes)),
@@ -47,7 +47,7 @@ func (l *list) shortHistory() {
 	}
 	if len(short) > 0 {
 		h := shortest(short)
-		l.addShort(h, "history.content_max_age", alert{
+		l.addShort(h, "history.content_max_age", "history.max_bytes", alert{
 			typ: typeHistoryShort, id: "history-content",
 			title:  fmt.Sprintf(title, dateTime(&h.Since, l.zone)),
 			cause:  fmt.Sprintf("the copies on node %s have filled their half of history.max_bytes, which is %s", h.Node, binarySize(h.MaxBytes)),
@@ -61,13 +61,13 @@ func shortest(all []ShortHistory) ShortHistory {
 }
 
 // addShort adds a note, with the limit that would hold the whole period if there is one.
-func (l *list) addShort(h ShortHistory, ageKey string, a alert) {
+func (l *list) addShort(h ShortHistory, ageKey, sizeKey string, a alert) {
 	// The margin allows for busier days.
 	needed := 1.25 * float64(h.MaxBytes) * h.MaxAge.Seconds() / max(h.Reach, time.Second).Seconds()
 	for size := int64(1 << 20); size <= largestHistory; size *= 2 {
 		if float64(size) >= needed {
 			a.action = "lower " + ageKey + ", or raise the limit to keep " + period(h.MaxAge) + " at the current rate"
-			a.command = "fairlead cluster set history.max_bytes=" + binarySize(size)
+			a.command = "fairlead cluster set " + sizeKey + "=" + binarySize(size)
 			break
 		}
 	}

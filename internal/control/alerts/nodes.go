@@ -28,6 +28,7 @@ func (l *list) node(n *api.NodeStatus) {
 	}
 	l.setup(n)
 	l.dataDir(n)
+	l.journal(n)
 	l.queueServer(n)
 	l.nodeState(n)
 }

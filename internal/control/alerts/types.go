@@ -94,6 +94,9 @@ var (
 	typeDependencyFailed    = define("dependency-failed", Warning, Type{needsRunning: true})
 	typeDiskSlow            = define("disk-slow", Warning, Type{})
 	typeDiskLow             = define("disk-low", Warning, Type{})
+	typeJournalUnwritable   = define("journal-unwritable", Warning, Type{})
+	typeJournalDamaged      = define("journal-damaged", Warning, Type{Expires: true})
+	typeJournalIncomplete   = define("journal-incomplete", Warning, Type{})
 	typeQueueRepaired       = define("queue-repaired", Warning, Type{Expires: true})
 	typeQueueStorageLow     = define("queue-storage-low", Warning, Type{})
 	typeNotificationsFailed = define("notifications-failed", Warning, Type{})
@@ -140,6 +143,7 @@ var (
 	// No action is needed.
 	typeDeliveryInferred = define("delivery-inferred", Info, Type{Expires: true, mutedBy: nothing, Messages: WithNotice})
 	typeHistoryShort     = define("history-short", Info, Type{})
+	typeJournalShort     = define("journal-short", Info, Type{})
 )
 
 var types = map[string]Type{}

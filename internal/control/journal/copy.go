@@ -12,6 +12,7 @@ import (
 )
 
 // Export writes the wanted blocks for [Store.Import], the newest segment first. nil wants all.
+// It skips the blocks that it cannot read, and then returns an [UnreadableError] for the first.
 func (r *Reader) Export(ctx context.Context, w io.Writer, wanted *journalpb.Wanted) error {
 	except := Join(wanted.GetExcept())
 	isWanted := func(s *journalpb.Summary) bool {
@@ -27,35 +28,44 @@ func (r *Reader) Export(ctx context.Context, w io.Writer, wanted *journalpb.Want
 		}
 	}
 	newestFirst := func(a, b *segment) int { return cmp.Compare(endOf(b), endOf(a)) }
+	var unreadable error
 	for _, g := range slices.SortedFunc(slices.Values(r.segments), newestFirst) {
 		if !isWanted(g.summary) {
 			continue
 		}
-		if err := cmp.Or(ctx.Err(), r.exportSegment(g, w, isWanted)); err != nil {
+		readErr, writeErr := r.exportSegment(g, w, isWanted)
+		if err := cmp.Or(writeErr, ctx.Err()); err != nil {
 			return err
 		}
+		unreadable = cmp.Or(unreadable, readErr)
+	}
+	if unreadable != nil {
+		return UnreadableError{unreadable}
 	}
 	return nil
 }
 
-func (r *Reader) exportSegment(g *segment, w io.Writer, isWanted func(*journalpb.Summary) bool) error {
-	index, err := r.index(g)
-	if err != nil {
-		return err
-	}
+// UnreadableError means that an export is usable, but lacks some blocks.
+type UnreadableError struct{ error }
+
+func (e UnreadableError) Unwrap() error { return e.error }
+
+func (r *Reader) exportSegment(g *segment, w io.Writer, isWanted func(*journalpb.Summary) bool) (readErr, writeErr error) {
+	index, readErr := r.index(g)
 	for _, e := range slices.Backward(index) {
 		if !isWanted(e.GetSummary()) {
 			continue
 		}
 		frame, err := g.frame(e)
 		if err != nil {
-			return r.explain(g, err)
+			readErr = r.explain(g, err)
+			continue
 		}
 		if _, err := w.Write(frame); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return readErr, nil
 }
 
 // Import stores the entries of an export that the store lacks. It keeps what it has read before an error.
@@ -94,7 +104,7 @@ type importer struct {
 
 func (in *importer) add(b *block) error {
 	_, retention := in.store.state()
-	if in.segment != nil && in.segment.isFullFor(b, retention.withDefaults().MaxBytes) {
+	if in.segment != nil && in.segment.isFullFor(b, retention.WithDefaults().MaxBytes) {
 		if err := in.flush(); err != nil {
 			return err
 		}
@@ -119,5 +129,6 @@ func (in *importer) flush() error {
 		return errors.Join(err, g.remove())
 	}
 	in.store.put(g.closed(), nil)
+	in.store.noteChange()
 	return nil
 }

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -46,6 +47,9 @@ func (s *Store) Repair(ctx context.Context, c Cluster) {
 		if c.Applied().Cluster == "" || unchanged && time.Since(asked) < askInterval {
 			continue
 		}
+		if !slices.Equal(peers, nowPeers) || len(starts) != len(nowStarts) {
+			s.noteChange()
+		}
 		peers, starts = nowPeers, nowStarts
 		for _, peer := range peers {
 			if err := s.copyFrom(ctx, c, peer); err != nil && status.Code(err) != codes.Unimplemented {
@@ -54,6 +58,17 @@ func (s *Store) Repair(ctx context.Context, c Cluster) {
 		}
 		asked = time.Now()
 	}
+}
+
+func (s *Store) noteChange() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.changedAt = time.Now()
+}
+
+// entriesAfter returns the later entries of a cluster.
+func entriesAfter(p Position) Spans {
+	return Spans{{Cluster: p.Cluster, After: p.Index, Through: math.MaxUint64}}
 }
 
 // starts returns where each span begins.
@@ -76,13 +91,22 @@ func (s *Store) copyFrom(ctx context.Context, c Cluster, peer string) error {
 	applied := c.Applied()
 	stats := s.Stats()
 	// The ledger is about to add the later entries itself.
-	coming := []*journalpb.Span{{Cluster: applied.Cluster, After: applied.Index, Through: math.MaxUint64}}
+	coming := entriesAfter(applied)
 	wanted := &journalpb.Wanted{Except: Join(stats.Spans, coming), SinceMs: stats.wantsSince()}
 	stream, err := journalpb.NewJournalClient(conn).Copy(ctx, wanted)
 	if err != nil {
 		return err
 	}
-	return s.importWhile(&chunkReader{stream: stream}, coming, func(span *journalpb.Span) bool {
+	next := func() ([]byte, error) {
+		chunk, err := stream.Recv()
+		if held := chunk.GetHeld(); held != nil {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.peers[peer] = held.GetSpans()
+		}
+		return chunk.GetData(), err
+	}
+	return s.importWhile(&chunkReader{next: next}, coming, func(span *journalpb.Span) bool {
 		return ledger.SameOrigin(span.Cluster, applied.Cluster) && span.EndMs >= s.Stats().wantsSince()
 	})
 }
@@ -90,24 +114,24 @@ func (s *Store) copyFrom(ctx context.Context, c Cluster, peer string) error {
 // wantsSince returns the time before which the store would only delete entries again.
 func (s Stats) wantsSince() int64 {
 	since := time.Now().Add(-s.MaxAge).UnixMilli()
-	if start, _ := timesOf(s.Spans); s.Bytes > s.Limit/4*3 {
+	if start, _ := timesOf(s.Spans); s.Bytes > fullAt(s.Limit) {
 		return max(since, start+Slack.Milliseconds())
 	}
 	return since
 }
 
 type chunkReader struct {
-	stream grpc.ServerStreamingClient[journalpb.Chunk]
-	rest   []byte
+	next func() ([]byte, error)
+	rest []byte
 }
 
 func (r *chunkReader) Read(p []byte) (int, error) {
 	for len(r.rest) == 0 {
-		chunk, err := r.stream.Recv()
+		chunk, err := r.next()
 		if err != nil {
 			return 0, err
 		}
-		r.rest = chunk.GetData()
+		r.rest = chunk
 	}
 	n := copy(p, r.rest)
 	r.rest = r.rest[n:]
@@ -122,11 +146,13 @@ type Server struct {
 
 // Copy implements journalpb.JournalServer.
 func (s Server) Copy(wanted *journalpb.Wanted, stream grpc.ServerStreamingServer[journalpb.Chunk]) error {
-	w := bufio.NewWriterSize(chunkWriter{stream}, chunkBytes)
-	if err := s.Store.Reader().Export(stream.Context(), w, wanted); err != nil {
+	r := s.Store.Reader()
+	if err := stream.Send(&journalpb.Chunk{Held: &journalpb.Summary{Spans: r.Spans()}}); err != nil {
 		return err
 	}
-	return w.Flush()
+	w := bufio.NewWriterSize(chunkWriter{stream}, chunkBytes)
+	err := r.Export(stream.Context(), w, wanted)
+	return cmp.Or(w.Flush(), err)
 }
 
 type chunkWriter struct {

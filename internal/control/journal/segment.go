@@ -49,10 +49,15 @@ func entryOf(b *block, offset, size int64) *journalpb.Index_Entry {
 	return &journalpb.Index_Entry{Summary: summary, Offset: offset, Keys: hashesOf(b.records)}
 }
 
+func segmentBytes(maxBytes int64) int64 { return min(maxSegmentBytes, maxBytes/16) }
+
+// fullAt returns a size that a journal stays above once it deletes segments to keep within a limit.
+func fullAt(limit int64) int64 { return limit - 2*segmentBytes(limit) }
+
 // isFullFor reports whether a block belongs in another segment.
 func (g *segment) isFullFor(b *block, maxBytes int64) bool {
 	start, end := timesOf(slices.Concat(g.summary.GetSpans(), b.summary.Spans))
-	return g.summary.GetSize() >= min(maxSegmentBytes, maxBytes/16) || end-start > maxSegmentTime.Milliseconds()
+	return g.summary.GetSize() >= segmentBytes(maxBytes) || end-start > maxSegmentTime.Milliseconds()
 }
 
 // closed writes the index file, and returns the segment without its index in memory. If that fails,
@@ -125,18 +130,31 @@ func (g *segment) remove() error {
 	return nil
 }
 
-// openSegment describes a file from its index, or else from its content.
-func openSegment(path string) *segment {
-	summary, err := readIndexFile(path, nil)
-	if info, statErr := os.Stat(path); err == nil && statErr == nil && info.Size() == summary.GetSize() {
-		return &segment{path: path, summary: summary}
+// openSegment describes a file from its index, or else from its content. A crash or a failed write can
+// leave no index or a longer file, so neither counts as damage.
+func openSegment(path string) (g *segment, damaged bool, err error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, false, err
 	}
-	return scanSegment(path)
+	summary, indexErr := readIndexFile(path, nil)
+	if indexErr == nil && info.Size() == summary.GetSize() {
+		return &segment{path: path, summary: summary}, false, nil
+	}
+	g, err = scanSegment(path)
+	return g, errors.Is(indexErr, ErrDamaged) || info.Size() < summary.GetSize(), err
 }
 
 // scanSegment rebuilds a file's index from the blocks that are intact. The others become missing spans.
-func scanSegment(path string) *segment {
-	data, _ := os.ReadFile(path) // what cannot be read is missing too
+// It fails if the file exists and cannot be opened, as when the process is out of file descriptors.
+func scanSegment(path string) (*segment, error) {
+	var data []byte
+	if f, err := os.Open(path); err == nil {
+		data, _ = io.ReadAll(f) // what cannot be read is missing too
+		_ = f.Close()
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
 	g := &segment{path: path, blocks: []*journalpb.Index_Entry{}}
 	var summaries []*journalpb.Summary
 	for offset := int64(0); ; {
@@ -157,7 +175,7 @@ func scanSegment(path string) *segment {
 	}
 	g.summary = combine(summaries...)
 	g.summary.Size = int64(len(data))
-	return g.closed()
+	return g.closed(), nil
 }
 
 // listSegments returns the paths of a directory's segments, and their highest number.

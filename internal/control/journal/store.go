@@ -13,6 +13,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 // The defaults of [Retention].
@@ -33,8 +34,13 @@ type Config struct {
 	Dir string
 	// Disk, if set, stops the journal from growing before MaxBytes when disk space is short.
 	Disk *datadir.Budget
-	Log  *slog.Logger
+	// Grace is how long new limits delete nothing, so that an operator can undo a mistake.
+	Grace time.Duration
+	Log   *slog.Logger
 }
+
+// DirIn returns the journal's directory in a node's data directory.
+func DirIn(dataDir string) string { return filepath.Join(dataDir, "journal") }
 
 // Store is one node's copy of the journal. Safe for concurrent use.
 type Store struct {
@@ -49,12 +55,16 @@ type Store struct {
 	mu sync.Mutex
 	// retention is zero until it is set, and nothing is deleted before.
 	retention Retention
+	trimFrom  time.Time  // the end of its grace period
+	cluster   string     // see SetCluster
 	segments  []*segment // replaced, never modified
 	written   Spans      // of the segments
 	tail      tail
 	number    int // of the newest file
 	writeErr  error
 	damagedAt time.Time
+	changedAt time.Time        // see Report.Idle
+	peers     map[string]Spans // see Report.Peers
 }
 
 // Open opens a journal and starts its writer. Damaged files are no error.
@@ -68,12 +78,19 @@ func Open(cfg Config) (*Store, error) {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	s := &Store{
-		cfg: cfg, number: highest, stop: stop,
+		cfg: cfg, number: highest, stop: stop, changedAt: time.Now(), peers: map[string]Spans{},
 		wake: make(chan struct{}, 1), syncs: make(chan chan error), broken: make(chan *segment, 16), ended: make(chan struct{}),
 	}
 	var segments []*segment
 	for _, path := range paths {
-		segments = append(segments, openSegment(path))
+		g, damaged, err := openSegment(path)
+		if damaged || err != nil {
+			cfg.Log.Error(damageMessage, "file", path, "error", cmp.Or(err, ErrDamaged))
+			s.damagedAt = time.Now()
+		}
+		if err == nil {
+			segments = append(segments, g)
+		}
 	}
 	s.setSegmentsLocked(segments)
 	go (&writer{store: s}).run(ctx)
@@ -95,18 +112,42 @@ func (s *Store) Close(ctx context.Context) error {
 func (s *Store) SetRetention(r Retention) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.retention = r.withDefaults()
+	if r = r.WithDefaults(); r != s.retention {
+		s.retention = r
+		s.trimFrom = time.Now().Add(s.cfg.Grace)
+	}
 	s.wakeWriter()
 }
 
-func (r Retention) withDefaults() Retention {
+// WithDefaults fills in the zero fields.
+func (r Retention) WithDefaults() Retention {
 	return Retention{MaxAge: cmp.Or(r.MaxAge, DefaultMaxAge), MaxBytes: cmp.Or(r.MaxBytes, DefaultMaxBytes)}
+}
+
+// SetCluster ignores the segments of clusters with another origin, which a reused data directory may have.
+// Their files stay, because the node may return to that cluster. [Store.Add] calls it too.
+func (s *Store) SetCluster(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.setClusterLocked(id)
+}
+
+func (s *Store) setClusterLocked(id string) {
+	if id == "" || id == s.cluster {
+		return
+	}
+	s.cluster = id
+	s.setSegmentsLocked(slices.DeleteFunc(slices.Clone(s.segments), func(g *segment) bool {
+		spans := g.summary.GetSpans()
+		return len(spans) > 0 && !ledger.SameOrigin(spans[0].Cluster, id)
+	}))
 }
 
 // Add adds the next entry that the ledger has applied, unless it is stored already. It does not block.
 func (s *Store) Add(e Entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.setClusterLocked(e.Cluster)
 	for _, span := range s.written {
 		if span.Cluster == e.Cluster && span.After <= e.After && e.Index <= span.Through {
 			return
@@ -151,9 +192,6 @@ type Stats struct {
 	Spans Spans
 	// Bytes is the size of the segments. Limit is MaxBytes, or less if the disk is short of space.
 	Bytes, Limit int64
-	// RecentBytes were written for the entries since RecentSince, which is about a week ago at most.
-	RecentBytes int64
-	RecentSince time.Time
 	// WriteError is set while the disk refuses new blocks.
 	WriteError error
 	// DamagedAt is when damage was last found, or zero.
@@ -162,22 +200,11 @@ type Stats struct {
 
 // Stats returns the current state.
 func (s *Store) Stats() Stats {
-	const recent = 7 * 24 * time.Hour
 	s.mu.Lock()
-	stats := Stats{Retention: s.retention.withDefaults(), Spans: s.spansLocked(), WriteError: s.writeErr, DamagedAt: s.damagedAt}
+	stats := Stats{Retention: s.retention.WithDefaults(), Spans: s.spansLocked(), WriteError: s.writeErr, DamagedAt: s.damagedAt}
 	segments := s.segments
 	s.mu.Unlock()
-	var since int64
-	for _, g := range segments {
-		stats.Bytes += g.summary.GetSize()
-		if start, end := timesOf(g.summary.GetSpans()); time.Since(time.UnixMilli(end)) < recent {
-			stats.RecentBytes += g.summary.GetSize()
-			since = earlier(since, start)
-		}
-	}
-	if since != 0 {
-		stats.RecentSince = time.UnixMilli(since)
-	}
+	stats.Bytes = sizeOf(segments)
 	stats.Limit = s.cfg.Disk.Limit(datadir.Backlog, stats.Bytes, stats.MaxBytes)
 	return stats
 }
@@ -230,6 +257,13 @@ func (s *Store) state() ([]*segment, Retention) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.segments, s.retention
+}
+
+// mayTrim reports whether the limits are known, and past their grace period.
+func (s *Store) mayTrim() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.retention != Retention{} && !time.Now().Before(s.trimFrom)
 }
 
 // withTail calls f with the lock held.

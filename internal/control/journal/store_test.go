@@ -13,6 +13,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 )
 
@@ -270,4 +271,70 @@ func FuzzImport(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestNewLimitsDeleteNothingDuringTheGracePeriod(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		s, err := Open(Config{Dir: t.TempDir(), Grace: 10 * time.Minute})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer closeStore(t, s)
+		for first := uint64(1); first < 4000; first += 200 {
+			add(t, s, first, first+199)
+		}
+		s.SetRetention(Retention{MaxBytes: 1000})
+		time.Sleep(9 * time.Minute)
+		wantGaps(t, s)
+		time.Sleep(3 * time.Minute)
+		wantGaps(t, s, BeforeStart)
+	})
+}
+
+func TestAnotherClustersSegmentsAreIgnoredButKept(t *testing.T) {
+	dir := t.TempDir()
+	s := open(t, dir)
+	add(t, s, 1, 10)
+	closeStore(t, s)
+	s = open(t, dir)
+	other := entry(1, receipt("other", timeOf(1)))
+	other.Cluster = "another"
+	s.Add(other)
+	wantMessages(t, s, []string{"other"})
+	closeStore(t, s)
+	s = open(t, dir)
+	s.SetCluster(cluster + ".1-00")
+	wantMessages(t, s, names(1, 10))
+}
+
+func TestDamageWhileStoppedIsReported(t *testing.T) {
+	dir := t.TempDir()
+	s := open(t, dir)
+	add(t, s, 1, 10)
+	closeStore(t, s)
+	if err := os.Truncate(filepath.Join(dir, "00000001"+segmentSuffix), 20); err != nil {
+		t.Fatal(err)
+	}
+	if open(t, dir).Stats().DamagedAt.IsZero() {
+		t.Error("a truncated segment is not reported")
+	}
+}
+
+func TestSegmentThatCannotBeOpenedIsNotDeleted(t *testing.T) {
+	dir := t.TempDir()
+	s := open(t, dir)
+	add(t, s, 1, 10)
+	add(t, s, 2000, 2000)
+	closeStore(t, s)
+	// A link to itself cannot be opened, not even by root.
+	path := filepath.Join(dir, "00000001"+segmentSuffix)
+	if err := errors.Join(os.Rename(path, path+".aside"), os.Symlink(path, path)); err != nil {
+		t.Skip(err)
+	}
+	s = open(t, dir)
+	s.SetRetention(Retention{})
+	mustSync(t, s)
+	if _, err := os.Lstat(path); err != nil {
+		t.Error(err)
+	}
 }

@@ -14,6 +14,8 @@ const (
 	flushInterval = time.Minute
 	// verifyInterval is the pause between two segments that are checked for damage.
 	verifyInterval = 10 * time.Second
+
+	damageMessage = "a file of the journal is damaged; copying what it lacks from other nodes"
 )
 
 // writer is the goroutine that appends to, checks and deletes a store's files.
@@ -81,7 +83,7 @@ func (w *writer) write(r *run) error {
 	s := w.store
 	b := r.block()
 	_, retention := s.state()
-	if w.active != nil && w.active.isFullFor(b, retention.withDefaults().MaxBytes) {
+	if w.active != nil && w.active.isFullFor(b, retention.WithDefaults().MaxBytes) {
 		w.closeActive()
 	}
 	g := w.active
@@ -115,7 +117,7 @@ func (w *writer) closeActive() {
 func (w *writer) trim() {
 	for {
 		segments, limits := w.store.state()
-		if len(segments) < 2 || limits == (Retention{}) {
+		if len(segments) < 2 || !w.store.mayTrim() {
 			return
 		}
 		oldest := oldestOf(segments)
@@ -191,11 +193,16 @@ func (w *writer) verify(path string) {
 	if err == nil {
 		return
 	}
-	s.cfg.Log.Error("a file of the journal is damaged; copying what it lacks from other nodes", "file", path, "error", err)
+	rest, scanErr := scanSegment(path)
+	if scanErr != nil { // its blocks may be intact, so it is checked again in the next round
+		s.cfg.Log.Warn("cannot check a file of the journal", "error", scanErr)
+		return
+	}
+	s.cfg.Log.Error(damageMessage, "file", path, "error", err)
 	if w.active != nil && w.active.path == path {
 		w.active = nil
 	}
-	s.put(scanSegment(path), nil)
+	s.put(rest, nil)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.damagedAt = time.Now()

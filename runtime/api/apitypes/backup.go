@@ -4,4 +4,6 @@ package apitypes
 // encrypted file.
 type BackupRequest struct {
 	Passphrase string `json:"passphrase" jsonschema:"required"`
+	// NoJournal leaves the journal, with its receipts and events, out of a backup.
+	NoJournal bool `json:"no_journal,omitempty"`
 }

@@ -37,12 +37,28 @@ type NodeStatus struct {
 	QueueServer *QueueServer `json:"queue_server,omitempty"`
 	// DataDir is nil if the node is not responding, or runs a version that does not report it.
 	DataDir *DataDir `json:"data_dir,omitempty"`
+	// Journal is nil in the same cases.
+	Journal *JournalStatus `json:"journal,omitempty"`
 	// DeployFileError explains why the file in the node's deploy setting was not applied, and
 	// how to fix it.
 	DeployFileError string `json:"deploy_file_error,omitempty"`
 	// Readiness is nil if the node is not running, if there is no quorum, or if the responding
 	// node runs an older version.
 	Readiness *Readiness `json:"readiness,omitempty"`
+}
+
+// JournalStatus describes a node's copy of the journal.
+type JournalStatus struct {
+	// Since is the time of its oldest entry.
+	Since *time.Time `json:"since,omitempty"`
+	Bytes int64      `json:"bytes"`
+	// MaxBytes and MaxAgeMS are the limits in effect on the node.
+	MaxBytes int64 `json:"max_bytes"`
+	MaxAgeMS int64 `json:"max_age_ms"`
+	// DiskLimitBytes is set if the disk has room for less than MaxBytes.
+	DiskLimitBytes int64 `json:"disk_limit_bytes,omitempty"`
+	// ReachMS is the period that fits at the current rate. It is set only if that is less than MaxAgeMS.
+	ReachMS int64 `json:"reach_ms,omitempty"`
 }
 
 // StuckProcess is an adapter process that was killed but has not exited. It is blocked in the

@@ -9,6 +9,8 @@ type NodeReply struct {
 	Moved []string `json:"moved"`
 	// OnlyHistoryOf lists, after a drain, the other nodes whose oldest message history only this node has.
 	OnlyHistoryOf []string `json:"only_history_of,omitempty"`
+	// Warnings describe, after a drain or removal, other data that only this node has.
+	Warnings []string `json:"warnings,omitempty"`
 	// Readiness says, after a drain, what stops or is lost if the node is stopped now.
 	Readiness *Readiness `json:"readiness,omitempty"`
 }

@@ -33,7 +33,7 @@ func (s *Settings) EditSettings(ctx context.Context, e api.SettingsEdit) (*api.C
 		edit.File = []byte(e.File)
 	}
 	for range editAttempts {
-		before := s.stored()
+		before, was := s.stored(), s.Current()
 		after, err := before.values.Edit(edit)
 		if err != nil {
 			return nil, invalid(err)
@@ -62,6 +62,9 @@ func (s *Settings) EditSettings(ctx context.Context, e api.SettingsEdit) (*api.C
 		result, err := s.ClusterSettings(ctx)
 		if err == nil {
 			result.Warnings = append(result.Warnings, editWarnings(before, after)...)
+		}
+		if err == nil && s.cfg.Warnings != nil {
+			result.Warnings = append(result.Warnings, s.cfg.Warnings(ctx, was, s.Current())...)
 		}
 		return result, err
 	}

@@ -941,8 +941,10 @@ func (x *Wanted) GetSinceMs() int64 {
 }
 
 type Chunk struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Data  []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	// Set in the first chunk: the spans of the sender's whole journal.
+	Held          *Summary `protobuf:"bytes,2,opt,name=held,proto3" json:"held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -980,6 +982,13 @@ func (*Chunk) Descriptor() ([]byte, []int) {
 func (x *Chunk) GetData() []byte {
 	if x != nil {
 		return x.Data
+	}
+	return nil
+}
+
+func (x *Chunk) GetHeld() *Summary {
+	if x != nil {
+		return x.Held
 	}
 	return nil
 }
@@ -1133,9 +1142,10 @@ const file_internal_control_journal_journalpb_journal_proto_rawDesc = "" +
 	"\x04keys\x18\x03 \x03(\aR\x04keys\"V\n" +
 	"\x06Wanted\x121\n" +
 	"\x06except\x18\x01 \x03(\v2\x19.fairlead.journal.v1.SpanR\x06except\x12\x19\n" +
-	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"\x1b\n" +
+	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"M\n" +
 	"\x05Chunk\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data2L\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\x120\n" +
+	"\x04held\x18\x02 \x01(\v2\x1c.fairlead.journal.v1.SummaryR\x04held2L\n" +
 	"\aJournal\x12A\n" +
 	"\x04Copy\x12\x1b.fairlead.journal.v1.Wanted\x1a\x1a.fairlead.journal.v1.Chunk0\x01BDZBgithub.com/fairlead-io/fairlead/internal/control/journal/journalpbb\x06proto3"
 
@@ -1183,14 +1193,15 @@ var file_internal_control_journal_journalpb_journal_proto_depIdxs = []int32{
 	7,  // 10: fairlead.journal.v1.Block.summary:type_name -> fairlead.journal.v1.Summary
 	12, // 11: fairlead.journal.v1.Index.blocks:type_name -> fairlead.journal.v1.Index.Entry
 	6,  // 12: fairlead.journal.v1.Wanted.except:type_name -> fairlead.journal.v1.Span
-	7,  // 13: fairlead.journal.v1.Index.Entry.summary:type_name -> fairlead.journal.v1.Summary
-	10, // 14: fairlead.journal.v1.Journal.Copy:input_type -> fairlead.journal.v1.Wanted
-	11, // 15: fairlead.journal.v1.Journal.Copy:output_type -> fairlead.journal.v1.Chunk
-	15, // [15:16] is the sub-list for method output_type
-	14, // [14:15] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	7,  // 13: fairlead.journal.v1.Chunk.held:type_name -> fairlead.journal.v1.Summary
+	7,  // 14: fairlead.journal.v1.Index.Entry.summary:type_name -> fairlead.journal.v1.Summary
+	10, // 15: fairlead.journal.v1.Journal.Copy:input_type -> fairlead.journal.v1.Wanted
+	11, // 16: fairlead.journal.v1.Journal.Copy:output_type -> fairlead.journal.v1.Chunk
+	16, // [16:17] is the sub-list for method output_type
+	15, // [15:16] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_internal_control_journal_journalpb_journal_proto_init() }

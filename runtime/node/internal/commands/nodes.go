@@ -37,20 +37,21 @@ func (rn *Runner) SetNode(ctx context.Context, name, command string) (*api.NodeR
 	case err != nil:
 		return nil, api.Unavailable("cannot commit the command: %v", err)
 	}
+	reply := &api.NodeReply{Node: name}
 	switch command {
 	case api.NodeRemove:
 		// The leader removes the node from the raft configuration shortly afterward.
-		return &api.NodeReply{Node: name, State: "removed"}, nil
+		return &api.NodeReply{Node: name, State: "removed", Warnings: rn.removalWarnings(ctx, order)}, nil
 	case api.NodeDrain:
 		if err := rn.awaitDrained(ctx, name); err != nil {
 			return nil, err
 		}
+		reply.Warnings = rn.drainWarnings(ctx, name)
 	}
 	st, err := rn.cfg.View.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	reply := &api.NodeReply{Node: name}
 	for _, node := range st.Nodes {
 		if node.Name == name {
 			reply.State = node.State
