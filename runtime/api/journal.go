@@ -26,14 +26,14 @@ var readJournal = newRoute(routes.Route{
 	Reply:   apitypes.JournalPage{},
 	Params: []routes.Param{
 		{Name: "after", Type: "", Description: "The `next` of the previous page. The default is the start of the node's journal."},
-		{Name: "exclude", Type: "", Description: "Leave out the deliveries of these applications, separated by commas."},
+		{Name: "exclude", Type: "", Description: "Leave out the deliveries of this application. It can be repeated."},
 	},
 }, read(func(r *http.Request, b journalReader) (any, error) {
 	query := r.URL.Query()
 	if err := checkParams(query, "after", "exclude"); err != nil {
 		return nil, err
 	}
-	excluded := strings.Split(query.Get("exclude"), ",")
+	excluded := query["exclude"]
 	page, err := b.ReadJournal(r.Context(), query.Get("after"), func(record *apitypes.JournalRecord) bool {
 		return record.CurrentLocation == "" || !slices.Contains(excluded, appname.Of(record.CurrentLocation))
 	})

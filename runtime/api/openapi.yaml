@@ -493,7 +493,7 @@ paths:
           schema: {type: string}
         - name: exclude
           in: query
-          description: Leave out the deliveries of these applications, separated by commas.
+          description: Leave out the deliveries of this application. It can be repeated.
           schema: {type: string}
       responses:
         "200":
