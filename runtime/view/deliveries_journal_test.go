@@ -229,10 +229,10 @@ func BenchmarkExportOfOneDay(b *testing.B) {
 	for i := range days * perDay {
 		at := time.Duration(i) * (24 * time.Hour / perDay)
 		about := v.about(uuid.Must(uuid.NewV7()).String(), "orders")
-		sum := sha256.Sum256([]byte(about.Name))
 		about.Name = fmt.Sprintf("order-%08d.json", i)
+		sum := sha256.Sum256([]byte(about.Name))
 		about.ReceivedMs = v.start.Add(at).UnixMilli()
-		about.Received = &journalpb.Checksum{Size: 900, Sha256: slices.Concat(sum[16:], sum[:16])} // a step has changed it
+		about.Received = &journalpb.Checksum{Size: 900, Sha256: sum[:]} // a step has changed it
 		v.deliver(at, about, "erp", "/srv/erp/inbox/"+about.Name, false)
 		if i%35 == 0 { // a minute has passed
 			check(b, v.cfg.Journal.Sync(b.Context()))
