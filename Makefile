@@ -232,6 +232,10 @@ generate: $(TOOLS)/protoc-gen-go-$(PROTOC_GEN_GO) $(TOOLS)/protoc-gen-go-grpc-$(
 		--plugin=protoc-gen-go-vtproto=$(TOOLS)/protoc-gen-go-vtproto-$(VTPROTOBUF) \
 		--go-vtproto_out=. --go-vtproto_opt=paths=source_relative,features=marshal+unmarshal+size \
 		sdk/proto/adapter.proto
+	protoc -I . \
+		--plugin=protoc-gen-go-vtproto=$(TOOLS)/protoc-gen-go-vtproto-$(VTPROTOBUF) \
+		--go-vtproto_out=. --go-vtproto_opt=paths=source_relative,features=marshal+unmarshal+size+clone \
+		internal/control/journal/journalpb/journal.proto
 	protoc -I sdk/proto --python_out=sdk/python/fairlead_sdk --pyi_out=sdk/python/fairlead_sdk adapter.proto
 
 # fuzz: every fuzz target for FUZZTIME (20s)

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"sync"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 )
 
@@ -31,7 +29,7 @@ func newBlock(span *journalpb.Span, records []Stored, exemptions []*journalpb.Ex
 			continue
 		}
 		r.Record = &journalpb.Record{}
-		if proto.Unmarshal(r.raw, r.Record) != nil {
+		if r.UnmarshalVT(r.raw) != nil {
 			continue
 		}
 		if e := r.GetExemption(); e != nil {
@@ -54,7 +52,11 @@ var compressors = sync.Pool{New: func() any {
 
 // encode returns the block's frame.
 func (b *block) encode() []byte {
-	var plain []byte
+	size := 0
+	for _, r := range b.records {
+		size += len(r.raw) + binary.MaxVarintLen32
+	}
+	plain := make([]byte, 0, size)
 	var previous uint64
 	for _, r := range b.records {
 		plain = binary.AppendUvarint(plain, r.Index-previous)

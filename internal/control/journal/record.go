@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
@@ -45,7 +43,7 @@ func Encode(records ...*journalpb.Record) (encoded [][]byte) {
 			receipt.Name = printable(receipt.Name)
 			receipt.Answer = printable(receipt.Answer)
 		}
-		data, _ := proto.Marshal(r) // only invalid UTF-8 could fail
+		data, _ := r.MarshalVT() // only an event with invalid UTF-8 could fail
 		encoded = append(encoded, data)
 	}
 	return encoded

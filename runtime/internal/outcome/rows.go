@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -21,7 +19,7 @@ import (
 
 // ReceiptRow returns the row of a receipt, which has its time.
 func ReceiptRow(about *journalpb.Delivery, port string, r *apitypes.DeliveryReceipt, confirms bool) *journalpb.Record {
-	row := proto.CloneOf(about)
+	row := about.CloneVT()
 	row.Port = port
 	row.Outcome = delivered
 	row.JoinedBatch = batchconfig.Joined(r.Name)
@@ -51,7 +49,7 @@ func recordOf(row *journalpb.Delivery, at time.Time) *journalpb.Record {
 // one without a port, and so does a split message, whose parts have their own.
 func DecisionRows(about *journalpb.Delivery, d *tracking.Decision, at time.Time) (rows []*journalpb.Record) {
 	add := func(port, outcome string) *journalpb.Delivery {
-		row := proto.CloneOf(about)
+		row := about.CloneVT()
 		row.Port = port
 		row.Outcome = outcome
 		row.End = d.End
