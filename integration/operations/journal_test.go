@@ -89,6 +89,7 @@ func TestRecoveryKeepsTheLatestReceipts(t *testing.T) {
 	m.Run("location", "stop", "in") // an entry after that time
 	m.Stop()
 	mustRemove(t, m.Dir, "data", "journal")
+	mustRemove(t, m.Dir, "data", "history") // an export would fall back to it
 	m.Run("cluster", "recover", "-c", "node.yaml", "--confirm", "edi")
 	m.Start()
 	awaitReceipts(t, m.CLI, delivered, 3)
