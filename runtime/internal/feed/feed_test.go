@@ -57,6 +57,7 @@ func (n *node) page(after string) (*apitypes.JournalPage, error) {
 				return errors.New("no quorum")
 			}
 			n.commits++
+			records[0].AtNs = n.now.UnixNano() // so that it does not start a new day
 			n.add(records...)
 			return nil
 		},
