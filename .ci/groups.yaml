@@ -134,6 +134,8 @@ long:
       - integration/cluster TestSingleNodeKeepsEveryReceiptThroughKills
       - integration/cluster TestWitnessSuppliesTheJournalWhileTheOtherMemberIsDown
       - integration/cluster TestEraseOnEveryNode
+      - integration/cluster TestJournalRecipesSurviveFailovers
+      - integration/operations TestRestoredClusterHasItsReceipts
 
   - name: seeds
     about: generated scenarios with a long lease, which need not run alone

@@ -40,16 +40,30 @@ func (m *Machine) applyEntry(index uint64, c *pb.Command) (Entry, error) {
 		after = m.s.Index
 	}
 	partial := m.hasMemberWithoutJournal()
+	offline := m.offlineEvents()
 	err := m.Apply(index, c)
 	e := m.entry
 	if err != nil {
 		e = Entry{}
 	}
+	e.Events = append(offline, e.Events...)
 	e.Cluster = m.s.ClusterId
 	e.After, e.Index = after, index
 	e.AtMs = m.at
 	e.Partial = e.Partial || partial
 	return e, err
+}
+
+// offlineEvents returns the event of a restore or a recovery that no entry has followed yet. It has none of its own.
+func (m *Machine) offlineEvents() []*pb.Event {
+	if len(m.s.Events) == 0 {
+		return nil
+	}
+	last := m.s.Events[len(m.s.Events)-1]
+	if last.Index == m.s.Index && (last.Kind == "cluster-restored" || last.Kind == "cluster-recovered") {
+		return []*pb.Event{last}
+	}
+	return nil
 }
 
 func (m *Machine) hasMemberWithoutJournal() bool {

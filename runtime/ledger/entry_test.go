@@ -92,3 +92,13 @@ func TestEntriesArePartialWhileAnEarlierReleaseMayDeliver(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstEntryAfterARestoreHasItsEvent(t *testing.T) {
+	m, next := founded(t)
+	m.restore(Restored{Node: "a"})
+	for _, want := range []int{1, 0} {
+		if e, _ := next(&pb.Command{}); len(e.Events) != want || want == 1 && e.Events[0].GetKind() != "cluster-restored" {
+			t.Errorf("got %v, want %d events", e.Events, want)
+		}
+	}
+}

@@ -18,10 +18,12 @@ const (
 	Missing
 	// Break is the time between the last known entry of a cluster and its restore or recovery.
 	Break
-	// EarlierRelease, AtLeastOnce and Untracked are the reasons of a journalpb.Exemption. They concern
-	// only deliveries, not the ledger's events.
+	// EarlierRelease is a time in which a member wrote no records. Like the next two, it concerns only
+	// deliveries, not the ledger's events.
 	EarlierRelease
+	// AtLeastOnce is a time in which a location delivered without commits.
 	AtLeastOnce
+	// Untracked is a time in which a location delivered with track: none.
 	Untracked
 )
 

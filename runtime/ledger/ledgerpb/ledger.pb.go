@@ -11966,7 +11966,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x1b\n" +
 	"\titem_keys\x18\x03 \x01(\tR\bitemKeys\x12\x14\n" +
 	"\x05start\x18\x04 \x01(\bR\x05start\x12\"\n" +
-	"\rskip_until_ms\x18\x05 \x01(\x03R\vskipUntilMs\"\xb5\x03\n" +
+	"\rskip_until_ms\x18\x05 \x01(\x03R\vskipUntilMs\"\xbb\x03\n" +
 	"\x06Backup\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x1a\n" +
@@ -11985,7 +11985,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\vVotersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\r\n" +
-	"\v_incompleteJ\x04\bd\x10eJ\x04\be\x10fJ\x04\bf\x10i\"$\n" +
+	"\v_incompleteJ\x04\bd\x10eJ\x04\be\x10fJ\x04\bf\x10iJ\x04\bi\x10j\"$\n" +
 	"\n" +
 	"PauseFates\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\"\xcd\x01\n" +
