@@ -5436,7 +5436,7 @@ components:
           description: '`port` is omitted if the message never had one.'
         outcome:
           type: string
-          description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`. For a member of a batch, it says only whether the message joined that batch.'
+          description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`. It is "in batch" if the port added the message to a batch, which has records of its own.'
         received:
           type: string
           format: date-time

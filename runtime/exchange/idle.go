@@ -68,7 +68,7 @@ func (t *idleItems) rowsOf(changes []*pb.FateChange) [][]byte {
 			continue
 		}
 		if was := m.Fates.Of(change.GetKey()); items.IsEarly(was) || items.IsOrphan(change.GetKey(), was) {
-			rows = append(rows, outcome.EndRows(outcome.About(t.location, was), was, outcome.Ending(was, apitypes.OutcomeReplaced), time.Now())...)
+			rows = append(rows, outcome.EndRows(outcome.About(t.location, change.GetKey(), was), was, outcome.Ending(was, apitypes.OutcomeReplaced), time.Now())...)
 		}
 	}
 	t.intake.unlock()

@@ -34,8 +34,8 @@ func (w *world) checkRows(c *pb.Command) {
 		}
 		if d := r.GetDelivery(); d != nil {
 			rows.byMessage[d.GetMessage()] = append(rows.byMessage[d.GetMessage()], d)
-		} else {
-			rows.exemptions = append(rows.exemptions, r.GetExemption())
+		} else if x := r.GetExemption(); x != nil {
+			rows.exemptions = append(rows.exemptions, x)
 		}
 	}
 	if len(rows.exemptions) > 0 || !c.GetFates().GetJournaled() {

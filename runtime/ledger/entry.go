@@ -25,8 +25,8 @@ type Entry struct {
 
 // DecidedItem is a change of an item's fate.
 type DecidedItem struct {
-	Location string
-	Was, Now *pb.Fate
+	Location, Key string
+	Was, Now      *pb.Fate
 }
 
 // releasesWithoutJournal lists what those nodes report as their version. An embedded node has a version
@@ -78,11 +78,11 @@ func (m *Machine) hasMemberWithoutJournal() bool {
 // beginEntry starts the description of a command.
 func (m *Machine) beginEntry(c *pb.Command) {
 	batch := c.GetFates()
-	m.entry = Entry{Records: c.GetJournal(), Partial: batch != nil && !batch.GetJournaled()}
+	m.entry = Entry{Records: c.GetJournal(), Partial: len(batch.GetChanges()) > 0 && !batch.GetJournaled()}
 }
 
-func (m *Machine) noteDecided(record string, was, now *pb.Fate) {
-	m.entry.Decided = append(m.entry.Decided, DecidedItem{Location: m.locationOf(record), Was: was, Now: now})
+func (m *Machine) noteDecided(record, key string, was, now *pb.Fate) {
+	m.entry.Decided = append(m.entry.Decided, DecidedItem{Location: m.locationOf(record), Key: key, Was: was, Now: now})
 }
 
 // CompareClusters orders the IDs of clusters so that a recovered or restored one follows its predecessor.

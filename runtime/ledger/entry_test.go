@@ -81,6 +81,7 @@ func TestEntriesArePartialWhileAnEarlierReleaseMayDeliver(t *testing.T) {
 		partial bool
 	}{
 		{fates("g", "a1", 1, deliveredTo("k", "p")), true}, // without the flag
+		{fates("g", "a1", 1), false},
 		{old("w", "witness"), false},
 		{old("c", ""), false},
 		{grant("c1"), true},

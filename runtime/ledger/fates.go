@@ -237,7 +237,7 @@ func (m *Machine) setFate(location, key string, f *pb.Fate) {
 	m.frozen.saveOld(location, key, was)
 	m.fateChanges++
 	if f.GetState() == pb.Fate_DISCARDED && isUnfinished(was) {
-		m.noteDecided(location, was, f)
+		m.noteDecided(location, key, was, f)
 	}
 	if f == nil {
 		if l != nil {
@@ -300,7 +300,7 @@ func (m *Machine) resumeOrDiscard(o *pb.OrderItems) error {
 			continue
 		}
 		if next.GetState() != pb.Fate_DISCARDED && o.GetPort() != "" {
-			m.noteDecided(ref.GetLocation(), now, next)
+			m.noteDecided(ref.GetLocation(), ref.GetKey(), now, next)
 		}
 		m.setFate(ref.GetLocation(), ref.GetKey(), next)
 		name := m.locationOf(ref.GetLocation())

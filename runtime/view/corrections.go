@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -25,7 +26,7 @@ func linkCorrection(m *api.Message, fate *pb.Fate) {
 // linkOriginal links a resent copy or a replacement to its original, and a batch's message to the batch. It checks the key, because
 // other messages can inherit the properties.
 func linkOriginal(m *api.Message) {
-	m.Batch = batchOf(m)
+	m.Batch = batchconfig.Carried(m.Location, m.Key)
 	if m.Context != nil && exchange.IsResend(m.Key, m.ID) {
 		m.ResendOf = m.Context[exchange.ResendOfProperty]
 		m.Replaces = m.Context[apitypes.ReplacesProperty]

@@ -96,6 +96,9 @@ func coverageIn(asked period, page *clusterPage, facts historyFacts) *apitypes.C
 			gap("node %s runs an earlier version, which does not report where its history begins", name)
 			continue
 		}
+		if lost := lostWithDisk(name, nodes, facts.removals); !lost.To.IsZero() && asked.overlaps(lost) {
+			gap("node %s started with an empty history at %s, so the messages of its last second before that may be missing", name, formatTime(lost.To))
+		}
 		for _, g := range nodes[name].Own.Gaps {
 			switch {
 			case !asked.overlaps(period{g.From, g.To}):
@@ -134,6 +137,25 @@ func coverageIn(asked period, page *clusterPage, facts historyFacts) *apitypes.C
 	c.Gaps = append(c.Gaps, facts.unknownNames()...)
 	c.Complete = len(c.Gaps) == 0
 	return c
+}
+
+// lostWithDisk returns the period of a node's history that only replicas have, because the node returned
+// with an empty disk without being removed. It is zero otherwise.
+func lostWithDisk(name string, nodes map[string]*nodeCoverage, removals []*pb.Removal) period {
+	lost := period{To: nodes[name].Own.Created}
+	for _, n := range nodes {
+		if n == nil {
+			continue
+		}
+		if replica, has := n.Replicas[name]; has && replica.From.Before(lost.To.Add(-time.Second)) && (lost.From.IsZero() || replica.From.Before(lost.From)) {
+			lost.From = replica.From
+		}
+	}
+	explains := func(r *pb.Removal) bool { return r.GetNode() == name && time.UnixMilli(r.GetAtMs()).After(lost.From) }
+	if lost.From.IsZero() || slices.ContainsFunc(removals, explains) {
+		return period{}
+	}
+	return lost
 }
 
 // removalGap says what a period lacks of a removed node's history, or returns "".

@@ -133,11 +133,14 @@ func describeGap(g journal.Gap) string {
 	return "no running node has supplied the journal " + between
 }
 
+func isExemption(g journal.Gap) bool {
+	return g.Cause == journal.AtLeastOnce || g.Cause == journal.EarlierRelease
+}
+
 // within returns the part of a period that the history must answer because of a gap.
 func within(g journal.Gap, asked period) period {
-	if g.Cause == journal.AtLeastOnce || g.Cause == journal.EarlierRelease { // they are noted after the deliveries
+	if isExemption(g) { // it is noted after its first delivery
 		g.From = g.From.Add(-journal.Slack)
-		g.To = g.To.Add(journal.Slack)
 	}
 	if g.From.After(asked.From) {
 		asked.From = g.From
@@ -152,6 +155,9 @@ func within(g journal.Gap, asked period) period {
 func historyPeriods(gaps []journal.Gap, asked period) (periods []period) {
 	var all []period
 	for _, g := range gaps {
+		if isExemption(g) { // the history dates a row without a receipt when its message is settled
+			g.To = g.To.Add(journal.Slack)
+		}
 		if g.Cause != journal.Untracked {
 			all = append(all, within(g, asked))
 		}

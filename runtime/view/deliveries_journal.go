@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -55,7 +56,7 @@ func (e *journalExport) addRow(ctx context.Context, row journal.Stored) error {
 		return e.addLateMember(ctx, row)
 	}
 	r := e.rowOf(row)
-	if err := e.markRepeat(ctx, r); err != nil {
+	if err := cmp.Or(e.markRepeat(ctx, r), e.describe(ctx, r)); err != nil {
 		return err
 	}
 	if err := e.add(ctx, r); err != nil || r.stored.GetCarriedBatch() == "" {
@@ -104,43 +105,72 @@ func (e *journalExport) markRepeat(ctx context.Context, r journalRow) error {
 	return err
 }
 
-// decidingCarrier returns the row that decides the outcome of a batch's members before a time, or nil.
-func (e *journalExport) decidingCarrier(ctx context.Context, batch string, until time.Time) (deciding *journal.Stored, _ error) {
+// describe adds the name and the checksum to the row of an operator's decision.
+func (e *journalExport) describe(ctx context.Context, r journalRow) error {
+	if r.stored.GetReceived() != nil {
+		return nil
+	}
+	q := journal.Query{Since: earliestRowOf(r.Message.ID), Until: r.At.Add(journal.Slack), Keys: []string{journal.SuspensionsOf + r.Message.ID}}
+	found, err := e.earlier(ctx, q, func(journal.Stored) bool { return true })
+	if found != nil && err == nil {
+		location := r.Message.Location
+		r.Message = outcome.MessageOf(found.GetSuspended())
+		r.Message.Location = location
+	}
+	return err
+}
+
+// carrier is the row that decides the outcome of a batch's members.
+type carrier struct {
+	journal.Stored
+	outcome string
+}
+
+// decidingCarrier returns a batch's first delivery before a time, or else the last row that gives it up, or nil.
+func (e *journalExport) decidingCarrier(ctx context.Context, batch string, until time.Time) (deciding *carrier, _ error) {
 	q := journal.Query{Since: batchconfig.OpenedAt(batch).Add(-journal.Slack), Until: until, Keys: []string{journal.CarriersOf + batch}}
+	var proof outcome.Proof
 	_, err := e.earlier(ctx, q, func(row journal.Stored) bool {
 		d := row.GetDelivery()
 		givenUp := d.GetReceipt() == nil && d.GetOutcome() != apitypes.OutcomeReplaced
 		if d.GetReceipt() != nil && !d.GetAsFailed() || givenUp && deciding == nil {
-			deciding = &row
+			deciding = &carrier{row, d.GetOutcome()}
+			proof = outcome.Proof{}
+		}
+		if deciding != nil && deciding.GetDelivery().GetMessage() == d.GetMessage() {
+			proof.Add(row.Record)
 		}
 		return false
 	})
+	if deciding != nil && deciding.outcome == apitypes.OutcomeDelivered { // another port may have taken it
+		deciding.outcome = proof.Outcome()
+	}
 	return deciding, err
 }
 
 // addMembers adds a delivery for each member of the batch that a row delivers or gives up.
-func (e *journalExport) addMembers(ctx context.Context, carrier journal.Stored) error {
-	batch := carrier.GetDelivery().GetCarriedBatch()
-	deciding, err := e.decidingCarrier(ctx, batch, carrier.At().Add(1))
-	if err != nil || deciding == nil || deciding.GetAtNs() != carrier.GetAtNs() {
+func (e *journalExport) addMembers(ctx context.Context, row journal.Stored) error {
+	batch := row.GetDelivery().GetCarriedBatch()
+	deciding, err := e.decidingCarrier(ctx, batch, row.At().Add(1))
+	if err != nil || deciding == nil || deciding.GetAtNs() != row.GetAtNs() {
 		return err
 	}
 	opened := batchconfig.OpenedAt(batch).Add(-journal.Slack)
 	seen := map[string]bool{} // a successor may have added a member again
-	q := journal.Query{Since: opened, Until: carrier.At().Add(journal.Slack), Keys: []string{journal.MembersOf + batch}}
+	q := journal.Query{Since: opened, Until: row.At().Add(journal.Slack), Keys: []string{journal.MembersOf + batch}}
 	for member, err := range e.items.journal().Latest(ctx, q) {
 		if id := member.GetDelivery().GetMessage(); err == nil && !seen[id] {
 			seen[id] = true
-			err = e.add(ctx, e.memberOf(member, carrier))
+			err = e.add(ctx, e.memberOf(member, deciding))
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if len(e.items.journal().Gaps(opened, carrier.At())) == 0 {
+	if len(e.items.journal().Gaps(opened, row.At())) == 0 {
 		return nil
 	}
-	return e.items.v.eachMember(ctx, e.filter, e.rowOf(carrier).Delivery, func(d *apitypes.Delivery) error {
+	return e.items.v.eachMember(ctx, e.filter, e.rowOf(row).Delivery, func(d *apitypes.Delivery) error {
 		if seen[d.Message.ID] {
 			return nil
 		}
@@ -156,21 +186,21 @@ func (e *journalExport) addLateMember(ctx context.Context, member journal.Stored
 	if until.UnixMilli() < d.GetReceivedMs() || until.Before(batchconfig.OpenedAt(d.GetJoinedBatch())) {
 		return nil
 	}
-	carrier, err := e.decidingCarrier(ctx, d.GetJoinedBatch(), until.Add(1))
-	if carrier == nil || err != nil {
+	deciding, err := e.decidingCarrier(ctx, d.GetJoinedBatch(), until.Add(1))
+	if deciding == nil || err != nil {
 		return err
 	}
-	r := e.memberOf(member, *carrier)
+	r := e.memberOf(member, deciding)
 	r.At = member.At()
 	return e.add(ctx, r)
 }
 
 // memberOf returns a member's delivery. It has the batch's time, destination and answer, and its own checksum.
-func (e *journalExport) memberOf(member, carrier journal.Stored) journalRow {
-	r, batch := e.rowOf(member), e.rowOf(carrier)
+func (e *journalExport) memberOf(member journal.Stored, deciding *carrier) journalRow {
+	r, batch := e.rowOf(member), e.rowOf(deciding.Stored)
 	own := r.Receipt.Parts
 	r.At = batch.At
-	r.Port.Outcome = batch.Port.Outcome
+	r.Port.Outcome = deciding.outcome
 	r.Port.Batch = r.stored.GetJoinedBatch()
 	r.Port.BatchMessage = batch.Message.ID
 	r.Port.Detail = "with batch " + r.Port.Batch
@@ -249,7 +279,7 @@ func (r journalRow) withDetails(m *api.Message) (all []*apitypes.Delivery) {
 	r.Message.Reason = m.Reason
 	r.Message.Attempts = m.Attempts
 	r.Message.SenderReceipt = m.SenderReceipt
-	if r.Message.Parts == nil { // the ledger does not know the content of an item that an operator discards
+	if r.Message.Parts == nil { // an earlier release has suspended it
 		r.Message.Name = m.Name
 		r.Message.Parts = m.Parts
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
@@ -157,8 +158,41 @@ func TestMembersAreExportedWithTheDeliveryOfTheirBatch(t *testing.T) {
 	v.deliver(2*time.Hour, carrier, "backup", "", false)
 	v.deliver(3*time.Hour, carrier, "backup", "", false)
 	v.deliver(4*time.Hour, v.about("late", "in"), "out", "batch "+batch, true) // its first owner failed before the commit
-	v.wantRows(apitypes.DeliveryFilter{Location: "in"}, "2h0m0s early out delivered", "4h0m0s late out delivered")
-	v.wantRows(apitypes.DeliveryFilter{Port: "out", Since: v.start.Add(time.Hour), Until: v.start.Add(3 * time.Hour)}, "2h0m0s early out delivered")
+	v.wantRows(apitypes.DeliveryFilter{Location: "in"}, "2h0m0s early out partly delivered", "4h0m0s late out partly delivered")
+	v.wantRows(apitypes.DeliveryFilter{Port: "out", Since: v.start.Add(time.Hour), Until: v.start.Add(3 * time.Hour)}, "2h0m0s early out partly delivered")
+	v.wantMessage("early", "partly delivered (out: partly delivered)")
+}
+
+func TestDiscardedBatchHasItsMembersAndItsChecksum(t *testing.T) {
+	v := newJournalView(t)
+	batch := v.start.UTC().Format("20060102-150405") + "-abcdefghijkl"
+	v.deliver(time.Second, v.about("member", "in"), "out", "batch "+batch, false)
+	described := v.about("carrier", "out-batches")
+	described.Received = &journalpb.Checksum{Size: 7}
+	v.commit(time.Minute, &journalpb.Record{AtNs: v.start.Add(time.Minute).UnixNano(), Kind: &journalpb.Record_Suspended{Suspended: described}})
+	fate := &pb.Fate{MessageId: "carrier", State: pb.Fate_DISCARDED, Recall: true}
+	fate.SetDetails(&pb.FateDetails{Progress: []*pb.Progress{{Port: "out-send", State: pb.Progress_UNSENT}}})
+	v.commit(time.Hour, outcome.CommandRows(ledger.DecidedItem{Location: "out-batches", Key: batch, Was: fate, Now: fate}, v.start.Add(time.Hour))...)
+	v.wantRows(apitypes.DeliveryFilter{}, "1h0m0s member out discarded", "1h0m0s carrier out-send discarded")
+	check(t, v.ExportDeliveries(t.Context(), apitypes.DeliveryFilter{Port: "out-send"}, func(d *apitypes.Delivery) error {
+		if d.Message.Size != 7 {
+			t.Errorf("got %+v", d.Message)
+		}
+		return nil
+	}))
+}
+
+func TestHistoryOfANodeThatReturnsWithAnEmptyDiskHasAGap(t *testing.T) {
+	now := time.Now()
+	page := &clusterPage{nodes: map[string]*nodeCoverage{
+		"a": {Own: tracking.Coverage{Created: now.Add(-time.Hour)}},
+		"b": {Replicas: map[string]period{"a": {now.Add(-3 * time.Hour), now}}},
+	}}
+	for since, complete := range map[time.Duration]bool{2 * time.Hour: false, time.Minute: true} {
+		if c := coverageIn(period{From: now.Add(-since)}, page, historyFacts{}); c.Complete != complete {
+			t.Errorf("the last %v: got %+v", since, c)
+		}
+	}
 }
 
 func TestReceiptForAnEarlierAttemptAddsNoCopyAndKeepsItsRepeat(t *testing.T) {

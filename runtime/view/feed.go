@@ -45,6 +45,9 @@ func feedDelivery(row *journalpb.Record) *apitypes.JournalDelivery {
 		JoinedBatch: stored.GetJoinedBatch(), CarriedBatch: stored.GetCarriedBatch(),
 		PartOf: stored.GetPartOf(), ResendOf: stored.GetResendOf(), Replaces: stored.GetReplaces(), Result: stored.GetResult(),
 	}
+	if out.JoinedBatch != "" {
+		out.Outcome = (&apitypes.PortOutcome{Batch: out.JoinedBatch}).Status()
+	}
 	if ms := stored.GetReceivedMs(); ms != 0 {
 		out.Received = time.UnixMilli(ms).UTC()
 	}

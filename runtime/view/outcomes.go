@@ -274,11 +274,3 @@ func (x *items) carriersOf(ctx context.Context, location string, members []membe
 	}
 	return carriers
 }
-
-// batchOf returns the ID of the batch that a message delivers, or "".
-func batchOf(m *api.Message) string {
-	if strings.HasSuffix(m.Location, batchconfig.LocationSuffix) && batchconfig.IsID(m.Key) {
-		return m.Key
-	}
-	return ""
-}

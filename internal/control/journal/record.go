@@ -66,6 +66,8 @@ const (
 	CarriersOf = "carriers of "
 	// DuplicatesOf precedes the ID of a message, and selects the events that report a possible duplicate.
 	DuplicatesOf = "duplicates of "
+	// SuspensionsOf precedes the ID of a message, and selects the records that describe it while suspended.
+	SuspensionsOf = "suspensions of "
 )
 
 // keysOf returns the keys by which a record can be found. Some may be empty.
@@ -78,6 +80,9 @@ func keysOf(r *journalpb.Record) [4]string {
 	}
 	if e := r.GetEvent(); e.GetKind() == apitypes.NoticePossibleDuplicate {
 		return [4]string{key(DuplicatesOf, e.GetSubject().GetMessage())}
+	}
+	if s := r.GetSuspended(); s != nil {
+		return [4]string{key(SuspensionsOf, s.GetMessage())}
 	}
 	d := r.GetDelivery()
 	return [...]string{d.GetMessage(), key(PartsOf, d.GetPartOf()), key(MembersOf, d.GetJoinedBatch()), key(CarriersOf, d.GetCarriedBatch())}

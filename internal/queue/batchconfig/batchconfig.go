@@ -45,6 +45,14 @@ var idPattern = regexp.MustCompile(`^\d{8}-\d{6}-[a-z0-9]{12}$`)
 // IsID reports whether text has the form of a batch's ID.
 func IsID(text string) bool { return idPattern.MatchString(text) }
 
+// Carried returns the batch that the item of a location delivers, or "".
+func Carried(location, key string) string {
+	if strings.HasSuffix(location, LocationSuffix) && IsID(key) {
+		return key
+	}
+	return ""
+}
+
 // OpenedAt returns the time in a batch's ID, or the zero time.
 func OpenedAt(id string) time.Time {
 	const layout = "20060102-150405"

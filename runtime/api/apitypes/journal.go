@@ -40,7 +40,7 @@ type JournalDelivery struct {
 	Location string `json:"location"`
 	// Port is omitted if the message never had one.
 	Port string `json:"port,omitempty"`
-	// Outcome is one of Outcomes. For a member of a batch, it says only whether the message joined that batch.
+	// Outcome is one of Outcomes. It is "in batch" if the port added the message to a batch, which has records of its own.
 	Outcome string `json:"outcome,omitempty"`
 	// Received is when the message was received, and Content describes its body at that time.
 	Received time.Time        `json:"received,omitzero"`

@@ -106,6 +106,14 @@ func (p *Proof) Complete(r *tracking.Record) {
 	r.Name = cmp.Or(r.Name, about.GetName())
 }
 
+// Outcome returns the outcome of a message that has ended with the rows.
+func (p *Proof) Outcome() string {
+	var r tracking.Record
+	p.Complete(&r)
+	m := Of(r.Steps, nil)
+	return m.Summary(m.Ports(true))
+}
+
 // addEnd adds the message's end, or else the ports that it was still going to.
 func (p *Proof) addEnd(s *stepList) {
 	var rows []decided
@@ -244,9 +252,8 @@ func (s *stepList) addReceipt(row *journalpb.Record) {
 	s.add(row, e)
 }
 
-// DeliveryOf returns a row as an export shows it.
-func DeliveryOf(row *journalpb.Record) *apitypes.Delivery {
-	d := row.GetDelivery()
+// MessageOf returns what a row says about its message.
+func MessageOf(d *journalpb.Delivery) *apitypes.Message {
 	m := &apitypes.Message{
 		ID: d.GetMessage(), Location: d.GetLocation(), Name: d.GetName(), Batch: d.GetCarriedBatch(),
 		Received: new(time.UnixMilli(d.GetReceivedMs()).UTC()), ResendOf: d.GetResendOf(), Replaces: d.GetReplaces(),
@@ -255,8 +262,14 @@ func DeliveryOf(row *journalpb.Record) *apitypes.Delivery {
 		m.Size = sum.GetSize()
 		m.Parts = []apitypes.Checksum{checksumOf(sum)}
 	}
+	return m
+}
+
+// DeliveryOf returns a row as an export shows it.
+func DeliveryOf(row *journalpb.Record) *apitypes.Delivery {
+	d := row.GetDelivery()
 	out := &apitypes.Delivery{
-		At: time.Unix(0, row.GetAtNs()).UTC(), Message: m,
+		At: time.Unix(0, row.GetAtNs()).UTC(), Message: MessageOf(d),
 		Port: apitypes.PortOutcome{Port: d.GetPort(), Outcome: d.GetOutcome(), Detail: detailOf(d)},
 	}
 	if d.GetReceipt() != nil {

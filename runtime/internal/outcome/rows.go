@@ -92,7 +92,7 @@ func EndRows(about *journalpb.Delivery, f *pb.Fate, d *tracking.Decision, at tim
 
 // CommandRows returns the rows of an operator's decision about an item.
 func CommandRows(item ledger.DecidedItem, at time.Time) (rows []*journalpb.Record) {
-	about := About(item.Location, item.Was)
+	about := About(item.Location, item.Key, item.Was)
 	if end := OfFate(item.Now); end != nil {
 		return EndRows(about, item.Now, end, at)
 	}
@@ -107,9 +107,9 @@ func CommandRows(item ledger.DecidedItem, at time.Time) (rows []*journalpb.Recor
 }
 
 // About describes a message from its fate alone.
-func About(location string, f *pb.Fate) *journalpb.Delivery {
+func About(location, key string, f *pb.Fate) *journalpb.Delivery {
 	return &journalpb.Delivery{
 		Message: f.GetMessageId(), Location: location, Name: f.GetName(), ReceivedMs: f.GetIntendedAtMs(),
-		Replaces: f.GetCorrection().GetReplaces(),
+		Replaces: f.GetCorrection().GetReplaces(), CarriedBatch: batchconfig.Carried(location, key),
 	}
 }

@@ -86,6 +86,7 @@ type Record struct {
 	//	*Record_Delivery
 	//	*Record_Event
 	//	*Record_Exemption
+	//	*Record_Suspended
 	Kind          isRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -162,6 +163,15 @@ func (x *Record) GetExemption() *Exemption {
 	return nil
 }
 
+func (x *Record) GetSuspended() *Delivery {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Suspended); ok {
+			return x.Suspended
+		}
+	}
+	return nil
+}
+
 type isRecord_Kind interface {
 	isRecord_Kind()
 }
@@ -178,11 +188,18 @@ type Record_Exemption struct {
 	Exemption *Exemption `protobuf:"bytes,4,opt,name=exemption,proto3,oneof"`
 }
 
+type Record_Suspended struct {
+	// Describes a message that waits for an operator. It has no port and no outcome.
+	Suspended *Delivery `protobuf:"bytes,5,opt,name=suspended,proto3,oneof"`
+}
+
 func (*Record_Delivery) isRecord_Kind() {}
 
 func (*Record_Event) isRecord_Kind() {}
 
 func (*Record_Exemption) isRecord_Kind() {}
+
+func (*Record_Suspended) isRecord_Kind() {}
 
 // Delivery is what became of a message at one port. It is a whole row of an export.
 type Delivery struct {
@@ -1058,12 +1075,13 @@ var File_internal_control_journal_journalpb_journal_proto protoreflect.FileDescr
 
 const file_internal_control_journal_journalpb_journal_proto_rawDesc = "" +
 	"\n" +
-	"0internal/control/journal/journalpb/journal.proto\x12\x13fairlead.journal.v1\x1a$runtime/ledger/ledgerpb/ledger.proto\"\xd5\x01\n" +
+	"0internal/control/journal/journalpb/journal.proto\x12\x13fairlead.journal.v1\x1a$runtime/ledger/ledgerpb/ledger.proto\"\x94\x02\n" +
 	"\x06Record\x12\x13\n" +
 	"\x05at_ns\x18\x01 \x01(\x03R\x04atNs\x12;\n" +
 	"\bdelivery\x18\x02 \x01(\v2\x1d.fairlead.journal.v1.DeliveryH\x00R\bdelivery\x121\n" +
 	"\x05event\x18\x03 \x01(\v2\x19.fairlead.ledger.v1.EventH\x00R\x05event\x12>\n" +
-	"\texemption\x18\x04 \x01(\v2\x1e.fairlead.journal.v1.ExemptionH\x00R\texemptionB\x06\n" +
+	"\texemption\x18\x04 \x01(\v2\x1e.fairlead.journal.v1.ExemptionH\x00R\texemption\x12=\n" +
+	"\tsuspended\x18\x05 \x01(\v2\x1d.fairlead.journal.v1.DeliveryH\x00R\tsuspendedB\x06\n" +
 	"\x04kind\"\x86\x05\n" +
 	"\bDelivery\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12\x1a\n" +
@@ -1183,25 +1201,26 @@ var file_internal_control_journal_journalpb_journal_proto_depIdxs = []int32{
 	2,  // 0: fairlead.journal.v1.Record.delivery:type_name -> fairlead.journal.v1.Delivery
 	13, // 1: fairlead.journal.v1.Record.event:type_name -> fairlead.ledger.v1.Event
 	5,  // 2: fairlead.journal.v1.Record.exemption:type_name -> fairlead.journal.v1.Exemption
-	4,  // 3: fairlead.journal.v1.Delivery.received:type_name -> fairlead.journal.v1.Checksum
-	3,  // 4: fairlead.journal.v1.Delivery.receipt:type_name -> fairlead.journal.v1.Receipt
-	4,  // 5: fairlead.journal.v1.Receipt.parts:type_name -> fairlead.journal.v1.Checksum
-	4,  // 6: fairlead.journal.v1.Receipt.response:type_name -> fairlead.journal.v1.Checksum
-	0,  // 7: fairlead.journal.v1.Exemption.reason:type_name -> fairlead.journal.v1.Exemption.Reason
-	6,  // 8: fairlead.journal.v1.Summary.spans:type_name -> fairlead.journal.v1.Span
-	5,  // 9: fairlead.journal.v1.Summary.exemptions:type_name -> fairlead.journal.v1.Exemption
-	7,  // 10: fairlead.journal.v1.Block.summary:type_name -> fairlead.journal.v1.Summary
-	12, // 11: fairlead.journal.v1.Index.blocks:type_name -> fairlead.journal.v1.Index.Entry
-	6,  // 12: fairlead.journal.v1.Wanted.except:type_name -> fairlead.journal.v1.Span
-	7,  // 13: fairlead.journal.v1.Chunk.held:type_name -> fairlead.journal.v1.Summary
-	7,  // 14: fairlead.journal.v1.Index.Entry.summary:type_name -> fairlead.journal.v1.Summary
-	10, // 15: fairlead.journal.v1.Journal.Copy:input_type -> fairlead.journal.v1.Wanted
-	11, // 16: fairlead.journal.v1.Journal.Copy:output_type -> fairlead.journal.v1.Chunk
-	16, // [16:17] is the sub-list for method output_type
-	15, // [15:16] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	2,  // 3: fairlead.journal.v1.Record.suspended:type_name -> fairlead.journal.v1.Delivery
+	4,  // 4: fairlead.journal.v1.Delivery.received:type_name -> fairlead.journal.v1.Checksum
+	3,  // 5: fairlead.journal.v1.Delivery.receipt:type_name -> fairlead.journal.v1.Receipt
+	4,  // 6: fairlead.journal.v1.Receipt.parts:type_name -> fairlead.journal.v1.Checksum
+	4,  // 7: fairlead.journal.v1.Receipt.response:type_name -> fairlead.journal.v1.Checksum
+	0,  // 8: fairlead.journal.v1.Exemption.reason:type_name -> fairlead.journal.v1.Exemption.Reason
+	6,  // 9: fairlead.journal.v1.Summary.spans:type_name -> fairlead.journal.v1.Span
+	5,  // 10: fairlead.journal.v1.Summary.exemptions:type_name -> fairlead.journal.v1.Exemption
+	7,  // 11: fairlead.journal.v1.Block.summary:type_name -> fairlead.journal.v1.Summary
+	12, // 12: fairlead.journal.v1.Index.blocks:type_name -> fairlead.journal.v1.Index.Entry
+	6,  // 13: fairlead.journal.v1.Wanted.except:type_name -> fairlead.journal.v1.Span
+	7,  // 14: fairlead.journal.v1.Chunk.held:type_name -> fairlead.journal.v1.Summary
+	7,  // 15: fairlead.journal.v1.Index.Entry.summary:type_name -> fairlead.journal.v1.Summary
+	10, // 16: fairlead.journal.v1.Journal.Copy:input_type -> fairlead.journal.v1.Wanted
+	11, // 17: fairlead.journal.v1.Journal.Copy:output_type -> fairlead.journal.v1.Chunk
+	17, // [17:18] is the sub-list for method output_type
+	16, // [16:17] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_internal_control_journal_journalpb_journal_proto_init() }
@@ -1213,6 +1232,7 @@ func file_internal_control_journal_journalpb_journal_proto_init() {
 		(*Record_Delivery)(nil),
 		(*Record_Event)(nil),
 		(*Record_Exemption)(nil),
+		(*Record_Suspended)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

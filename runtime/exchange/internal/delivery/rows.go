@@ -3,7 +3,6 @@ package delivery
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -158,9 +157,7 @@ func (j *journal) about() *journalpb.Delivery {
 	if d.ReceivedMs == 0 {
 		d.ReceivedMs = j.pickedUp.UnixMilli()
 	}
-	if strings.HasSuffix(d.Location, batchconfig.LocationSuffix) && batchconfig.IsID(j.key()) {
-		d.CarriedBatch = j.key()
-	}
+	d.CarriedBatch = batchconfig.Carried(d.Location, j.key())
 	return d
 }
 
@@ -208,6 +205,14 @@ func (j *journal) queueDecision(fate *pb.Fate, d *tracking.Decision) {
 	}
 	for _, r := range outcome.EndRows(j.about(), fate, d, time.Now()) {
 		j.rows.add(row{Record: r})
+	}
+}
+
+// queueDescription is for a suspension. The ledger writes the rows of an operator's decision, and does not
+// know the content.
+func (j *journal) queueDescription() {
+	if about := j.about(); j.hasHistory() && about.Received != nil {
+		j.rows.add(row{Record: &journalpb.Record{AtNs: time.Now().UnixNano(), Kind: &journalpb.Record_Suspended{Suspended: about}}})
 	}
 }
 

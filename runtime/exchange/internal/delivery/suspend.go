@@ -143,6 +143,7 @@ func (d *Delivery) commitSuspension(ctx context.Context, s *pb.Suspend) error {
 		}
 	}
 	removed := outcome.Removed(d.fate.current(), s.Missing)
+	d.journal.queueDescription()
 	d.journal.queueRemoved(removed, s.Missing)
 	if err := d.fate.commit(ctx, changes...); err != nil {
 		return fmt.Errorf("suspend: %w", err)
