@@ -271,6 +271,9 @@ func (r journalRow) withDetails(m *api.Message) (all []*apitypes.Delivery) {
 	}
 	if r.isSplit() {
 		summarize(m)
+		if m.Parts == nil {
+			m.Parts = r.Message.Parts
+		}
 		for _, d := range deliveriesOf(m, r.At) {
 			all = append(all, &d)
 		}

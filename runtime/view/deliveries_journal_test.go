@@ -139,10 +139,19 @@ func TestSplitMessageHasTheOutcomeOfItsPartsRows(t *testing.T) {
 	v.deliver(1, part("whole", 1), "a", "", false)
 	v.deliver(2, part("whole", 2), "a", "", false)
 	v.deliver(3, part("cut", 1), "a", "", false)
+	described := v.about("cut", "in")
+	described.Received = &journalpb.Checksum{Size: 7}
+	v.commit(3, &journalpb.Record{AtNs: v.start.Add(3).UnixNano(), Kind: &journalpb.Record_Suspended{Suspended: described}})
 	v.decide(4, v.about("cut", "in"), tracking.Decision{End: apitypes.OutcomeDiscarded, Parts: 2, Left: 1})
 	v.wantMessage("whole", "delivered (a: delivered)")
 	v.wantMessage("cut", "partly delivered (a: partly delivered)")
 	v.wantRows(apitypes.DeliveryFilter{Port: "a", Since: v.start.Add(3)}, "3ns cut1 a delivered", "4ns cut a partly delivered")
+	check(t, v.ExportDeliveries(t.Context(), apitypes.DeliveryFilter{Since: v.start.Add(4)}, func(d *apitypes.Delivery) error {
+		if len(d.Message.Parts) != 1 {
+			t.Errorf("the split message has no checksum: %+v", d.Message)
+		}
+		return nil
+	}))
 }
 
 func TestMembersAreExportedWithTheDeliveryOfTheirBatch(t *testing.T) {
