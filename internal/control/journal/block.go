@@ -2,11 +2,12 @@ package journal
 
 import (
 	"bytes"
-	"compress/flate"
 	"encoding/binary"
 	"io"
 	"slices"
 	"sync"
+
+	"github.com/klauspost/compress/flate"
 
 	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 )
