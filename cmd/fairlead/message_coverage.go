@@ -33,7 +33,7 @@ func (k coverageCheck) check(f api.MessageFilter, coverage *apitypes.Coverage) e
 	}
 	k.report(coverage)
 	if k.required && !coverage.Complete {
-		return errors.New("the answer would not cover the whole selection; choose another period, or omit --require-complete")
+		return errors.New("the answer does not cover the whole selection; choose another period, or omit --require-complete")
 	}
 	return nil
 }
