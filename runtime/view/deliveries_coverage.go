@@ -90,7 +90,7 @@ func gapsFor(gaps []journal.Gap, facts historyFacts) []journal.Gap {
 	})
 }
 
-// addGap adds a gap of the journal, given what the history covers of it.
+// addGap reports a gap in the journal. history is the history's coverage of the same period.
 func addGap(c *apitypes.Coverage, g journal.Gap, history *apitypes.Coverage) {
 	text := describeGap(g)
 	beforeHistory := history.Since != nil && !history.Since.Before(g.To)

@@ -245,7 +245,7 @@ func (e *journalExport) flush(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// messagesOfPage returns what the history still has of the rows that need it, by message ID.
+// messagesOfPage looks up the messages of the rows that need details from the history, by ID.
 func (e *journalExport) messagesOfPage(ctx context.Context) map[string]*api.Message {
 	var records []tracking.Record
 	split := map[string]bool{}

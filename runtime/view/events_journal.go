@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/internal/feed"
 )
 
-// EventCoverage returns what the journal lacks of the filter's period.
+// EventCoverage reports the journal's gaps in the filter's period.
 func (v *View) EventCoverage(ctx context.Context, f apitypes.EventFilter) *apitypes.Coverage {
 	c := &apitypes.Coverage{}
 	reader, lag := v.currentJournal(ctx, f.Until)

@@ -43,7 +43,7 @@ func readFrame(r io.Reader, m proto.Message) (size int64, _ error) {
 	if string(header[:4]) != frameMagic || length > maxFrame {
 		return 0, ErrDamaged
 	}
-	var data bytes.Buffer // grows with what is read, not with what a damaged length claims
+	var data bytes.Buffer // not preallocated, because the length may be damaged
 	if _, err := data.ReadFrom(io.LimitReader(r, length)); err != nil {
 		return 0, asDamage(err)
 	}

@@ -15,7 +15,7 @@ const (
 	// verifyInterval is the pause between two segments that are checked for damage.
 	verifyInterval = 10 * time.Second
 
-	damageMessage = "a file of the journal is damaged; copying what it lacks from other nodes"
+	damageMessage = "a journal file is damaged; copying the missing entries from other nodes"
 )
 
 // writer is the goroutine that appends to, checks and deletes a store's files.
