@@ -32,7 +32,13 @@ func isMissing(err error) bool {
 
 // isFileRefusal is like isMissing, but also accepts the temporary form of that reply.
 func isFileRefusal(err error) bool {
-	return isMissing(err) || replyCode(err) == ftpclient.StatusFileActionIgnored && outage(err) == nil
+	return isMissing(err) || isBusyOrMissing(err)
+}
+
+// isBusyOrMissing reports whether err is the reply for a busy file, which rclone also sends for a
+// missing one.
+func isBusyOrMissing(err error) bool {
+	return replyCode(err) == ftpclient.StatusFileActionIgnored && outage(err) == nil
 }
 
 // isUnknownCommand reports whether the server does not know the command.

@@ -91,6 +91,7 @@ func (l *link) Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]fs
 		return l.statEach(ctx, at, listed)
 	}
 	var kept []file
+	var incomplete error
 	err := l.c.run(ctx, func() (err error) {
 		var refused []string
 		if kept, refused, err = l.withTimes(ctx, at, l.server.times.of(dir), all); err != nil || len(refused) == 0 {
@@ -101,7 +102,9 @@ func (l *link) Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]fs
 		there, err := l.c.names(at)
 		for _, name := range refused {
 			if there[name] {
-				return replyErrorf("the server lists %s in %s but does not report its modification time (MDTM); check its permissions", name, at)
+				incomplete = fmt.Errorf("%w: the server lists %s in %s but does not report its modification time (MDTM); check its permissions, or rename or exclude it",
+					sdk.ErrTruncated, printable(name), at)
+				break
 			}
 		}
 		return err
@@ -116,7 +119,7 @@ func (l *link) Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]fs
 			kept = kept[1:]
 		}
 	}
-	return looked, nil
+	return looked, files.Refused(incomplete)
 }
 
 // statEach stats files one at a time for a send port, which has no mtime cache.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"strings"
 	"time"
 
@@ -23,6 +24,36 @@ type fileStat struct {
 // available: MLST (RFC 3659), SIZE and MDTM, or a listing. A file that the server has no
 // information about is reported as missing, and package files verifies that.
 func (s *session) stat(dir, name string) (fileStat, error) {
+	f, err := s.requestStat(dir, name)
+	if isBusyOrMissing(err) {
+		return fileStat{}, s.confirmMissing(dir, name, err)
+	}
+	return f, err
+}
+
+var notFoundText = regexp.MustCompile(`(?i)no such file|not found|not exist`)
+
+// confirmMissing returns nil if a listing shows that a refused file does not exist.
+func (s *session) confirmMissing(dir, name string, refusal error) error {
+	target := join(dir, name)
+	mayBeUnlisted := strings.HasPrefix(path.Base(target), ".")
+	if mayBeUnlisted && !notFoundText.MatchString(refusal.Error()) {
+		return refusal
+	}
+	switch err := s.ftp.ChangeDir(path.Dir(target)); {
+	case isMissing(err):
+		return nil
+	case err != nil:
+		return err
+	}
+	f, err := s.statInDirectory(dir, name)
+	if f.exists || isMissing(err) { // a refused listing proves nothing
+		return refusal
+	}
+	return err
+}
+
+func (s *session) requestStat(dir, name string) (fileStat, error) {
 	target := join(dir, name)
 	if s.ftp.IsTimePreciseInList() {
 		f, err := s.statMLST(target)
@@ -80,6 +111,9 @@ func (s *session) modifiedAll(dir string, files []file) ([]mtimeReply, error) {
 			lines: []string{"MDTM " + join(dir, files[i].name)},
 			run: func() (err error) {
 				answers[i].modified, answers[i].exists, err = s.modified(dir, files[i].name)
+				if isBusyOrMissing(err) {
+					return nil // Look checks it against a listing
+				}
 				return err
 			},
 		}
@@ -133,7 +167,7 @@ func (s *session) askMLST(dir string, q statRequest, f *fileStat, open *bool) ex
 		lines: []string{"MLST " + target},
 		run: func() (err error) {
 			*f, err = s.statMLST(target)
-			if *open = needsOtherCommand(err); *open {
+			if *open = needsOtherCommand(err) || isBusyOrMissing(err); *open {
 				return nil
 			}
 			return err
@@ -153,13 +187,17 @@ func (s *session) askFacts(dir string, q statRequest, f *fileStat, open *bool) e
 		*f = fileStat{exists: true, size: -1}
 		if !q.timeOnly {
 			var err error
-			if *f, err = s.statSIZE(target); isUnknownCommand(err) {
+			if *f, err = s.statSIZE(target); isUnknownCommand(err) || isBusyOrMissing(err) {
 				*open = true
 			} else if err != nil {
 				return err
 			}
 		}
 		t, exists, err := s.modified(dir, q.name)
+		if isBusyOrMissing(err) {
+			*open = true
+			return nil
+		}
 		f.modified, f.exists = t, f.exists && exists
 		*open = *open || exists && t.IsZero()
 		return err
@@ -271,6 +309,9 @@ func (s *session) statInDirectory(dir, name string) (fileStat, error) {
 // size requests the size of a file that the adapter wrote or is about to replace.
 func (s *session) size(dir, name string) (fileStat, error) {
 	f, err := s.statSIZE(join(dir, name))
+	if isBusyOrMissing(err) {
+		return fileStat{}, s.confirmMissing(dir, name, err)
+	}
 	if isUnknownCommand(err) {
 		return s.statLIST(dir, name)
 	}

@@ -75,7 +75,8 @@ type SizedOpener interface {
 // modification time are requested only for files that a location might pick up.
 type LazyStater interface {
 	// Look returns the attributes of listed files, in order. The entry for a file that no longer
-	// exists is nil.
+	// exists is nil. If the server refuses to describe some files, their entries are nil too, and the
+	// error wraps [sdk.ErrTruncated].
 	Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]fs.FileInfo, error)
 }
 

@@ -56,7 +56,9 @@ func (r *fileReader) givenOnce(gone error) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if entries, err = statListed(r.ctx, s.server, s.join(dir), entries); err != nil {
+	entries, err = statListed(r.ctx, s.server, s.join(dir), entries)
+	partial := errors.Is(err, sdk.ErrTruncated) && entries != nil
+	if err != nil && !partial {
 		return err
 	}
 	for _, e := range entries {

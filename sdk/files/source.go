@@ -461,7 +461,10 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 			s.env.Log.Debug("cannot release claim", "file", Text(n.At), "error", err)
 		}
 	}
-	if infos, err = statListed(ctx, s.server, s.join(dir), infos); err != nil {
+	infos, err = statListed(ctx, s.server, s.join(dir), infos)
+	if errors.Is(err, sdk.ErrTruncated) && len(infos) == len(possible) {
+		s.truncation = fmt.Errorf("list %s: %w", Text(s.join(dir)), err)
+	} else if err != nil {
 		return nil, nil, unreachable(fmt.Errorf("list %s: %w", Text(s.join(dir)), err))
 	}
 	for i, n := range possible {
