@@ -71,6 +71,7 @@ type DB struct {
 	size      int
 	// slots holds a token for each call of Transact that has its turn.
 	slots chan struct{}
+	gate  *deadlockGate
 }
 
 // Open returns a pool of at most size connections, and at most max_connections. It may have only
@@ -92,6 +93,7 @@ func Open(ctx context.Context, c Connection, size int) (*DB, error) {
 		size = 1 // it has one writer, and waits for locks by sleeping
 	}
 	db.size, db.slots = size, make(chan struct{}, size)
+	db.gate = newDeadlockGate(size)
 	db.SetMaxOpenConns(size)
 	db.SetMaxIdleConns(size)
 	db.SetConnMaxIdleTime(time.Minute)
@@ -172,9 +174,16 @@ const deadlockAttempts = 5
 var errPoolBusy = errors.New("no connection became free within timeout; check for slow statements, or increase max_connections")
 
 // Transact runs do in a transaction, within the timeout property, and commits unless do fails.
-// After a deadlock it runs do again. The wait for other transactions has a timeout of its own.
+// After a deadlock it runs do again, alone if deadlocks recur.
+// The wait for other transactions has a timeout of its own.
 func (db *DB) Transact(ctx context.Context, do func(context.Context, *sql.Tx) error) error {
-	return db.transactAt(ctx, sql.LevelDefault, do)
+	return db.transactAt(ctx, sql.LevelDefault, func(ctx context.Context, tx *sql.Tx) error {
+		err := do(ctx, tx)
+		if err != nil && db.Classify(err) == Deadlock {
+			db.gate.recordDeadlock()
+		}
+		return err
+	})
 }
 
 func (db *DB) transactAt(ctx context.Context, level sql.IsolationLevel, do func(context.Context, *sql.Tx) error) error {
@@ -186,13 +195,8 @@ func (db *DB) transactAt(ctx context.Context, level sql.IsolationLevel, do func(
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	ctx, cancel := db.Bound(ctx)
-	defer cancel()
 	for attempt := 1; ; attempt++ {
-		err := db.transactOnce(ctx, level, do)
-		if err != nil && ctx.Err() != nil && !errors.Is(err, ctx.Err()) && db.Classify(err) == Unknown {
-			return fmt.Errorf("%w: %w", err, ctx.Err()) // drivers have their own errors for a timeout
-		}
+		err := db.attempt(ctx, level, do)
 		if err == nil || attempt == deadlockAttempts || db.Classify(err) != Deadlock {
 			return err
 		}
@@ -202,6 +206,22 @@ func (db *DB) transactAt(ctx context.Context, level sql.IsolationLevel, do func(
 			return err
 		}
 	}
+}
+
+// attempt waits for the gate, and then runs the transaction within the timeout property.
+func (db *DB) attempt(ctx context.Context, level sql.IsolationLevel, do func(context.Context, *sql.Tx) error) error {
+	leave, err := db.gate.enter(ctx, db.Connection.Timeout.D())
+	if err != nil {
+		return err
+	}
+	defer leave()
+	ctx, cancel := db.Bound(ctx)
+	defer cancel()
+	err = db.transactOnce(ctx, level, do)
+	if err != nil && ctx.Err() != nil && !errors.Is(err, ctx.Err()) && db.Classify(err) == Unknown {
+		return fmt.Errorf("%w: %w", err, ctx.Err()) // drivers have their own errors for a timeout
+	}
+	return err
 }
 
 func (db *DB) transactOnce(ctx context.Context, level sql.IsolationLevel, do func(context.Context, *sql.Tx) error) error {

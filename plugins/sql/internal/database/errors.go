@@ -59,7 +59,7 @@ func (db *DB) Classify(err error) Class {
 	if _, ok := errors.AsType[*connectError](err); ok {
 		return Unavailable
 	}
-	if errors.Is(err, errPoolBusy) {
+	if errors.Is(err, errPoolBusy) || errors.Is(err, errSerialized) {
 		return Locked
 	}
 	if errors.Is(err, ErrAltered) {

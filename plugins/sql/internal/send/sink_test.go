@@ -3,6 +3,7 @@ package send
 import (
 	"database/sql"
 	"fmt"
+	"math/rand/v2"
 	"strconv"
 	"strings"
 	"testing"
@@ -244,6 +245,29 @@ func TestADeadlockIsRetried(t *testing.T) {
 		}
 		wantColumn(t, db, "SELECT balance FROM accounts ORDER BY id", "2", "2", "1", "1")
 	}, database.Postgres, database.MySQL)
+}
+
+func TestMessagesThatDeadlockEachOtherAreAllWritten(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		const messages, rows = 16, 40
+		createTables(t, db)
+		db.Run(t, "INSERT INTO payments SELECT g, 0 FROM generate_series(0, :last) g", rows-1)
+		p := startPort(t, db, "out", settings{
+			"statement": "UPDATE payments SET amount = amount + 1 WHERE id = :id", "rows": "$", "parameters": settings{"id": "$"}, "lock_timeout": "30s",
+		})
+		random := rand.New(rand.NewPCG(1, 2))
+		sent := make(chan error, messages)
+		for range messages {
+			body := strings.ReplaceAll(fmt.Sprint(random.Perm(rows)), " ", ",")
+			go func() { sent <- p.try(message(body)) }()
+		}
+		for range messages {
+			if err := await.Receive(t, "the result of the send", sent); err != nil {
+				t.Error(err)
+			}
+		}
+		wantColumn(t, db, "SELECT DISTINCT amount FROM payments", fmt.Sprint(messages))
+	}, database.Postgres)
 }
 
 func TestAReadOnlyServerPausesThePortUntilItReconnects(t *testing.T) {
