@@ -116,7 +116,7 @@ func (c *cursor) List(ctx context.Context) ([]sdk.Item, error) {
 			c.env.Log.Warn("cannot update the cursor's checks", "error", err)
 		}
 	}
-	if c.listed(items); c.truncated {
+	if c.listed(items, c.saved.Through); c.truncated {
 		return items, fmt.Errorf("%w: more than %d rows are pending, so they are delivered over several polls; check for suspended messages",
 			sdk.ErrTruncatedInOrder, len(items))
 	}

@@ -62,7 +62,7 @@ func (m *marked) List(ctx context.Context) ([]sdk.Item, error) {
 		m.next = items[len(items)-1].Handle.(key)
 	}
 	items = slices.CompactFunc(items, func(a, b sdk.Item) bool { return a.Key == b.Key }) // Open reports them
-	m.listed(items)
+	m.listed(items, m.from)
 	complete := !more && m.from == nil
 	if err := m.edits.listed(ctx, items, complete, m.p.sendsEdits()); err != nil {
 		return nil, err

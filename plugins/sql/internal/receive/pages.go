@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -223,8 +222,8 @@ func (t *table) readPage(ctx context.Context, it sdk.Item) (database.Set, error)
 	return rows[it.Key], nil
 }
 
-// readRow returns a set with exactly one row.
-func (t *table) readRow(ctx context.Context, it sdk.Item) (database.Set, error) {
+// selectRow returns a set with exactly one row.
+func (t *table) selectRow(ctx context.Context, it sdk.Item) (database.Set, error) {
 	if it.Handle.(key).hasNull() {
 		return database.Set{}, sdk.Permanent(fmt.Errorf("row %s has NULL in a key column; correct the row, or exclude it in the query", it.Key))
 	}
@@ -237,7 +236,7 @@ func (t *table) readRow(ctx context.Context, it sdk.Item) (database.Set, error) 
 	case err != nil:
 		return set, t.db.Mark("read row "+it.Key, err)
 	case len(set.Rows) == 0:
-		return set, missing(it)
+		return set, sdk.Gone(fmt.Errorf("the query no longer returns row %s", it.Key))
 	case len(set.Rows) > 1:
 		return set, sdk.Permanent(fmt.Errorf("several rows have the key %s; add a unique column to the key", it.Key))
 	default:
@@ -278,13 +277,4 @@ func keysOf(items []sdk.Item) []key {
 		keys[i] = it.Handle.(key)
 	}
 	return keys
-}
-
-// missing returns the error for a listed row that its key does not select. A row with a
-// floating-point key may not compare equal to itself, and would otherwise be skipped silently.
-func missing(it sdk.Item) error {
-	if slices.ContainsFunc(it.Handle.(key), func(v database.Value) bool { return v.Kind == database.Float }) {
-		return sdk.Permanent(fmt.Errorf("row %s was not found by its floating-point key; use key columns with an exact type", it.Key))
-	}
-	return sdk.Gone(fmt.Errorf("the query no longer returns row %s", it.Key))
 }

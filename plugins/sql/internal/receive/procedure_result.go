@@ -27,7 +27,7 @@ func (s *procedure) deliverResult(running context.Context, sets []database.Set, 
 			ids = append(ids, uint64(s.p.digest(set.Columns, row, s.volatile))&(1<<48-1))
 		}
 	}
-	if len(ids) == 0 {
+	if len(ids) == 0 || s.p.isNullDocument(sets) {
 		return false, nil
 	}
 	var owners map[int]string
@@ -61,6 +61,18 @@ func (s *procedure) deliverResult(running context.Context, sets []database.Set, 
 		s.nonce = rand.Text() // equal rows in a later result are another message
 	}
 	return true, err
+}
+
+// isNullDocument reports whether a result is a single NULL that stands for no rows, as from json_agg.
+func (p Properties) isNullDocument(sets []database.Set) bool {
+	if p.Column == "" && !p.SkipNullResult {
+		return false
+	}
+	var rows [][]database.Value
+	for _, set := range sets {
+		rows = append(rows, set.Rows...)
+	}
+	return len(rows) == 1 && len(rows[0]) == 1 && rows[0][0].Kind == database.Null
 }
 
 // recoverResults finishes the logged results. It removes the rows that need a new message from owners.

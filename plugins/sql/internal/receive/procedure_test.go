@@ -198,3 +198,22 @@ func TestLocationsReconnectAfterASwitchover(t *testing.T) {
 		h.Answer(h.NextRequest("in"), sdk.Answer{Outcome: sdk.Accepted})
 	}, database.Postgres)
 }
+
+func TestSingleNullIsAnEmptyPoll(t *testing.T) {
+	for want, more := range map[string]props{
+		"third":             {"column": "doc"},
+		`[{"doc":"third"}]`: {"skip_null_result": true},
+		`[{"doc":null}]`:    {},
+	} {
+		t.Run(want, func(t *testing.T) {
+			db := sqltest.New(t, database.SQLite)
+			createOrders(t, db, 1)
+			const poll = "UPDATE orders SET done = done + 1 RETURNING CASE done WHEN 3 THEN 'third' END AS doc"
+			h := startEvery(t, db, with(more, props{"procedure": poll, "message": "result"}), time.Millisecond)
+			content, err := h.Take("in", h.NextRequest("in").Key)
+			if err != nil || string(content.Parts[0].Content) != want {
+				t.Errorf("%v: got %v, %v; want %s", more, content, err, want)
+			}
+		})
+	}
+}

@@ -42,7 +42,10 @@ type Properties struct {
 
 	Channel string `json:"channel,omitempty" jsonschema_description:"PostgreSQL channel to LISTEN on. Each NOTIFY triggers a poll."`
 	Repeat  bool   `json:"repeat" jsonschema:"default=false" jsonschema_description:"Run procedure again immediately for as long as it returns rows."`
-	MaxRows int    `json:"max_rows" jsonschema:"minimum=1,maximum=1000000,default=100000" jsonschema_description:"Maximum number of pending rows that one poll of query lists. A larger backlog is delivered in several polls, and raises an alert."`
+
+	SkipNullResult bool `json:"skip_null_result,omitempty" defaults:"0.8=true,legacy" jsonschema_description:"With message: result, treat a result that is a single NULL as an empty poll, even if column is not set."`
+
+	MaxRows int `json:"max_rows" jsonschema:"minimum=1,maximum=1000000,default=100000" jsonschema_description:"Maximum number of pending rows that one poll of query lists. A larger backlog is delivered in several polls, and raises an alert."`
 }
 
 // Reads declares that locations overlap if they read the same outbox. Queries cannot be compared.
@@ -163,7 +166,8 @@ func (p Properties) checkQuery(errs *problems) {
 			errs.check(true, "query", modifies)
 			return
 		case "ORDER", "LIMIT", "TOP", "FETCH":
-			errs.check(depth == 0, "query", "must not contain %s: rows are sorted by key, and a limit would let suspended rows block the rest", word)
+			isColumn := word == "TOP" && p.Driver != database.SQLServer
+			errs.check(depth == 0 && !isColumn, "query", "must not contain %s: rows are sorted by key, and a limit would let suspended rows block the rest", word)
 		}
 	}
 }

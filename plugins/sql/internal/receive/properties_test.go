@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -29,6 +30,18 @@ func TestUnsafePropertiesAreRefused(t *testing.T) {
 		data, _ := json.Marshal(with(server, p))
 		if _, err := sdk.DecodeProperties[Properties](data); !strings.Contains(fmt.Sprint(err), want) || strings.Contains(err.Error(), "4711") {
 			t.Errorf("%v: got %v, want %q", p, err, want)
+		}
+	}
+}
+
+func TestTopIsAColumnExceptOnSQLServer(t *testing.T) {
+	for driver, valid := range map[string]bool{"postgres": true, "sqlserver": false} {
+		var errs problems
+		p := Properties{Query: "SELECT id, top FROM shelves"}
+		p.Driver = database.Driver(driver)
+		p.checkQuery(&errs)
+		if (len(errs) == 0) != valid {
+			t.Errorf("%s: got %v", driver, errs)
 		}
 	}
 }

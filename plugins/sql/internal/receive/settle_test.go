@@ -24,7 +24,11 @@ func TestEditIsNoticedAcrossAMigration(t *testing.T) {
 		db.Run(t, "ALTER TABLE orders ADD priority int DEFAULT 1")
 		db.Run(t, "UPDATE orders SET note = 'edited' WHERE id = 2")
 		wantGone(t, src, items[:2], "2")
-		db.Run(t, "ALTER TABLE orders RENAME COLUMN note TO remark")
+		rename := "ALTER TABLE orders RENAME COLUMN note TO remark"
+		if db.Driver == database.SQLServer {
+			rename = "EXEC sp_rename 'orders.note', 'remark', 'COLUMN'"
+		}
+		db.Run(t, rename)
 		wantGone(t, src, items[2:], "34")
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
@@ -26,7 +27,8 @@ type table struct {
 	notifications   *notifications
 	warnings, notes *warnings
 
-	pages *pages
+	pages     *pages
+	relisting atomic.Pointer[relisting]
 	// reading is held while a page is read.
 	reading *semaphore.Weighted
 	// measured means that a first row has shown how large pages can be. It belongs to reading.
@@ -38,8 +40,9 @@ type table struct {
 // name returns a row's item key.
 func (t *table) name(k key) string { return t.p.itemKey(t.query.Table, k) }
 
-// listed prepares for the reads that follow a listing.
-func (t *table) listed(items []sdk.Item) {
+// listed prepares for the reads that follow a listing of the rows after from.
+func (t *table) listed(items []sdk.Item, from key) {
+	t.relisting.Store(&relisting{from: from})
 	if t.pages.setListing(items); len(items) > 0 {
 		t.notes.set("order", t.orderNotice(false, items))
 	}
