@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	mssql "github.com/microsoft/go-mssqldb"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
 )
 
 // findPlaceholders completes a parsed statement.
@@ -14,9 +16,10 @@ func (s *Statement) findPlaceholders() {
 	if len(s.Names) == 0 {
 		return
 	}
-	s.placeholders = newOutline(s.driver, s.SQL).placeholders()
+	tokens, ends := dialects[s.driver].syntax.significant(s.SQL)
+	s.placeholders = outline.Placeholders(string(s.driver), tokens, ends)
 	if len(s.placeholders) != len(s.Names) { // one adjoins a word, which the server will reject
-		s.placeholders = make([]placeholder, len(s.Names))
+		s.placeholders = make([]outline.Placeholder, len(s.Names))
 	}
 	if s.driver != Postgres {
 		return
@@ -24,8 +27,8 @@ func (s *Statement) findPlaceholders() {
 	// PostgreSQL infers a parameter's type from the other operand, so one of a pair needs a type.
 	casts := map[int]string{}
 	for i, p := range s.placeholders {
-		if arithmetic[p.pairedBy] {
-			casts[i] = s.SQL[p.start:p.end] + "::numeric"
+		if p.IsArithmeticPair() {
+			casts[i] = s.SQL[p.Start:p.End] + "::numeric"
 		}
 	}
 	if len(casts) > 0 {
@@ -43,8 +46,8 @@ func (s *Statement) replace(texts map[int]string) string {
 	copied := 0
 	for i, p := range s.placeholders {
 		if text, ok := texts[i]; ok {
-			b.WriteString(s.SQL[copied:p.start] + text)
-			copied = p.end
+			b.WriteString(s.SQL[copied:p.Start] + text)
+			copied = p.End
 		}
 	}
 	return b.String() + s.SQL[copied:]
@@ -57,8 +60,8 @@ func (s *Statement) DeclareNumber(name string, kind Kind) {
 		return
 	}
 	for i, p := range s.placeholders {
-		if s.Names[i] == name && p.usage == matched {
-			s.placeholders[i].usage = selected
+		if s.Names[i] == name && p.Usage == outline.Matched {
+			s.placeholders[i].Usage = outline.Selected
 		}
 	}
 }
@@ -84,7 +87,7 @@ func (s *Statement) Bind(value func(name string) (Value, error)) (query string, 
 		case !number:
 		case s.driver != Postgres:
 			err = b.number(i, v)
-		case afterNumber && s.placeholders[i-1].pairedBy != "": // they would be compared as text
+		case afterNumber && s.placeholders[i-1].PairedBy != "": // they would be compared as text
 			b.casts[i] = fmt.Sprintf("$%d::numeric", i+1)
 		}
 		if afterNumber = number; err != nil {
@@ -106,16 +109,16 @@ type binding struct {
 var decimalLimits = map[Driver]struct{ precision, scale int }{MySQL: {65, 30}, SQLServer: {38, 38}}
 
 func (b *binding) number(i int, v Value) error {
-	use := b.placeholders[i].usage
+	use := b.placeholders[i].Usage
 	_, asText := b.args[i].(string)
 	switch {
-	case !asText && use == matched && b.driver == MySQL && b.target(i).mayBeText():
+	case !asText && use == outline.Matched && b.driver == MySQL && b.target(i).mayBeText():
 		// As a number, 42 would match '42a'. Other columns need it: text matches nothing in a BIT index.
 		b.args[i] = v.Text
-	case !asText && use == matched && b.driver == SQLServer:
+	case !asText && use == outline.Matched && b.driver == SQLServer:
 		b.args[i] = mssql.VarChar(v.Text)
 	case !asText:
-	case use == stored, use == matched:
+	case use == outline.Stored, use == outline.Matched:
 		// SQL Server does not convert text with an exponent to a decimal column.
 		if d, ok := parseDecimal(v.Text); ok && b.driver == SQLServer && strings.ContainsAny(v.Text, "eE") && d.fits(SQLServer) {
 			b.args[i] = d.String()
@@ -123,7 +126,7 @@ func (b *binding) number(i int, v Value) error {
 	case b.driver != SQLite:
 		return b.decimal(i, v.Text)
 	default:
-		if _, exact := exactFloat(v.Text); exact || use == computed {
+		if _, exact := exactFloat(v.Text); exact || use == outline.Computed {
 			b.casts[i] = "CAST(? AS REAL)" // NUMERIC would make 5.0 an integer, and 5.0 / 2 equal to 2
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
 )
 
 // Each parameter is named for its usage.
@@ -23,15 +25,15 @@ var usageCases = map[string]Driver{
 }
 
 func TestUsageOfParameters(t *testing.T) {
-	names := map[usage]string{stored: "stored", matched: "matched", selected: "selected", computed: "computed"}
+	names := map[outline.Usage]string{outline.Stored: "stored", outline.Matched: "matched", outline.Selected: "selected", outline.Computed: "computed"}
 	for text, d := range usageCases {
 		s, err := Parse(d, text)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i, p := range s.placeholders {
-			if names[p.usage] != s.Names[i] {
-				t.Errorf("%s: parameter %d is %s", text, i+1, names[p.usage])
+			if names[p.Usage] != s.Names[i] {
+				t.Errorf("%s: parameter %d is %s", text, i+1, names[p.Usage])
 			}
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
 )
 
 // describeMySQL finds the targets in the catalog, because the driver does not describe parameters.
@@ -32,13 +34,13 @@ func (db *DB) describeMySQL(ctx context.Context, s *Statement, d *description) e
 	}
 	targets := make([]target, len(s.placeholders))
 	for i, p := range s.placeholders {
-		name := p.operand
+		name := p.Operand
 		if isCall {
-			name = strconv.Itoa(p.argument)
+			name = strconv.Itoa(p.Argument)
 		}
 		targets[i] = byName[name]
-		if p.destination != "" || p.usage != stored {
-			name = p.destination
+		if p.Destination != "" || p.Usage != outline.Stored {
+			name = p.Destination
 		}
 		targets[i].rounds = integerTypes[byName[name].typeName]
 	}
@@ -49,8 +51,8 @@ func (db *DB) describeMySQL(ctx context.Context, s *Statement, d *description) e
 
 func (s *Statement) identifiers() (names []any) {
 	seen := map[string]bool{}
-	for _, l := range newOutline(MySQL, s.SQL).lexemes {
-		if name := unquote(s.SQL[l.start:l.end]); isName(l.text) && !seen[name] {
+	for _, l := range s.sourceTokens() {
+		if name := outline.Unquote(s.Source[l.start:l.end]); outline.IsName(l.text) && !seen[name] {
 			names, seen[name] = append(names, name), true
 		}
 	}
@@ -110,11 +112,11 @@ func hasFraction(text string) bool {
 // hasTextAlternative reports whether the value may match a text column instead, as in
 // id = :key OR code = :key.
 func (s *Statement) hasTextAlternative(i int) bool {
-	if p := s.placeholders[i]; p.usage != matched || p.operator != "=" || !slices.Contains(s.Words, "OR") {
+	if p := s.placeholders[i]; p.Usage != outline.Matched || p.Operator != "=" || !slices.Contains(s.Words, "OR") {
 		return false
 	}
 	for j, p := range s.placeholders {
-		comparesText := p.pattern || p.usage == matched && s.target(j).isText()
+		comparesText := p.Pattern || p.Usage == outline.Matched && s.target(j).isText()
 		if comparesText && s.Names[j] == s.Names[i] {
 			return true
 		}

@@ -97,19 +97,19 @@ func (s *Statement) causedWarning(i int, arg any, warning string) bool {
 	quoted := quotedForm(rest)
 	// Comparisons convert a column or variable to DOUBLE or DECIMAL, so INTEGER comes from a CAST.
 	isCast := strings.Contains(kind, "INTEGER")
-	if p.converted || p.pattern || p.argument > 0 && isCast {
+	if p.Converted || p.Pattern || p.Argument > 0 && isCast {
 		return false
 	}
 	switch arg := arg.(type) {
 	case int64: // it matched text that merely starts with this number
-		mayMatchText := equality[p.operator] && p.operand != "" && (t.typeName == "" || t.mayBeText())
+		mayMatchText := p.IsEquality() && p.Operand != "" && (t.typeName == "" || t.mayBeText())
 		converted, _ := strconv.ParseFloat(leadingNumber.FindString(quoted), 64) // without digits, it is 0
-		return (mayMatchText || p.argument > 0) && !isCast && converted == float64(arg)
+		return (mayMatchText || p.Argument > 0) && !isCast && converted == float64(arg)
 	case string:
-		if t.isText() && p.argument == 0 || s.testsFor(i, arg) || utcTime.MatchString(arg) {
+		if t.isText() && p.Argument == 0 || s.testsFor(i, arg) || utcTime.MatchString(arg) {
 			return false
 		}
-		if p.nested && quoted != "" {
+		if p.Nested && quoted != "" {
 			return strings.Contains(strings.ToUpper(arg), quoted)
 		}
 		return quotedForm(arg) == quoted

@@ -3,6 +3,8 @@ package database
 import (
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
 )
 
 // sourceToken is a token that is not blank. Its text is in upper case.
@@ -62,7 +64,7 @@ func (s *Statement) VolatileInputs(column string) (names []string) {
 			if l.text == "OVER" {
 				break
 			}
-			if isName(l.text) && (i+1 == len(item) || item[i+1].text != "(") {
+			if outline.IsName(l.text) && (i+1 == len(item) || item[i+1].text != "(") {
 				names = append(names, unquoteName(l))
 			}
 		}

@@ -10,7 +10,7 @@ import (
 // converts its second argument to the type of its first.
 func (s *Statement) mayTypeResult(i int) bool {
 	p := s.placeholders[i]
-	return p.nested && !p.converted && !p.verbatim && slices.Contains(s.Words, "ISNULL")
+	return p.Nested && !p.Converted && !p.Verbatim && slices.Contains(s.Words, "ISNULL")
 }
 
 // nullType returns a type that holds every value of the deduced one, or "" if that is unknown. It

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	mssql "github.com/microsoft/go-mssqldb"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
 )
 
 // deducedType is a row of sp_describe_undeclared_parameters.
@@ -33,13 +35,13 @@ func (db *DB) sqlServerTargets(ctx context.Context, s *Statement, warn func(code
 	targets := make([]target, len(s.placeholders))
 	alert := ""
 	for i, p := range s.placeholders {
-		targets[i] = types[sqlServerName(i)].target(p.site)
+		targets[i] = types[sqlServerName(i)].target(p.Site)
 		targets[i].nullType = types[sqlServerName(i)].nullType()
 		if targets[i].typeName != "" {
 			continue
 		}
-		targets[i].dayFirst = dayFirst && !p.converted
-		if p.inExec {
+		targets[i].dayFirst = dayFirst && !p.Converted
+		if p.InExec {
 			alert = fmt.Sprintf("SQL Server does not report the type of parameter :%s, so a value that is too long may be truncated; move the statement into a procedure", s.Names[i])
 		}
 	}
@@ -47,17 +49,17 @@ func (db *DB) sqlServerTargets(ctx context.Context, s *Statement, warn func(code
 	return targets, nil
 }
 
-func (d deducedType) target(s site) target {
+func (d deducedType) target(s outline.Site) target {
 	name, length, _ := strings.Cut(strings.TrimSuffix(d.declaration, ")"), "(")
 	t := target{typeName: name}
-	isAssigned := d.isArgument || s.inExec || s.setsVariable
+	isAssigned := d.isArgument || s.InExec || s.SetsVariable
 	switch {
-	case s.verbatim:
+	case s.Verbatim:
 		return target{}
-	case s.converted, !t.isText() && name != "binary":
+	case s.Converted, !t.isText() && name != "binary":
 	case isAssigned:
 		t.limit, _ = strconv.Atoi(length) // max is no limit
-	case s.nested: // the function's result may still become a date
+	case s.Nested: // the function's result may still become a date
 		return target{}
 	}
 	return t

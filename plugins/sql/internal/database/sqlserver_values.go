@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf16"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
 )
 
 // fitSQLServer refuses values that SQL Server alters without an error, and rewrites ambiguous dates.
@@ -15,7 +17,7 @@ func (s *Statement) fitSQLServer(i int, v Value) (Value, error) {
 	switch {
 	case t.limit > 0 && sqlServerLength(v) > t.limit:
 		return v, fmt.Errorf("%w by truncating it to %s(%d); correct the message, or increase that length", ErrAltered, t.typeName, t.limit)
-	case isBlank && t.isNumber() && s.placeholders[i].usage == matched:
+	case isBlank && t.isNumber() && s.placeholders[i].Usage == outline.Matched:
 		return v, fmt.Errorf("%w, because empty text matches the number 0; correct the message", ErrAltered)
 	case t.typeName == "datetime", t.typeName == "smalldatetime":
 		return unambiguousDatetime(v), nil

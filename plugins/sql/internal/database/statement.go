@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
 )
 
 // maxStatement is the size limit of a statement, in bytes.
@@ -31,7 +33,7 @@ type Statement struct {
 	tableSQL string
 
 	driver       Driver
-	placeholders []placeholder
+	placeholders []outline.Placeholder
 	// described is set by [DB.Describe].
 	described *atomic.Pointer[description]
 }
@@ -172,6 +174,14 @@ func (syn syntax) token(text string, i int) (tokenKind, int) {
 		return word, n
 	}
 	return other, 1
+}
+
+func wordSet(words string) map[string]bool {
+	set := map[string]bool{}
+	for word := range strings.FieldsSeq(words) {
+		set[word] = true
+	}
+	return set
 }
 
 func isNameRune(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }

@@ -91,7 +91,7 @@ func (s *Statement) fit(i int, v Value) (Value, error) {
 // testsFor reports whether the statement handles this value itself, as in :id = 'all' OR id = :id.
 func (s *Statement) testsFor(i int, text string) bool {
 	for j := range s.placeholders {
-		operand := s.placeholders[j].operand
+		operand := s.placeholders[j].Operand
 		if strings.HasPrefix(operand, "'") && s.Names[j] == s.Names[i] && strings.EqualFold(strings.Trim(operand, "'"), text) {
 			return true
 		}

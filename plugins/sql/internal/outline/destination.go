@@ -1,4 +1,4 @@
-package database
+package outline
 
 import (
 	"strconv"
@@ -28,8 +28,8 @@ func (o outline) destination(first, last int) string {
 	case !valueStart[before], after != "" && !valueEnd[after]:
 		return ""
 	case before == "=":
-		if (clause == "SET" || clause == "UPDATE") && o.equalTo(first-2) == stored {
-			return unquote(o.at(first - 2))
+		if (clause == "SET" || clause == "UPDATE") && o.equalTo(first-2) == Stored {
+			return Unquote(o.at(first - 2))
 		}
 	case l.parent < 0 && clause == "SELECT":
 		return o.selectDestination(first)
@@ -42,7 +42,7 @@ func (o outline) destination(first, last int) string {
 // incrementedColumn returns the destination of a sum if it is the sum's other operand, as in
 // qty = qty - :n. Any other column might have a fraction of its own.
 func (o outline) incrementedColumn(operand, first, last int) string {
-	if column := o.destination(first, last); column == unquote(o.at(operand)) {
+	if column := o.destination(first, last); column == Unquote(o.at(operand)) {
 		return column
 	}
 	return ""
@@ -85,5 +85,5 @@ func (o outline) insertColumn(end, position int) string {
 	if beforeTable, _ := o.name(o.lexemes[end].partner-1, -1); !insertStart[o.at(beforeTable)] {
 		return ""
 	}
-	return unquote(o.element(end, position))
+	return Unquote(o.element(end, position))
 }

@@ -1,34 +1,55 @@
-package database
+// Package outline guesses from the words of a statement how it uses each parameter. It has no side
+// effects.
+//
+// It is not a parser, and is wrong for some statements. Older defaults depend on its results, so do not
+// teach it more syntax: ask the server instead, and use these guesses to warn or refuse.
+package outline
 
 import (
-	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
-// usage is what a statement does with a parameter. It decides how a number is bound.
-type usage int
+// Usage is what a statement does with a parameter. It decides how a number is bound.
+type Usage int
 
+// The usages.
 const (
-	// stored: the value goes straight into a column, a procedure or a text function. Its digits are
+	// Stored: the value goes straight into a column, a procedure or a text function. Its digits are
 	// exact as text, and the server converts them to the type that it needs.
-	stored usage = iota
-	// matched: the value is tested for equality with a column. As a number, 42 would match '0042'.
-	matched
-	// selected: the value becomes a column of a subquery or result.
-	selected
-	// computed: the value is part of a calculation or comparison.
-	computed
+	Stored Usage = iota
+	// Matched: the value is tested for equality with a column. As a number, 42 would match '0042'.
+	Matched
+	// Selected: the value becomes a column of a subquery or result.
+	Selected
+	// Computed: the value is part of a calculation or comparison.
+	Computed
 )
 
-// placeholder is a parameter's place in [Statement].SQL.
-type placeholder struct {
-	start, end int
-	usage      usage
-	// pairedBy is the operator between this parameter and the next, if those are its only operands.
-	pairedBy string
-	site
+// Placeholder is a parameter's place in a statement.
+type Placeholder struct {
+	Start, End int
+	Usage      Usage
+	// PairedBy is the operator between this parameter and the next, if those are its only operands.
+	PairedBy string
+	Site
 }
+
+// IsArithmeticPair reports whether PairedBy is an arithmetic operator.
+func (p Placeholder) IsArithmeticPair() bool { return arithmetic[p.PairedBy] }
+
+// IsEquality reports whether Operator is =, <> or a synonym.
+func (p Placeholder) IsEquality() bool { return equality[p.Operator] }
+
+// The values of the driver property.
+const (
+	postgres  = "postgres"
+	mySQL     = "mysql"
+	sqlServer = "sqlserver"
+	sqlite    = "sqlite"
+)
 
 func wordSet(words string) map[string]bool {
 	set := map[string]bool{}
@@ -64,14 +85,13 @@ var clauseWords = wordSet("SELECT VALUES VALUE SET UPDATE WHERE FROM EXEC EXECUT
 
 // outline is as much of a statement's structure as is needed to find each parameter's usage.
 type outline struct {
-	driver  Driver
+	driver  string
 	lexemes []lexeme
 	inserts bool
 }
 
-func newOutline(d Driver, text string) outline {
+func newOutline(d string, tokens []string, ends []int) outline {
 	o := outline{driver: d}
-	tokens, ends := dialects[d].syntax.significant(text)
 	parent, clause, count := -1, -1, 0
 	for i, token := range tokens {
 		n := len(o.lexemes)
@@ -81,11 +101,11 @@ func newOutline(d Driver, text string) outline {
 		}
 		l := lexeme{text: token, start: max(ends[i]-len(token), 0), end: ends[i], parent: parent, partner: n, clause: clause}
 		switch number := strconv.Itoa(count + 1); {
-		case d == Postgres && o.at(n-1) == "$" && token == number:
+		case d == postgres && o.at(n-1) == "$" && token == number:
 			o.lexemes[n-1].text, o.lexemes[n-1].end = ":?", ends[i]
 			count++
 			continue
-		case d == SQLServer && token == "@P"+number, token == "?" && dialects[d].syntax.placeholder == "":
+		case d == sqlServer && token == "@P"+number, token == "?" && (d == mySQL || d == sqlite):
 			l.text = ":?"
 			count++
 		case token == "(", token == "CASE":
@@ -93,7 +113,7 @@ func newOutline(d Driver, text string) outline {
 		case token == ")" && o.at(parent) == "(", token == "END" && o.at(parent) == "CASE":
 			o.lexemes[parent].partner, l.partner = n, parent
 			parent, clause = o.lexemes[parent].parent, o.lexemes[parent].clause
-		case token == "VALUE" && clause >= 0, token == "VALUES" && d == MySQL && clause >= 0: // a column; a function
+		case token == "VALUE" && clause >= 0, token == "VALUES" && d == mySQL && clause >= 0: // a column; a function
 		case clauseWords[token]:
 			clause = n
 		case token == "INTO", token == "INSERT":
@@ -111,10 +131,13 @@ func (o outline) at(i int) string {
 	return o.lexemes[i].text
 }
 
-func (o outline) placeholders() (all []placeholder) {
+// Placeholders describes a driver's placeholders, given a statement's tokens in upper case and their end
+// offsets.
+func Placeholders(driver string, tokens []string, ends []int) (all []Placeholder) {
+	o := newOutline(driver, tokens, ends)
 	for i, l := range o.lexemes {
 		if l.text == ":?" {
-			all = append(all, placeholder{l.start, l.end, o.usage(i, i), o.pairedBy(i), o.site(i)})
+			all = append(all, Placeholder{l.start, l.end, o.usage(i, i), o.pairedBy(i), o.site(i)})
 		}
 	}
 	return all
@@ -139,87 +162,89 @@ func (o outline) pairedBy(i int) string {
 }
 
 // usage classifies the expression from first to last, whose value is a parameter's.
-func (o outline) usage(first, last int) usage {
+func (o outline) usage(first, last int) Usage {
 	before, after := o.at(first-1), o.at(last+1)
 	switch {
 	case textOperators[before], textOperators[after]:
-		return stored
+		return Stored
 	case arithmetic[before], arithmetic[after], inequality[before], inequality[after]:
-		return computed
+		return Computed
 	case equality[before]:
 		return o.equalTo(first - 2)
 	case equality[after]:
 		if end, ok := o.name(last+2, 1); ok && o.at(end) != "(" && !arithmetic[o.at(end)] {
-			return matched
+			return Matched
 		}
-		return computed
+		return Computed
 	case before == "AND", before == "WHEN", before == "CASE", after == "IN", after == "NOT":
-		return computed
+		return Computed
 	}
 	l := o.lexemes[first]
 	switch {
 	case o.at(l.clause) == "SELECT" && (l.parent >= 0 || !o.inserts):
-		return selected
+		return Selected
 	case l.parent < 0:
-		return stored
+		return Stored
 	}
 	return o.inside(l.parent, before == "," || after == ",")
 }
 
 // inside classifies a value that stands alone in parentheses, in a list, or as a result of CASE.
-func (o outline) inside(open int, inList bool) usage {
+func (o outline) inside(open int, inList bool) Usage {
 	group, function := o.lexemes[open], o.at(open-1)
 	clause := o.at(group.clause)
 	switch {
 	case group.text == "CASE" || choices[function]:
-		if o.driver != SQLite {
-			return computed // the server derives one type from all alternatives
+		if o.driver != sqlite {
+			return Computed // the server derives one type from all alternatives
 		}
 		if group.text != "CASE" {
 			open--
 		}
 		return o.usage(open, group.partner)
 	case (clause == "VALUES" || clause == "VALUE") && group.parent >= 0:
-		return selected
+		return Selected
 	case clause == "VALUES", clause == "VALUE", clause == "CALL", textFunctions[function]:
-		return stored
+		return Stored
 	case function == "IN" && o.at(open-2) == "NOT":
 		return o.equalTo(open - 3)
 	case function == "IN":
 		return o.equalTo(open - 2)
-	case isName(function) && !conditionStart[function] && !clauseWords[function]:
-		return computed
+	case IsName(function) && !conditionStart[function] && !clauseWords[function]:
+		return Computed
 	case inList && function == "=" && clause == "SET": // SET (a, b) = (:a, :b)
-		return stored
+		return Stored
 	case inList && equality[function]:
-		return matched
+		return Matched
 	}
 	return o.usage(open, group.partner)
 }
 
 // equalTo classifies the right side of a comparison or assignment whose left side ends at i.
-func (o outline) equalTo(i int) usage {
+func (o outline) equalTo(i int) Usage {
 	before, ok := o.name(i, -1)
 	switch word := o.at(before); {
 	case ok && conditionStart[word] && !strings.HasPrefix(o.at(i), "@"):
-		return matched
-	case ok && !conditionStart[word] && !arithmetic[word] && (word == "," || isName(word)):
-		return stored
+		return Matched
+	case ok && !conditionStart[word] && !arithmetic[word] && (word == "," || IsName(word)):
+		return Stored
 	}
-	return computed
+	return Computed
 }
 
 // name skips a qualified name in either direction, and returns the index beyond it.
 func (o outline) name(i, step int) (int, bool) {
-	for isName(o.at(i)) && o.at(i+step) == "." {
+	for IsName(o.at(i)) && o.at(i+step) == "." {
 		i += 2 * step
 	}
-	return i + step, isName(o.at(i))
+	return i + step, IsName(o.at(i))
 }
 
-func isName(token string) bool {
+// IsName reports whether a token can name a column, table or variable.
+func IsName(token string) bool {
 	if token == "" || token == "END" || token[0] >= '0' && token[0] <= '9' {
 		return false
 	}
-	return nameLength(token, "@") > 0 || slices.Contains([]byte("\"`["), token[0])
+	first, _ := utf8.DecodeRuneInString(token)
+	return unicode.IsLetter(first) || unicode.IsDigit(first) || strings.ContainsRune("_@\"`[", first)
 }

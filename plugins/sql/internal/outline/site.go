@@ -1,28 +1,28 @@
-package database
+package outline
 
 import "strings"
 
-// site describes a placeholder's surroundings, which decide how its value is checked.
-type site struct {
-	// operand is the column, variable or string that the placeholder alone is assigned to or
+// Site describes a placeholder's surroundings, which decide how its value is checked.
+type Site struct {
+	// Operand is the column, variable or string that the placeholder alone is assigned to or
 	// compared with, in upper case. It is ")" for a function's result, and empty if there is none.
-	operand string
-	// operator stands between the two. It is "=" for IN and INSERT.
-	operator string
-	// argument is the position in a CALL, starting at 1, or 0.
-	argument int
-	// destination is the result of [outline.destination]. It is set only for MySQL.
-	destination string
-	// nested means that the placeholder is only part of the value: an operand or a function's argument.
-	nested bool
-	// converted means that the statement converts the value explicitly.
-	converted bool
-	// verbatim means that the statement relies on the form of the text, as CONVERT with a style does.
-	verbatim bool
-	// pattern means that the value is part of a pattern, such as that of LIKE.
-	pattern bool
-	// inExec and setsVariable are the places where T-SQL truncates a value without an error.
-	inExec, setsVariable bool
+	Operand string
+	// Operator stands between the two. It is "=" for IN and INSERT.
+	Operator string
+	// Argument is the position in a CALL, starting at 1, or 0.
+	Argument int
+	// Destination is the result of [outline.destination].
+	Destination string
+	// Nested means that the placeholder is only part of the value: an operand or a function's argument.
+	Nested bool
+	// Converted means that the statement converts the value explicitly.
+	Converted bool
+	// Verbatim means that the statement relies on the form of the text, as CONVERT with a style does.
+	Verbatim bool
+	// Pattern means that the value is part of a pattern, such as that of LIKE.
+	Pattern bool
+	// InExec and SetsVariable are the places where T-SQL truncates a value without an error.
+	InExec, SetsVariable bool
 }
 
 var (
@@ -30,62 +30,61 @@ var (
 	patternOperators = wordSet("LIKE REGEXP RLIKE")
 )
 
-func (o outline) site(i int) site {
+func (o outline) site(i int) Site {
 	l := o.lexemes[i]
 	before, after := o.at(i-1), o.at(i+1)
 	function := o.at(l.parent - 1)
 	calculated := arithmetic[before] || arithmetic[after]
-	s := site{
-		converted: converters[function],
-		verbatim:  calculated || strings.HasSuffix(function, "CONVERT") && after == ",",
-		pattern:   patternOperators[before] || function == "CONCAT" && patternOperators[o.at(l.parent-2)],
-		inExec:    strings.HasPrefix(o.at(l.clause), "EXEC"),
+	s := Site{
+		Converted: converters[function],
+		Verbatim:  calculated || strings.HasSuffix(function, "CONVERT") && after == ",",
+		Pattern:   patternOperators[before] || function == "CONCAT" && patternOperators[o.at(l.parent-2)],
+		InExec:    strings.HasPrefix(o.at(l.clause), "EXEC"),
 	}
 	switch {
 	case calculated:
-		s.nested = true
+		s.Nested = true
 	case equality[before], inequality[before]:
-		s.operand, s.operator = o.at(i-2), before
-		s.setsVariable = before == "=" && o.isAssignedVariable(i-2)
+		s.Operand, s.Operator = o.at(i-2), before
+		s.SetsVariable = before == "=" && o.isAssignedVariable(i-2)
 		if start, _ := o.name(i-2, -1); arithmetic[o.at(start)] {
-			s.operand = ""
+			s.Operand = ""
 		}
 	case equality[after], inequality[after]:
 		end, _ := o.name(i+2, 1)
-		s.operand, s.operator = o.at(end-1), after
+		s.Operand, s.Operator = o.at(end-1), after
 	case l.parent >= 0:
 		o.completeListSite(&s, i)
 	}
-	s.operand = unquote(s.operand)
-	if o.driver == MySQL {
-		s.destination = o.destination(i, i)
-	}
+	s.Operand = Unquote(s.Operand)
+	s.Destination = o.destination(i, i)
 	return s
 }
 
-func unquote(name string) string { return strings.Trim(name, "`\"") }
+// Unquote removes the quotes around a name.
+func Unquote(name string) string { return strings.Trim(name, "`\"") }
 
 // completeListSite completes the site of a placeholder in parentheses or in a CASE.
-func (o outline) completeListSite(s *site, i int) {
+func (o outline) completeListSite(s *Site, i int) {
 	open := o.lexemes[i].parent
 	list := o.lexemes[open]
 	clause := o.at(list.clause)
 	position := len(o.commas(open, i))
 	switch word := o.at(open - 1); {
 	case word == "IN" && o.at(open-2) == "NOT":
-		s.operand, s.operator = o.at(open-3), "<>"
+		s.Operand, s.Operator = o.at(open-3), "<>"
 	case word == "IN":
-		s.operand, s.operator = o.at(open-2), "="
+		s.Operand, s.Operator = o.at(open-2), "="
 	case clause == "CALL":
-		s.argument = position + 1
+		s.Argument = position + 1
 	case clause == "VALUES", clause == "VALUE":
-		s.operand, s.operator = o.element(list.clause-1, position), "="
+		s.Operand, s.Operator = o.element(list.clause-1, position), "="
 	case equality[word] && o.at(open-2) == ")":
-		s.operand, s.operator = o.element(open-2, position), word
+		s.Operand, s.Operator = o.element(open-2, position), word
 	case equality[word] && list.partner == open+2:
-		s.operand, s.operator = o.at(open-2), word
+		s.Operand, s.Operator = o.at(open-2), word
 	default:
-		s.nested = true
+		s.Nested = true
 	}
 }
 
