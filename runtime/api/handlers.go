@@ -9,8 +9,8 @@ import (
 const (
 	// maxDeployBody allows for a file of MaxDeployment bytes plus JSON escaping.
 	maxDeployBody = 2*MaxDeployment + 64<<10
-	// maxFilesBody allows for 4 MiB of steps' files in base64, with their paths.
-	maxFilesBody = 6 << 20
+	// maxFilesBody allows for 12 MiB of steps' files in base64, with their paths.
+	maxFilesBody = 17 << 20
 	maxSmallBody = 64 << 10
 	// writeSlack is added to a request's timeout to allow for writing the response.
 	writeSlack = 5 * time.Second

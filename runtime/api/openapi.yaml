@@ -4840,7 +4840,7 @@ components:
           description: '`base` is the version that `source` was edited from, or 0 if nothing was deployed. If it is set and the application has changed since, the request fails with a conflict.'
         files:
           $ref: '#/components/schemas/StepFiles'
-          description: '`files` holds the files that steps list, at most 1 MiB each and 4 MiB in total. If it is absent and `base` is set, the files of that version are used.'
+          description: '`files` holds the files that steps list, at most 12 MiB in total. If it is absent and `base` is set, the files of that version are used.'
         application:
           type: string
           description: '`application`, if set, must be the application that `source` names.'

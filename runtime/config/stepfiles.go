@@ -15,10 +15,10 @@ import (
 )
 
 // Limits for the files that the steps of one deployment list. The files are stored compressed, and
-// count toward [MaxStored] in that form.
+// count toward [MaxStored] in that form. Uncompressed, they must fit into one request to a plugin.
 const (
-	MaxStepFileBytes  = 1 << 20
-	MaxStepFilesBytes = 4 << 20
+	MaxStepFileBytes  = MaxStepFilesBytes
+	MaxStepFilesBytes = 12 << 20
 	MaxStepFiles      = 1000
 
 	maxStepFilePath = 255
@@ -56,8 +56,6 @@ func (m *Merged) Files() FileSource {
 		return FilesBeside(part)(key, path)
 	}
 }
-
-var errStepFileSize = errors.New("is larger than the limit of 1 MiB; split it into smaller files")
 
 func readStepFile(dir, path string) ([]byte, error) {
 	root, err := os.OpenRoot(dir)
@@ -150,7 +148,8 @@ func (c *deploymentCheck) readFiles() {
 			continue
 		}
 		if total += len(data); total > MaxStepFilesBytes || len(c.files) == MaxStepFiles {
-			c.errorf(at, "remove unused files", "%s exceeds the limit for the files of a deployment, which is %d files and 4 MiB in total", quoted(path), MaxStepFiles)
+			c.errorf(at, "remove unused files, or move some flows to another application", "%s exceeds the limit for the files of a deployment, which is %d files and %d MiB in total",
+				quoted(path), MaxStepFiles, MaxStepFilesBytes>>20)
 			return
 		}
 		if c.files == nil {
@@ -170,9 +169,6 @@ func (c *deploymentCheck) readListed(at keyPath, path string) (data []byte, ok b
 		return nil, false
 	}
 	data, err := c.facts.Files(c.render(at), path)
-	if len(data) > MaxStepFileBytes {
-		err = errStepFileSize
-	}
 	if err != nil {
 		problem, remedy, _ := strings.Cut(err.Error(), "; ")
 		c.errorf(at, remedy, "%s %s", quoted(path), problem)

@@ -40,7 +40,7 @@ func packFiles(files map[string][]byte) (map[string][]byte, error) {
 // unpackFiles replaces each packed file with its content.
 func unpackFiles(files map[string][]byte) error {
 	// Generous, so that a later version can raise the limit.
-	room := int64(16 * MaxStepFilesBytes)
+	room := int64(64 << 20)
 	for path, packed := range files {
 		r, err := gzip.NewReader(bytes.NewReader(packed))
 		if err == nil {

@@ -74,7 +74,7 @@ func TestStepFilesStayInsideTheDirectory(t *testing.T) {
 	const invalid, escapes = "is not a path inside", "not a link to another place"
 	for path, want := range map[string]string{
 		"inside": "", "../outside": invalid, "maps/../maps/a": invalid, "./maps/a": invalid, "/a": invalid, `'maps\a'`: invalid, "'C:a'": invalid, "''": invalid,
-		"up": escapes, "updir/outside": escapes, "absolute": escapes, "maps": "not a regular file", "large": "limit of 1 MiB", "missing": filepath.Join(dir, "app", "missing"),
+		"up": escapes, "updir/outside": escapes, "absolute": escapes, "maps": "not a regular file", "large": "12 MiB in total", "missing": filepath.Join(dir, "app", "missing"),
 	} {
 		name := filepath.Join(dir, "app", "app.yaml")
 		_, err := ReadStepFiles(name, []byte(listing("p", path)), FilesBeside(name))
@@ -94,9 +94,9 @@ func TestLimitsOfStepFiles(t *testing.T) {
 		_, err := ParseDeployment("app.yaml", []byte(listing("p", paths...)+oneHost), Facts{Files: func(_, _ string) ([]byte, error) { return content, nil }})
 		return err
 	}
-	text := bytes.Repeat([]byte("x"), MaxStepFileBytes)
+	text := bytes.Repeat([]byte("x"), MaxStepFilesBytes/4)
 	for count, content := range map[int][]byte{5: text, MaxStepFiles + 1: nil} {
-		if err := parse(count, content); !strings.Contains(fmt.Sprint(err), "1000 files and 4 MiB in total") {
+		if err := parse(count, content); !strings.Contains(fmt.Sprint(err), "1000 files and 12 MiB in total") {
 			t.Errorf("%d files: got %v, want the limit", count, err)
 		}
 	}
@@ -107,7 +107,7 @@ func TestLimitsOfStepFiles(t *testing.T) {
 		t.Error(err)
 	}
 	_, _ = rand.NewChaCha8([32]byte{}).Read(text)
-	if err := parse(3, text); !strings.Contains(fmt.Sprint(err), "files compressed; the limit") {
+	if err := parse(1, text); !strings.Contains(fmt.Sprint(err), "files compressed; the limit") {
 		t.Errorf("incompressible files: got %v, want the ledger's limit", err)
 	}
 }

@@ -72,7 +72,7 @@ type DeployRequest struct {
 	// Base is the version that Source was edited from, or 0 if nothing was deployed. If it is set and
 	// the application has changed since, the request fails with a conflict.
 	Base *uint64 `json:"base,omitempty"`
-	// Files holds the files that steps list, at most 1 MiB each and 4 MiB in total. If it is absent
+	// Files holds the files that steps list, at most 12 MiB in total. If it is absent
 	// and Base is set, the files of that version are used.
 	Files *StepFiles `json:"files,omitempty"`
 	// Application, if set, must be the application that Source names.
