@@ -3,6 +3,7 @@ package config
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -206,5 +207,22 @@ func TestDifferenceOfSteps(t *testing.T) {
 	}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v\nwant %q", got, err, want)
+	}
+}
+
+func TestOlderDefaultsWarnOfPartIDsAfterASplit(t *testing.T) {
+	const split, use = "{step: split}", "{step: extract, with: {p: fairlead.id}}"
+	for _, c := range []struct {
+		defaults, steps string
+		warns           bool
+	}{
+		{"0.7", split + "," + use, true},
+		{"0.7", use + "," + split, false},
+		{"0.8", split + "," + use, false},
+	} {
+		d := mustParseSteps(t, "defaults: '"+c.defaults+"'\n"+withStepKeys("steps: ["+c.steps+"]", "", ""))
+		if got := strings.Contains(fmt.Sprint(d.Warnings), "uses fairlead.id"); got != c.warns {
+			t.Errorf("%s with %s: got the warnings %v", c.steps, c.defaults, d.Warnings)
+		}
 	}
 }

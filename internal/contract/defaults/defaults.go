@@ -39,6 +39,12 @@ const (
 // Versions lists the versions, oldest first.
 var Versions = []string{Oldest, Implied, "0.6", "0.7", Latest}
 
+// StepsSeePartIDs reports whether the steps after a split get each part's own ID and number. It is not a
+// setting, because they then get the item's ID in another property.
+func StepsSeePartIDs(version string) bool {
+	return slices.Index(Versions, version) >= slices.Index(Versions, "0.8")
+}
+
 // Row has the values of one setting by version. A value for a version after [Implied] also applies to
 // later versions, and a value for a version before it also applies to earlier ones. A nil value
 // returns to the schema's default.

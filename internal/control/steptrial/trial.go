@@ -86,7 +86,7 @@ func Open(ctx context.Context, cfg Config) (*Trial, error) {
 		steps = d.SendPorts[cfg.Port].ResponseSteps
 	}
 	adapterOf := func(location string) string { return d.ReceiveLocations[appname.Local(location)].Adapter }
-	built, err := stepconfig.Build(steps, stepconfig.Env{Files: d.Files, Resolver: cfg.Resolver, Location: cfg.Location, AdapterOf: adapterOf})
+	built, err := stepconfig.Build(steps, stepconfig.Env{Files: d.Files, Defaults: d.Defaults, Resolver: cfg.Resolver, Location: cfg.Location, AdapterOf: adapterOf})
 	if err != nil {
 		return nil, err
 	}

@@ -127,9 +127,7 @@ func (r *Result) Only() (o Outcome, err error) {
 func (r *Result) outcome(index int, e *entry) Outcome {
 	m := messageOf(r.root, e)
 	if r.Split {
-		m.Id = PartID(r.root.GetId(), index)
-		m.Context["fairlead.id"], m.Context[itemcontext.ParentID] = m.GetId(), r.root.GetId()
-		m.Context[itemcontext.Part], m.Context[itemcontext.Parts] = strconv.Itoa(index+1), strconv.Itoa(r.Count)
+		m.Id = setPartProperties(m.Context, r.root.GetId(), index, r.Count)
 	} else {
 		m.Parts = slices.Concat(m.GetParts(), r.root.GetParts()[1:])
 	}
@@ -141,6 +139,16 @@ func (r *Result) outcome(index int, e *entry) Outcome {
 		o.Failure = &Failure{Step: e.GetName(), Position: e.GetPosition(), Reason: e.GetReason(), rewrittenBy: r.rewrittenBy}
 	}
 	return o
+}
+
+// setPartProperties sets the properties that identify one of count parts, and returns its ID.
+func setPartProperties(properties map[string]string, parent string, index, count int) string {
+	id := PartID(parent, index)
+	properties["fairlead.id"] = id
+	properties[itemcontext.ParentID] = parent
+	properties[itemcontext.Part] = strconv.Itoa(index + 1)
+	properties[itemcontext.Parts] = strconv.Itoa(count)
+	return id
 }
 
 // messageOf returns an entry as a message with one part.

@@ -90,6 +90,8 @@ type stage struct {
 	step   *openStep
 	number int // of the step, from 1
 	out    *entryList
+	// inputParts is the number of parts before this step, or 0 if no earlier step has split the message.
+	inputParts int
 	// culprit is the input that has failed the whole message, if the step has named one.
 	culprit *entry
 	// written is the size of the step's output so far.
@@ -127,6 +129,9 @@ func (s *stage) describe(err error) error {
 }
 
 func (s *stage) processAll(ctx context.Context, in *entryList) error {
+	if s.digest != nil {
+		s.inputParts = in.count
+	}
 	for e, err := range in.all() {
 		if err != nil {
 			return err
@@ -149,6 +154,9 @@ func (s *stage) enqueue(e *entry) error {
 	s.bytes += e.SizeVT()
 	if e.GetKind() == adapterpb.StepResult_PASSED {
 		q.input = messageOf(s.root, e)
+		if s.inputParts > 0 && s.step.SeesPartIDs {
+			setPartProperties(q.input.Context, s.root.GetId(), q.index, s.inputParts)
+		}
 	}
 	if q.input != nil && s.step.When != nil {
 		applies, err := s.step.When(q.input.GetContext())

@@ -68,7 +68,7 @@ func (l *Launcher) HasSteps(s *planning.Steps) bool {
 
 // BuildSteps converts steps for a runner. Their references are resolved on this node.
 func (l *Launcher) BuildSteps(s *planning.Steps) ([]pipeline.Step, error) {
-	env := stepconfig.Env{Files: s.Files, Resolver: l.cfg.Resolver}
+	env := stepconfig.Env{Files: s.Files, Defaults: s.Defaults, Resolver: l.cfg.Resolver}
 	if s.Receive {
 		env.Location, env.Adapter = s.Endpoint, s.Adapter
 	} else {

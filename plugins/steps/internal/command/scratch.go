@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"os"
@@ -31,7 +32,8 @@ func newScratch(in *sdk.StepInput, out *sdk.StepOutput) (*scratch, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := messageFile{in.ID, in.Name, in.ContentType, in.Content.Size(), in.Context}
+	id := cmp.Or(in.Context["fairlead.id"], in.ID) // they differ for a part
+	m := messageFile{id, in.Name, in.ContentType, in.Content.Size(), in.Context}
 	if m.Properties == nil {
 		m.Properties = map[string]string{}
 	}

@@ -188,7 +188,8 @@ func (p *wrapper) writeFault(w *bufio.Writer, v version, in *sdk.StepInput) (sta
 
 // messageOf returns the values for placeholders.
 func messageOf(in *sdk.StepInput) *sdk.Message {
-	return &sdk.Message{ID: in.ID, Context: in.Context, Parts: []sdk.MessagePart{{Name: in.Name}}}
+	id := cmp.Or(in.Context["fairlead.id"], in.ID) // they differ for a part
+	return &sdk.Message{ID: id, Context: in.Context, Parts: []sdk.MessagePart{{Name: in.Name}}}
 }
 
 // escape makes a value safe in text and in both kinds of attribute quotes.
