@@ -54,6 +54,8 @@ func TestConversions(t *testing.T) {
 			"Bericht\r\nName; Betrag;Ort\r\nM\xfcller;1,50;Ulm\r\n", `{"Name":"Müller","amount":1.50,"Ort":"Ulm"}` + "\n"},
 		{"selection and order", toLines + ", other_fields: drop, fields: [{name: c, type: boolean}, {name: x, optional: true}, {name: a, type: integer}]",
 			"a,b,b,c\n1.00,2,3,Y\n", `{"c":true,"x":null,"a":1}` + "\n"},
+		{"ordinary spellings", toLines + ", skip_delimiter_spaces: true, fields: [{name: n, type: number}, {name: name}]",
+			"N, NAME\n\u22125.00, \"a, b\"\n", `{"n":-5.00,"name":"a, b"}` + "\n"},
 		{"no header", toLines + ", header: false", "1,2\n", `{"field1":"1","field2":"2"}` + "\n"},
 		{"named by position", "from: csv, to: json, json_style: object, header: false, fields: [{name: a}, {}, {name: c}]", "1,2,3", `{"a":"1","c":"3"}` + "\n"},
 		{"XML names", "from: csv, to: xml, root: Orders, record: Order, namespace: 'urn:a&b'", ",unit price,2nd,a:b\nx,<1>,\"&\n\",\n",

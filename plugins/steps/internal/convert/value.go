@@ -43,6 +43,7 @@ func (s settings) typed(v value, f field) (value, error) {
 	if s.From != "fixed" {
 		cell.Decimals = 0 // they apply to the output
 	}
+	trimmed = strings.Replace(trimmed, "\u2212", "-", 1) // the minus sign of Swedish and other locales
 	text, err := cell.Parse(trimmed, separator)
 	if f.Type == "boolean" {
 		return value{kindBoolean, text}, err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -30,6 +31,8 @@ type layout struct {
 	width, matches int
 	// The header, or each record after it, ends in an extra delimiter.
 	trimHeader, trimRecords bool
+	// spaced means that the spaces after a delimiter belong to it.
+	spaced bool
 }
 
 func (s sample) parse(delimiter rune) layout {
@@ -37,11 +40,16 @@ func (s sample) parse(delimiter rune) layout {
 	if delimiter != ',' && !bytes.ContainsRune(s.data, delimiter) {
 		return l
 	}
+	isPartial := len(s.data) == sampleBytes
+	if l.spaced = s.hasSpacedHeader(delimiter); l.spaced {
+		s.data, _ = io.ReadAll(s.settings.newSpaceRemover(bytes.NewReader(s.data), delimiter)) // memory cannot fail
+	}
 	r := newCSVReader(bytes.NewReader(s.data), delimiter, s.settings)
 	for len(l.records) < SampleRecords {
 		start := r.InputOffset()
 		fields, err := r.Read()
-		if err != nil || r.InputOffset() == sampleBytes && len(l.records) > 0 {
+		isCut := isPartial && r.InputOffset() == int64(len(s.data))
+		if err != nil || isCut && len(l.records) > 0 {
 			break // an error is reported when the record is read; the last record may be cut off
 		}
 		if raw := s.data[start:r.InputOffset()]; !IsBlankRow(raw, delimiter) {

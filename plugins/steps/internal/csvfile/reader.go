@@ -117,6 +117,9 @@ func (r *Reader) detectAndStart() error {
 // start reads the table up to its first record.
 func (r *Reader) start(table io.Reader, l layout) error {
 	s := r.settings
+	if l.spaced {
+		table = s.newSpaceRemover(table, l.delimiter)
+	}
 	r.input, r.delimiter = &recorder{source: table}, l.delimiter
 	r.csv, r.nextLine = newCSVReader(r.input, r.delimiter, s), r.skipped+1
 	if !s.startsWithHeader() && !s.skipHeader {
