@@ -15,12 +15,17 @@ import (
 type member struct {
 	key  string // "" for text
 	json []byte
+	// These are set for an element with a schema.
+	namespace string
+	repeats   bool
 }
 
 // elementReader turns XML elements into JSON. The table reader finds the records.
 type elementReader struct {
 	*xmlReader
 	arrays map[string]bool
+	// withAttributes has the elements for which types lists an attribute.
+	withAttributes map[string]bool
 	// prefixes maps URIs to the prefixes of keys. If it is nil, names stay as they are written.
 	prefixes      map[string]string
 	listed        prefixCheck // nil with prefixes
@@ -38,7 +43,14 @@ func (s settings) newElementReader(content io.Reader) (*elementReader, error) {
 	for _, name := range s.Arrays {
 		r.arrays[name] = true
 	}
-	if s.Namespace != "" || len(s.Namespaces) > 0 {
+	r.cursor = schemaCursor{schemas: s.schemas, scanner: r.scanner}
+	r.withAttributes = map[string]bool{}
+	for selector := range s.Types {
+		if name, _, ok := strings.Cut(selector, "/@"); ok {
+			r.withAttributes[name] = true
+		}
+	}
+	if s.Namespace != "" || len(s.Namespaces) > 0 || len(s.schemas) > 0 {
 		r.prefixes = map[string]string{"": "", xmlscan.XMLNamespace: "xml:", schemaInstanceNamespace: "xsi:"}
 		r.prefixes[s.Namespace] = ""
 		for prefix, uri := range s.Namespaces {
@@ -128,7 +140,7 @@ func (r *elementReader) key(name xmlscan.Name) (string, error) {
 		return name.Qualified(), nil
 	}
 	prefix, ok := r.prefixes[name.Space]
-	if !ok {
+	if !ok && len(r.settings.schemas) == 0 {
 		return "", fmt.Errorf("%s is in the namespace %q; add that to namespaces", name.Local, name.Space)
 	}
 	return prefix + string(name.Local), nil
@@ -145,8 +157,13 @@ func (r *elementReader) element(t *xmlscan.Token, parent string) (m member, err 
 	// An extension, such as atom:link in an RSS channel, is not its parent's link with another prefix.
 	inUnprefixedParent := parent != "" && !strings.Contains(parent, ":")
 	r.listed.note(m.key, t.Name.Space, inUnprefixedParent && t.Name.Space != r.rootNamespace)
-	e := element{key: m.key, kind: ruleFor(r.settings.Types, parent, m.key)}
-	if r.prefixes == nil {
+	declaration, err := r.cursor.enter(t)
+	if err != nil {
+		return m, r.at(err)
+	}
+	m.namespace, m.repeats = declaration.Name.Space, declaration.Repeats
+	e := r.newElement(parent, m.key, declaration.Type)
+	if r.prefixes == nil && e.form != alwaysScalar {
 		e.attributes = r.declarations(parent == "")
 	}
 	for _, a := range t.Attrs {
@@ -172,7 +189,7 @@ func (r *elementReader) declarations(inherited bool) (members []member) {
 	}
 	for _, b := range r.scanner.Declared(bindings) {
 		if b.Prefix != "xsi" || b.URI != schemaInstanceNamespace {
-			members = append(members, member{"@" + declarationName(b.Prefix), jsonscan.AppendString(nil, b.URI)})
+			members = append(members, member{key: "@" + declarationName(b.Prefix), json: jsonscan.AppendString(nil, b.URI)})
 		}
 	}
 	return members
@@ -195,13 +212,20 @@ func (r *elementReader) attribute(e *element, a xmlscan.Attr) error {
 			return err
 		}
 	}
+	if e.form == alwaysScalar {
+		return e.checkScalarAttribute(key, a.Name)
+	}
 	for _, other := range e.attributes {
 		if other.key == key {
 			return fmt.Errorf("<%s> has %s both with and without a namespace; give the namespace a prefix in namespaces", e.key, key)
 		}
 	}
-	json, err := r.scalar(key, ruleFor(r.settings.Types, e.key, key), text)
-	e.attributes = append(e.attributes, member{key, json})
+	kind := ruleFor(r.settings.Types, e.key, key)
+	if !isScalarType(kind) && e.declared != nil {
+		kind = e.declared.Attributes[expandedName(a.Name)]
+	}
+	json, err := r.scalar(key, kind, text)
+	e.attributes = append(e.attributes, member{key: key, json: json})
 	return err
 }
 

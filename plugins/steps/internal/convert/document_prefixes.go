@@ -16,7 +16,7 @@ func (s settings) warnOfPrefixes(p *problems) {
 	const warning = `is not set, so JSON keys change with the sender's XML prefixes, and later steps may read null; ` +
 		`set it to the document's namespace URI, or set namespaces: {ns0: URI} for keys such as "ns0:Order", ` +
 		`or namespaces: {} if the XML has no namespaces`
-	unset := s.Namespace == "" && s.Namespaces == nil
+	unset := s.Namespace == "" && s.Namespaces == nil && len(s.Schemas) == 0
 	canWarn := os.Getenv(checkwarning.Env) != ""
 	p.addIf(s.toJSONDocument() && unset && canWarn, "namespace", checkwarning.Prefix+warning)
 }

@@ -6,11 +6,13 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/xsdtypes"
 )
 
 // DocumentSettings apply to conversions between JSON and XML.
 type DocumentSettings struct {
 	Namespaces    map[string]string   `json:"namespaces,omitempty" jsonschema_description:"Between JSON and XML: namespace URIs, by the prefix that the JSON keys use."`
+	Schemas       []string            `json:"schemas,omitempty" jsonschema_description:"From XML to JSON: XML Schema files to take arrays and types from. The first one that declares the message's root element applies. List them, and all that they import or include, under the step's files."`
 	Arrays        []string            `json:"arrays,omitempty" jsonschema_description:"From XML to JSON: elements that are always arrays, each as Name, Parent/Name or *. With a parent, a missing element is an empty array. From X12, EDIFACT or HL7: elements that may repeat, such as PID_3."`
 	OtherRepeats  string              `json:"other_repeats,omitempty" jsonschema:"enum=fail,enum=array" jsonschema_description:"From XML to JSON: whether a repeated element that is not listed in arrays fails the message, or becomes an array only where it repeats. Default: fail. From X12, EDIFACT or HL7, further repetitions go under a key such as PID_13_more by default, and array also lets a program change only the first."`
 	Types         map[string]string   `json:"types,omitempty" jsonschema_description:"From XML to JSON: types by Name, Parent/Name, @attribute, Element/@attribute or *. A type is string, number, integer, boolean, object, sequence or mixed. From X12, EDIFACT or HL7: text or components, by element or *."`
@@ -19,6 +21,7 @@ type DocumentSettings struct {
 	Dialect       string              `json:"dialect,omitempty" jsonschema:"enum=biztalk" jsonschema_description:"From JSON to XML: rewrite numbers and times like BizTalk's JSON decoder, and fail the message where its result is unknown."`
 	EmptyElements string              `json:"empty_elements,omitempty" jsonschema:"enum=as_text,enum=as_null,enum=fail" jsonschema_description:"From XML to JSON: whether an empty element without attributes is treated as empty text, becomes null, or fails the message. fail also applies to xsi:nil. Default: as_text."`
 
+	schemas []*xsdtypes.Schema
 	reserve func() error // for the current message; see documentSize
 }
 

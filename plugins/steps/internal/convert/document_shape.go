@@ -2,10 +2,12 @@ package convert
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
+	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/xsdtypes"
 )
 
 // element is an XML element whose attributes and children are already JSON.
@@ -14,6 +16,52 @@ type element struct {
 	attributes, children []member
 	text                 []byte // since the last child
 	isNil                bool
+	form                 form
+	declared             *xsdtypes.Type // nil unless a schema describes the element
+}
+
+// form says whether an element becomes a plain value or an object.
+type form uint8
+
+const (
+	asFound form = iota // an object if it has attributes or children
+	alwaysScalar
+	alwaysObject
+)
+
+func (r *elementReader) newElement(parent, key string, declared *xsdtypes.Type) element {
+	e := element{key: key, kind: ruleFor(r.settings.Types, parent, key), declared: declared}
+	isFixed := r.settings.VaryingShapes == "fail"
+	needsObject := r.withAttributes[key]
+	if declared != nil {
+		e.kind = cmp.Or(e.kind, derivedKind(declared))
+		isFixed = true
+		needsObject = needsObject || !declared.IsScalar()
+	}
+	switch {
+	case e.kind == "object", isFixed && needsObject:
+		e.form = alwaysObject
+	case isFixed && isScalarType(e.kind):
+		e.form = alwaysScalar
+	}
+	return e
+}
+
+// checkScalarAttribute accepts only attributes such as xsi:type, which hold no data.
+func (e *element) checkScalarAttribute(key string, name xmlscan.Name) error {
+	if name.Space == schemaInstanceNamespace {
+		return nil
+	}
+	return fmt.Errorf(`<%[1]s> has the attribute %[2]s, which a plain %[3]s cannot hold; `+
+		`add "%[1]s/%[2]s: string" to types, so that it is always an object with its value in #text`, e.key, key, e.kind)
+}
+
+// textKind returns the type of the element's text.
+func (e *element) textKind() string {
+	if e.declared != nil && !isScalarType(e.kind) {
+		return e.declared.Text
+	}
+	return e.kind
 }
 
 func (e *element) hasText() bool { return len(bytes.Trim(e.text, " \t\r\n")) > 0 }
@@ -32,7 +80,7 @@ func (e *element) endText() error {
 // shape returns an element's JSON value.
 func (r *elementReader) shape(e *element) ([]byte, error) {
 	isEmpty, inOrder := len(e.children) == 0 && !e.hasText(), e.kind == "sequence" || e.kind == "mixed"
-	isBare, isNull := isEmpty && len(e.attributes) == 0, isEmpty && e.isNil && len(e.attributes) == 1
+	isBare, isNull := isEmpty && len(e.attributes) == 0, isEmpty && e.isNil && len(e.attributes) <= 1
 	switch {
 	case (isBare || isNull) && r.settings.EmptyElements == "fail":
 		return nil, fmt.Errorf("<%s> is empty; set empty_elements to as_null or as_text, whichever the recipient expects", e.key)
@@ -51,19 +99,23 @@ func (r *elementReader) shape(e *element) ([]byte, error) {
 				e.children[i].json = appendMembers(nil, child)
 			}
 		}
-		return appendMembers(nil, append(e.attributes, member{contentKey, jsonArray(e.children)})...), nil
+		return appendMembers(nil, append(e.attributes, member{key: contentKey, json: jsonArray(e.children)})...), nil
 	}
 	children, err := r.group(e)
 	if err != nil {
 		return nil, err
 	}
-	text, err := r.scalar(e.key, e.kind, string(e.text))
+	text, err := r.scalar(e.key, e.textKind(), string(e.text))
 	members := append(e.attributes, children...)
-	if err != nil || len(members) == 0 && e.kind != "object" {
+	if err != nil || len(members) == 0 && e.form != alwaysObject {
 		return text, err
 	}
-	if e.hasText() || len(e.text) > 0 && len(children) == 0 {
-		members = append(members, member{textKey, text})
+	holdsText := len(e.text) > 0 && len(children) == 0
+	if e.declared != nil {
+		holdsText = e.declared.Text != "" && !e.isNil
+	}
+	if holdsText || e.hasText() {
+		members = append(members, member{key: textKey, json: text})
 	}
 	return appendMembers(nil, members...), nil
 }
@@ -74,6 +126,8 @@ func (r *elementReader) group(e *element) (members []member, _ error) {
 	for i, child := range e.children {
 		if groups[child.key] == nil {
 			members = append(members, child)
+		} else if first := groups[child.key][0]; first.namespace != child.namespace {
+			return nil, e.sharedKeyError(child.key, first.namespace, child.namespace)
 		} else if previous := e.children[i-1].key; previous != child.key && e.kind != "object" {
 			return nil, fmt.Errorf("<%s> has <%s> between its <%s> elements, and an object cannot keep that order; give it the type sequence in types", e.key, previous, child.key)
 		}
@@ -81,7 +135,11 @@ func (r *elementReader) group(e *element) (members []member, _ error) {
 	}
 	for i, m := range members {
 		switch repeats := len(groups[m.key]) > 1; {
-		case ruleFor(r.arrays, e.key, m.key) || repeats && r.settings.OtherRepeats == "array":
+		case m.repeats, ruleFor(r.arrays, e.key, m.key):
+			members[i].json = jsonArray(groups[m.key])
+		case repeats && e.declared != nil:
+			return nil, fmt.Errorf("<%[1]s> has several <%[2]s> elements, but the schema allows one; correct the document, or add %[1]s/%[2]s to arrays", e.key, m.key)
+		case repeats && r.settings.OtherRepeats == "array":
 			members[i].json = jsonArray(groups[m.key])
 		case repeats:
 			if err := r.listed.err(r.rootNamespace); err != nil {
@@ -90,12 +148,8 @@ func (r *elementReader) group(e *element) (members []member, _ error) {
 			return nil, fmt.Errorf("<%[1]s> has several <%[2]s> elements; add %[1]s/%[2]s to arrays, so that a single one is an array too", e.key, m.key)
 		}
 	}
-	for _, selector := range r.settings.Arrays {
-		if parent, key, ok := strings.Cut(selector, "/"); ok && parent == e.key && groups[key] == nil {
-			members, groups[key] = append(members, member{key, jsonArray(nil)}), []member{}
-		}
-	}
-	return members, nil
+	missing, err := r.missingArrays(e, groups)
+	return append(members, missing...), err
 }
 
 func (r *elementReader) scalar(key, kind, text string) ([]byte, error) {

@@ -31,11 +31,12 @@ func (s settings) checkFlat(p *problems) {
 	p.addIf(s.OnEmpty != "" && s.To == "flat", "on_empty", replaced)
 }
 
-// ValidateFiles compiles the layout.
-func (s settings) ValidateFiles(files map[string][]byte) (err error) {
-	if s.uses("flat") {
-		_, err = s.newFlatStep(files)
+// ValidateFiles compiles the layout or the schemas.
+func (s settings) ValidateFiles(files map[string][]byte) error {
+	if !s.uses("flat") {
+		return s.checkSchemas(files)
 	}
+	_, err := s.newFlatStep(files)
 	return err
 }
 

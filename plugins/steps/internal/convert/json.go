@@ -100,7 +100,7 @@ func (r *jsonReader) readObject() error {
 		case err != nil || t.Kind == jsonscan.Close:
 			return err
 		case t.Kind == jsonscan.Key:
-			err = r.at(cmp.Or(unexpected, r.enter(parent, jsonscan.Unquote(t.Raw))))
+			err = r.at(cmp.Or(unexpected, r.checkVarying(r.path[:parent]), r.enter(parent, jsonscan.Unquote(t.Raw))))
 		case t.Kind == jsonscan.Value:
 			err = r.readValue(t)
 		}

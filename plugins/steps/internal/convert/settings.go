@@ -26,6 +26,10 @@ type settings struct {
 	OnEmpty        string   `json:"on_empty,omitempty" jsonschema:"enum=fail,enum=drop,enum=keep" jsonschema_description:"Whether a table without records fails, is dropped, or is converted. Default: fail for X12, EDIFACT, HL7 and CSV input without fields, otherwise keep. With defaults 0.6 or later, CSV input that lacks its header fails too."`
 	IgnoreElements []string `json:"ignore_elements,omitempty" jsonschema_description:"For XML input with record: elements that are not records, such as Header. Any other element beside the records then fails the message. By default, only one that may be a missed record does. For JSON input: the same, for keys outside path."`
 
+	VaryingShapes string `json:"varying_shapes,omitempty" defaults:"0.8=fail" jsonschema:"enum=fail,enum=keep" jsonschema_description:"Whether a message fails if an object takes the place of a plain value: an XML element with a type such as number has attributes that types does not declare, or a table's column has nested fields in some records. If it is not set, both pass, and such a column raises an alert."`
+	// onVaryingColumn raises that alert for the current message.
+	onVaryingColumn func(error)
+
 	csvfile.Settings
 	OutputDelimiter string `json:"output_delimiter,omitempty" jsonschema_description:"Field delimiter of CSV output. Default: delimiter, or a comma."`
 	SpreadsheetSafe bool   `json:"spreadsheet_safe,omitempty" jsonschema_description:"In CSV output, put an apostrophe before values that a spreadsheet would run as formulas."`
@@ -169,6 +173,7 @@ func (s settings) Validate() error {
 		_, err = formats.ParseIgnoredElements(s.IgnoreElements, nil)
 		p = append(p, err)
 	}
+	p.addIf(len(s.Schemas) > 0 && !s.toJSONDocument(), "schemas", "applies only from XML to JSON")
 	s.checkEDI(&p)
 	if s.standard() != nil {
 		return errors.Join(p...)

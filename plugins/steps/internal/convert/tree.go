@@ -22,6 +22,7 @@ func (s settings) newTreeReader(content *io.SectionReader, open func(io.Reader, 
 		}
 		return open(content, row)
 	}
+	row.varying = s.newVaryingCheck()
 	r, err := open(io.NewSectionReader(content, 0, content.Size()), row)
 	for err == nil {
 		_, err = r.next()
@@ -41,6 +42,8 @@ type row struct {
 	size    int
 	// path is the name of the value that is being read.
 	path []byte
+
+	varying *varyingCheck // may be nil
 
 	sourcePaths
 	items map[string]int // the number of XML elements so far, for each of lists
@@ -104,6 +107,7 @@ func (r *row) set(v value) error {
 	if r.values[i].kind != kindAbsent {
 		return r.repeatedError()
 	}
+	r.varying.noteValue(r.names[i], v)
 	r.values[i], r.size = v, r.size+len(v.text)
 	return r.checkRoom(0)
 }

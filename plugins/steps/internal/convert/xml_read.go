@@ -28,6 +28,7 @@ type xmlReader struct {
 
 	// readRecord replaces readElement if it is set.
 	readRecord func(*xmlscan.Token) error
+	cursor     schemaCursor
 
 	start string
 	text  []byte
@@ -77,6 +78,11 @@ func (r *xmlReader) next() ([]value, error) {
 			}
 			err := r.readElement(t)
 			return r.values, err
+		}
+		if t.Kind == xmlscan.Start {
+			if _, err := r.cursor.enter(t); err != nil {
+				return nil, r.at(err)
+			}
 		}
 		if err := r.envelope.Token(t); err != nil {
 			return nil, r.at(fmt.Errorf("%w; check record, or split the document first", err))
@@ -194,7 +200,7 @@ func (r *xmlReader) readAmongChildren(t *xmlscan.Token, own int) (err error) {
 		return r.at(errors.New("an element mixes text with child elements, which a table cannot hold; check record, or put the text in an element of its own"))
 	}
 	if t.Kind == xmlscan.Start {
-		if err = r.at(cmp.Or(r.checkNested(), r.enter(own, string(t.Name.Local)))); err == nil {
+		if err = r.at(cmp.Or(r.checkNested(), r.checkVarying(r.path[:own]), r.enter(own, string(t.Name.Local)))); err == nil {
 			r.numberItem()
 			err = r.readElement(t)
 		}
