@@ -28,3 +28,20 @@ func TestHistoryStopsGrowingOnASmallDisk(t *testing.T) {
 		t.Errorf("a shortage has changed the history from %d to %d bytes", before, after)
 	}
 }
+
+func TestSlowSyncKeepsNoEvictedSegment(t *testing.T) {
+	w := newWorld(t, small)
+	var waiting []part
+	for len(waiting) < 2 { // the store's own syncer may get them first
+		w.fill("first", LeastMaxBytes/2)
+		waiting, _ = w.takeUnsynced()
+	}
+	w.fill("second", 2*LeastMaxBytes)
+	if size := w.onDiskBytes(); size > LeastMaxBytes {
+		t.Errorf("the history takes %d bytes during a sync, want at most %d", size, LeastMaxBytes)
+	}
+	w.syncSegments(waiting, true)
+	if w.log.lines("cannot write the history") > 0 {
+		t.Error("syncing an evicted segment counts as a failure of the disk")
+	}
+}

@@ -1,6 +1,8 @@
 package tracking
 
 import (
+	"errors"
+	"os"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
@@ -14,7 +16,7 @@ const syncInterval = time.Second
 func (s *Store) syncInBackground() {
 	defer close(s.synced)
 	for s.awaitChange() {
-		s.syncSegments()
+		s.syncSegments(s.takeUnsynced())
 		s.saveCoverage()
 		select {
 		case <-time.After(syncInterval):
@@ -22,7 +24,7 @@ func (s *Store) syncInBackground() {
 		}
 	}
 	<-s.idle // a running query may still find damage
-	s.syncSegments()
+	s.syncSegments(s.takeUnsynced())
 	s.noteClosed()
 	s.saveCoverage()
 }
@@ -43,11 +45,12 @@ func (s *Store) awaitChange() bool {
 
 // syncSegments makes the written steps durable. A failure is a gap, because the kernel may have
 // dropped them, and a second sync would not say so.
-func (s *Store) syncSegments() {
-	parts, isNew := s.takeUnsynced()
-	defer s.release(parts)
+func (s *Store) syncSegments(parts []part, isNew bool) {
 	for _, p := range parts {
 		err := p.file.Sync()
+		if errors.Is(err, os.ErrClosed) { // evicted, or replaced by a synced copy
+			continue
+		}
 		if err == nil && isNew {
 			err = durable.Directory(s.cfg.Dir)
 		}
@@ -59,7 +62,8 @@ func (s *Store) syncSegments() {
 }
 
 // takeUnsynced returns the segments that were written since the last call, and whether one of them
-// has never been synced. The caller must release them.
+// has never been synced. It takes no reference, because a slow sync would then keep evicted segments
+// on the disk, beyond the size limit.
 func (s *Store) takeUnsynced() (parts []part, isNew bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -69,7 +73,6 @@ func (s *Store) takeUnsynced() (parts []part, isNew bool) {
 		}
 		isNew = isNew || g.synced == 0
 		parts = append(parts, part{segment: g, oldest: max(g.oldest, g.syncedUntil)})
-		g.refs++
 		g.synced, g.syncedUntil = g.written(), g.newest
 	}
 	return parts, isNew
