@@ -1,9 +1,11 @@
 package transform
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
@@ -23,6 +25,7 @@ var layouts = map[string]layout{
 	"lines":    {"json", "application/x-ndjson", ".jsonl", "", "\n", "\n", ""},
 	"array":    {"json", "application/json", ".json", "[\n", ",\n", "\n]\n", "[]\n"},
 	"text":     {"", "text/plain; charset=utf-8", ".txt", "", "\n", "\n", ""},
+	"base64":   {"", "application/octet-stream", ".bin", "", "", "", ""},
 }
 
 var errNoOutput = errors.New("the program produced no output for this record; check its select conditions, and collect items with [.items[]], because {a: .items[]} yields nothing for an empty array")
@@ -106,6 +109,8 @@ func (r *records) transform(record any) error {
 			return errors.New("the program's result is null; check the spelling of its field names")
 		case r.Output == "document" && r.counts.Out > 0:
 			return errors.New("the program produced more than one result; collect them with [...], or set output to lines or array")
+		case r.Output == "base64" && r.counts.Out > 0:
+			return errors.New("output: base64 writes one file, but the program produced more than one result; put a split step first")
 		}
 		if err := r.write(result); err != nil {
 			return err
@@ -126,6 +131,8 @@ func (r *records) write(result any) (err error) {
 		r.pending = append(r.pending, r.separator...)
 	}
 	switch text, isString := result.(string); {
+	case r.Output == "base64":
+		r.pending, err = appendDecoded(r.pending, result)
 	case r.Output != "text":
 		r.pending, err = r.program.Append(r.pending, result)
 	case !isString:
@@ -140,4 +147,18 @@ func (r *records) write(result any) (err error) {
 		r.pending = r.pending[:0]
 	}
 	return err
+}
+
+// appendDecoded ignores white space, because XML documents wrap and indent base64.
+func appendDecoded(b []byte, result any) ([]byte, error) {
+	text, ok := result.(string)
+	if !ok {
+		return nil, errors.New("output: base64 needs a string as the result; select the field with the encoded content")
+	}
+	text = strings.Join(strings.Fields(text), "")
+	b, err := base64.RawStdEncoding.AppendDecode(b, []byte(strings.TrimRight(text, "=")))
+	if err != nil {
+		return nil, fmt.Errorf("%w of the result; select the field with the encoded content, without @base64d", err)
+	}
+	return b, nil
 }

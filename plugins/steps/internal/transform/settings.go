@@ -22,7 +22,7 @@ type settings struct {
 	Tables      map[string]string `json:"tables,omitempty" jsonschema_description:"Lookup tables by name. Each is a .json file with an object, or a .csv file whose first column is the key. List them under the step's files."`
 
 	Input    string `json:"input,omitempty" jsonschema:"enum=document,enum=lines,enum=array" jsonschema_description:"What the program runs on: the whole document, each value of JSON Lines, or each item of an array. Default: lines if the content type or file extension indicates JSON Lines, otherwise document."`
-	Output   string `json:"output,omitempty" jsonschema:"enum=document,enum=lines,enum=array,enum=text" jsonschema_description:"How results are written: exactly one as a document, as JSON Lines, as an array, or strings as lines of text. Default: the same as input."`
+	Output   string `json:"output,omitempty" jsonschema:"enum=document,enum=lines,enum=array,enum=text,enum=base64" jsonschema_description:"How results are written: exactly one as a document, as JSON Lines, as an array, strings as lines of text, or exactly one base64 string as the bytes that it encodes. Default: the same as input."`
 	Encoding string `json:"encoding,omitempty" jsonschema_description:"Character set of the input. The output is always UTF-8. Default: UTF-8, or as detected."`
 
 	KeyOrder jq.Order `json:"key_order" jsonschema:"enum=written,enum=inferred,default=written" defaults:"0.4=inferred,legacy" jsonschema_description:"Order of the keys in a merged or changed object: as first written, like jq, or inferred from their names, with the input's keys first."`
@@ -45,8 +45,8 @@ func (s settings) Validate() error {
 		return &sdk.PropertyError{Property: "program", Problem: "set exactly one of program and program_file"}
 	case s.RecordTimeout <= 0:
 		return &sdk.PropertyError{Property: "record_timeout", Problem: "must be positive"}
-	case s.OnEmpty == "keep" && s.Output == "document":
-		return &sdk.PropertyError{Property: "on_empty", Problem: "cannot be keep, because output: document needs a result"}
+	case s.OnEmpty == "keep" && (s.Output == "document" || s.Output == "base64"):
+		return sdk.PropertyErrorf("on_empty", "cannot be keep, because output: %s needs a result", s.Output)
 	}
 	return nil
 }

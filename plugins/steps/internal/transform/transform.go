@@ -92,7 +92,9 @@ func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	if old := path.Ext(in.Name); j.Output != j.Input && slices.Contains([]string{".json", ".jsonl", ".ndjson"}, strings.ToLower(old)) {
 		out.Rename(strings.TrimSuffix(in.Name, old) + w.extension)
 	}
-	out.SetFormat(formats.UTF8(w.format))
+	if j.Output != "base64" {
+		out.SetFormat(formats.UTF8(w.format))
+	}
 	return err
 }
 
