@@ -20,6 +20,15 @@ type Number struct {
 // Zero has no decimal places.
 var Zero = Number{new(big.Int), 0}
 
+// FromInt returns a whole number.
+func FromInt(n int64) Number { return Number{big.NewInt(n), 0} }
+
+// Int returns n if it has no decimal places and fits.
+func (n Number) Int() (int, bool) {
+	units := n.units.Int64()
+	return int(units), n.places == 0 && n.units.IsInt64() && int64(int(units)) == units
+}
+
 // Parse reads a number such as -12.50, +.5, 007 or 1e3.
 func Parse(text string) (Number, bool) {
 	exponent, err := 0, error(nil)
@@ -44,8 +53,24 @@ func shift(n *big.Int, digits int) *big.Int {
 	if digits <= 0 {
 		return n
 	}
-	power := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(digits)), nil)
-	return power.Mul(power, n)
+	return new(big.Int).Mul(powerOfTen(digits), n)
+}
+
+// smallPowers are enough for ordinary quotients. Calculating them is most of the cost of an operation.
+var smallPowers = func() (powers [2 * Precision]*big.Int) {
+	powers[0] = big.NewInt(1)
+	for i := 1; i < len(powers); i++ {
+		powers[i] = new(big.Int).Mul(powers[i-1], big.NewInt(10))
+	}
+	return powers
+}()
+
+// powerOfTen returns a value that the caller must not modify.
+func powerOfTen(exponent int) *big.Int {
+	if exponent < len(smallPowers) {
+		return smallPowers[exponent]
+	}
+	return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(exponent)), nil)
 }
 
 // String returns a JSON number without an exponent.
@@ -106,4 +131,56 @@ func (n Number) Div(m Number, places int, mode string) (Number, error) {
 		quotient.Add(quotient, big.NewInt(int64(sign)))
 	}
 	return Number{quotient, places}, nil
+}
+
+// Precision is the number of significant digits of a quotient, as in IEEE 754's decimal128.
+const Precision = 34
+
+// Quotient returns n / m, rounded half to even at Precision digits, but never before the decimal
+// point. An exact result keeps the places that n has beyond those of m, so 5.00 / 2 is 2.50.
+func (n Number) Quotient(m Number) (Number, error) {
+	magnitude := n.digits() - m.digits()
+	if shift(n.units, -magnitude).CmpAbs(shift(m.units, magnitude)) >= 0 {
+		magnitude++
+	}
+	ideal := n.places - m.places
+	q, err := n.Div(m, max(Precision-magnitude+ideal, 0), "half_even")
+	if err != nil || q.Mul(m).Compare(n) != 0 {
+		return q, err
+	}
+	return q.trim(max(ideal, 0)), nil
+}
+
+func (n Number) digits() int {
+	count := n.units.BitLen() * 3 / 10 // never too many
+	for n.units.CmpAbs(powerOfTen(count)) >= 0 {
+		count++
+	}
+	return count
+}
+
+// trim removes the trailing zeros after the given places.
+func (n Number) trim(places int) Number {
+	if n.units.Sign() == 0 {
+		return Number{n.units, places}
+	}
+	digits := n.units.String()
+	zeros := min(len(digits)-len(strings.TrimRight(digits, "0")), max(n.places-places, 0))
+	return Number{new(big.Int).Quo(n.units, powerOfTen(zeros)), n.places - zeros}
+}
+
+// Remainder returns what is left of n after a division by m. It has the sign of n.
+func (n Number) Remainder(m Number) (Number, error) {
+	whole, err := n.Div(m, 0, "down")
+	return n.Sub(whole.Mul(m)), err
+}
+
+// Power returns n to the power of exponent. The caller must limit the size of the result.
+func (n Number) Power(exponent int) (Number, error) {
+	count := max(exponent, -exponent)
+	product := Number{new(big.Int).Exp(n.units, big.NewInt(int64(count)), nil), n.places * count}
+	if exponent < 0 {
+		return FromInt(1).Quotient(product)
+	}
+	return product, nil
 }

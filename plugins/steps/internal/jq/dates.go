@@ -1,31 +1,83 @@
 package jq
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"regexp"
 	"strings"
 	"time"
-	_ "time/tzdata" // the machine need not have a database of time zones
 
 	"github.com/itchyny/gojq"
 	"github.com/itchyny/timefmt-go"
 )
 
-// maxSeconds is the end of the year 9999.
-const maxSeconds = 253402300800
-
 // rfc3339 drops the digits below a microsecond, which a float64 could round up to the next day.
 var rfc3339 = regexp.MustCompile(`^([-\d]+)[Tt ]([:\d]+)(?:\.(\d{1,6})\d*)?([Zz]|[-+][:\d]+)$`)
 
-func dateFunctions() []gojq.CompilerOption {
-	z := zones{}
+// calendar has the date functions of one program.
+type calendar struct {
+	zones zones
+	// refuse returns nil if the program must keep the result of a doubtful time.
+	refuse func(Topic, error) error
+}
+
+func dateFunctions(refuse func(Topic, error) error) []gojq.CompilerOption {
+	c := calendar{zones{}, refuse}
 	return []gojq.CompilerOption{
 		gojq.WithFunction("_fromdate", 0, 0, fromDate),
-		gojq.WithFunction("_strptime", 1, 2, z.strptime),
-		gojq.WithFunction("_strftime", 2, 2, z.strftime),
+		gojq.WithFunction("_mktime", 0, 0, mktime),
+		gojq.WithFunction("_gmtime", 0, 0, c.gmtime),
+		gojq.WithFunction("_strptime", 1, 2, c.strptime),
+		gojq.WithFunction("_strftime", 1, 2, c.strftime),
 	}
+}
+
+// gojq words the errors for invalid arguments, because users' tests contain them.
+var (
+	mktimeError   = errorOf("mktime")
+	gmtimeError   = errorOf("gmtime")
+	strftimeError = errorOf("strftime($a)")
+)
+
+func errorOf(call string) func(v, argument any) error {
+	run := compileSnippet(call + ` | error("the time is out of range")`)
+	return func(v, argument any) error {
+		_, err := run(v, argument, nil)
+		return err
+	}
+}
+
+func mktime(v any, _ []any) any {
+	t, ok := timeOf(v)
+	if !ok || isNumber(v) {
+		return mktimeError(v, nil)
+	}
+	return secondsOf(t)
+}
+
+func (c calendar) gmtime(v any, _ []any) any {
+	t, ok := timeOf(v)
+	if !ok || !isNumber(v) {
+		return gmtimeError(v, nil)
+	}
+	if err := c.checkRange(v); err != nil {
+		return err
+	}
+	return brokenDown(t)
+}
+
+// isOutOfRange reports whether a number of seconds is beyond the year 9999.
+func isOutOfRange(v any) bool {
+	const maxSeconds = 253402300800
+	seconds, _ := gojq.ToFloat64(v)
+	return math.Abs(seconds) > maxSeconds
+}
+
+func (c calendar) checkRange(v any) error {
+	if !isOutOfRange(v) {
+		return nil
+	}
+	return c.refuse(MisreadTime, fmt.Errorf("%s is too large for a time in seconds; divide milliseconds by 1000", gojq.Preview(v)))
 }
 
 func fromDate(v any, _ []any) any {
@@ -39,7 +91,7 @@ func fromDate(v any, _ []any) any {
 		return fmt.Errorf("fromdate: %w", err)
 	}
 	fraction, _ := time.ParseDuration("0." + parts[3] + "s") // it has only digits
-	return float64(t.Unix()) + fraction.Seconds()
+	return secondsOf(t.Add(fraction))
 }
 
 // overflowChecks find the dates that timefmt moves to the next month or year. Each parses the text
@@ -61,7 +113,7 @@ func isoYear(t time.Time) int {
 
 // parseTime is like timefmt.Parse, but refuses impossible dates.
 func parseTime(text, format string) (time.Time, error) {
-	t, err := timefmt.Parse(text, format)
+	t, err := timefmt.ParseInLocation(text, format, time.UTC)
 	if err != nil {
 		return t, err
 	}
@@ -79,75 +131,60 @@ func parseTime(text, format string) (time.Time, error) {
 	return t, nil
 }
 
-// zones caches time zones by name.
-type zones map[string]*time.Location
-
-func (z zones) load(v any) (*time.Location, error) {
-	name, _ := v.(string)
-	if zone := z[name]; zone != nil {
-		return zone, nil
-	}
-	zone, err := time.LoadLocation(name)
-	unnamed := name == "" || name == "Local" || name == "localtime"
-	if err != nil || unnamed {
-		return nil, fmt.Errorf("unknown time zone %s; use a name like Europe/Paris", gojq.Preview(v))
-	}
-	z[name] = zone
-	return zone, nil
-}
-
 // strptime returns jq's broken-down time, in UTC.
-func (z zones) strptime(v any, args []any) any {
+func (c calendar) strptime(v any, args []any) any {
 	text, isText := v.(string)
 	format, isFormat := args[0].(string)
 	if !isText || !isFormat {
 		return fmt.Errorf("strptime needs two strings, but got %s and %s", gojq.Preview(v), gojq.Preview(args[0]))
 	}
-	t, err := parseTime(text, format)
-	if err == nil && len(args) > 1 {
-		t, err = z.resolve(t, format, args[1])
-	}
+	t, err := c.parse(text, format, args[1:])
 	if err != nil {
 		return fmt.Errorf("strptime: %w", err)
 	}
-	t = t.UTC()
-	seconds := float64(t.Second()) + float64(t.Nanosecond())/1e9
-	return []any{t.Year(), int(t.Month()) - 1, t.Day(), t.Hour(), t.Minute(), seconds, int(t.Weekday()), t.YearDay() - 1}
+	return brokenDown(t)
 }
 
-var zoneDirective = regexp.MustCompile(`%:*[zZs+]`)
-
-// resolve returns the first moment at which the clocks of a zone show the given time.
-func (z zones) resolve(clock time.Time, format string, name any) (time.Time, error) {
-	zone, err := z.load(name)
+func (c calendar) parse(text, format string, optionalZone []any) (time.Time, error) {
+	t, err := parseTime(text, format)
 	if err != nil {
-		return clock, err
+		return t, err
 	}
-	if zoneDirective.MatchString(format) {
-		return clock, errors.New("the format already determines the time zone; remove the second argument")
-	}
-	for _, days := range []int{-1, 1} { // the offsets before and after a change
-		_, offset := clock.AddDate(0, 0, days).In(zone).Zone()
-		t := clock.Add(-time.Duration(offset) * time.Second)
-		if _, actual := t.In(zone).Zone(); actual == offset {
-			return t, nil
+	if year := t.Year(); year < 1000 && !strings.Contains(text, fmt.Sprintf("%04d", year)) {
+		problem := fmt.Errorf("%q is read as the year %d, because %%Y needs four digits; use %%y for two", text, year)
+		if err := c.refuse(MisreadTime, problem); err != nil {
+			return t, err
 		}
 	}
-	return clock, fmt.Errorf("the time %s does not exist in %s, whose clocks skip it; correct the value", clock.Format(time.DateTime), zone)
+	if len(optionalZone) > 0 {
+		return c.zones.resolve(t, format, optionalZone[0])
+	}
+	if name := abbreviationOf(t, format); name != "" && !isUTC(name) {
+		err = c.refuse(MisreadTime, fmt.Errorf(`the abbreviation %s does not identify a time zone; name the zone, as in strptime(%q; "Europe/Paris")`, name, format))
+	}
+	return t, err
 }
 
-func (z zones) strftime(v any, args []any) any {
-	seconds, ok := gojq.ToFloat64(v)
-	if inRange := math.Abs(seconds) < maxSeconds; !ok || !inRange {
-		return fmt.Errorf("strftime: %s is not a time in seconds; parse text with fromdate or strptime first", gojq.Preview(v))
+func (c calendar) strftime(v any, args []any) any {
+	t, isTime := timeOf(v)
+	format, isFormat := args[0].(string)
+	hasZone := len(args) > 1
+	if err := c.checkRange(v); err != nil {
+		return err
 	}
-	format, ok := args[0].(string)
-	if !ok {
+	switch {
+	case !hasZone && isTime && isFormat:
+		return timefmt.Format(t, format)
+	case !hasZone:
+		return strftimeError(v, args[0])
+	case !isTime || isOutOfRange(v):
+		return fmt.Errorf("strftime: %s is not a time in seconds; parse text with fromdate or strptime first", gojq.Preview(v))
+	case !isFormat:
 		return fmt.Errorf("strftime: the format %s is not a string", gojq.Preview(args[0]))
 	}
-	zone, err := z.load(args[1])
+	zone, err := c.zones.load(args[1])
 	if err != nil {
 		return fmt.Errorf("strftime: %w", err)
 	}
-	return timefmt.Format(time.UnixMicro(int64(math.Round(seconds*1e6))).In(zone), format)
+	return timefmt.Format(t.In(zone), format)
 }

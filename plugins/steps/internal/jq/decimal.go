@@ -27,12 +27,13 @@ func (p *Program) decimalFunctions() []gojq.CompilerOption {
 			return c.check(c.number(v).Round(c.places(a[0]), roundingMode(a[1:])))
 		}),
 		p.decimalFunction("decimal_sum", 0, 0, (*calculation).sum),
+		p.decimalFunction("parse_amount", 1, 1, (*calculation).amount),
 	}
 }
 
 func (p *Program) decimalFunction(name string, minArgs, maxArgs int, f func(c *calculation, input any, args []any) any) gojq.CompilerOption {
 	return gojq.WithFunction(name, minArgs, maxArgs, func(input any, args []any) any {
-		c := calculation{allowsComma: p.decimalComma}
+		c := calculation{allowsComma: p.decimalComma, strict: p.options.Strict}
 		result := f(&c, input, args)
 		if c.err != nil {
 			return fmt.Errorf("%s: %w", name, c.err)
@@ -59,6 +60,7 @@ func hasDecimalComma(record any) bool {
 // calculation keeps the first error of one call.
 type calculation struct {
 	allowsComma bool
+	strict      bool
 	err         error
 }
 
@@ -77,20 +79,45 @@ func (c *calculation) number(v any) decimal.Number {
 	var text string
 	switch v := v.(type) {
 	case json.Number, string, int, *big.Int:
-		text = strings.TrimSpace(fmt.Sprint(v))
+		text = fmt.Sprint(v)
 	case float64:
+		if c.strict { // it comes from a function such as sqrt, which has no exact result
+			return c.check(toDecimal(v))
+		}
 		// A float64 holds any 15 digits. More indicate a rounding error, as in 59.699999999999996.
 		text = strconv.FormatFloat(v, 'g', 15, 64)
 		if rounded, _ := strconv.ParseFloat(text, 64); rounded != v {
 			return c.fail(v, "is an inexact floating-point result; use the decimal functions instead of +, -, *, / and tonumber")
 		}
 	}
-	if c.allowsComma {
-		text = strings.Replace(text, ",", ".", 1)
-	}
-	n, ok := decimal.Parse(text)
+	n, ok := parseNumber(text, c.allowsComma)
 	if !ok {
 		return c.fail(v, fmt.Sprintf("is not a number like -1234.50 with at most %d digits", decimal.MaxDigits))
+	}
+	return n
+}
+
+func parseNumber(text string, allowsComma bool) (decimal.Number, bool) {
+	if allowsComma {
+		text = strings.Replace(text, ",", ".", 1)
+	}
+	return decimal.Parse(strings.TrimSpace(text))
+}
+
+// amount passes numbers on, because a workbook's column can have both numbers and text.
+func (c *calculation) amount(v any, args []any) any {
+	example, _ := args[0].(string)
+	format, ok := decimal.FormatLike(example)
+	if !ok {
+		return c.fail(args[0], `is not a format; give an example with two decimal places, such as "1.234,50" or "1,234.50"`)
+	}
+	if isNumber(v) {
+		return v
+	}
+	text, _ := v.(string)
+	n, ok := format.Parse(text)
+	if !ok {
+		return c.fail(v, fmt.Sprintf("is not an amount like %s; check the format, and remove a currency first", example))
 	}
 	return n
 }

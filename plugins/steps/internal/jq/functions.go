@@ -12,7 +12,7 @@ import (
 )
 
 func (p *Program) functions() []gojq.CompilerOption {
-	return append(slices.Concat(p.decimalFunctions(), dateFunctions()),
+	return append(slices.Concat(p.decimalFunctions(), dateFunctions(p.refuseIfStrict), p.strictFunctions()),
 		gojq.WithFunction("_received_at", 0, 0, p.receivedAt),
 		gojq.WithFunction("_number", 1, 1, exactLiteral),
 		gojq.WithFunction("_lookup", 2, 2, p.lookup),
@@ -30,6 +30,11 @@ func (p *Program) functions() []gojq.CompilerOption {
 		gojq.WithFunction("_draft_share", 1, 1, shareDraft),
 		gojq.WithFunction("_draft_set", 2, 2, p.setDraft),
 		gojq.WithFunction("_delete", 1, 1, p.deletePaths),
+
+		// For missing.go.
+		gojq.WithFunction("_box", 0, 0, box),
+		gojq.WithFunction("_unbox", 0, 0, unbox),
+		gojq.WithFunction("_report_missing", 1, 1, p.reportMissing),
 
 		// For locate.go.
 		gojq.WithFunction("_enter", 0, 0, p.tracer.enter),

@@ -12,10 +12,18 @@ import (
 
 // evaluate returns the results, separated by spaces, or the error.
 func evaluate(source, input string, order Order) string {
-	p, err := Compile(source, order)
+	return evaluateWith(source, input, Options{Order: order})
+}
+
+func evaluateWith(source, input string, options Options) string {
+	p, err := Compile(source, options)
 	if err != nil {
 		return "error: " + err.Error()
 	}
+	return resultsOf(p, input)
+}
+
+func resultsOf(p *Program, input string) string {
 	s, _ := jsonscan.New(strings.NewReader(input), nil)
 	first, _ := s.NextSignificant()
 	record, _ := p.Read(s, first)
@@ -33,10 +41,16 @@ func evaluate(source, input string, order Order) string {
 
 func check(t *testing.T, source, input, want string) {
 	t.Helper()
-	got := evaluate(source, input, Written)
+	checkWith(t, source, input, want, Options{})
+	checkWith(t, source, input, want, Options{Strict: true})
+}
+
+func checkWith(t *testing.T, source, input, want string, options Options) {
+	t.Helper()
+	got := evaluateWith(source, input, options)
 	reason, fails := strings.CutPrefix(want, "error: ")
 	if got != want && !(fails && strings.Contains(got, reason)) {
-		t.Errorf("%s:\n got %s\nwant %s", source, got, want)
+		t.Errorf("%s with %+v:\n got %s\nwant %s", source, options, got, want)
 	}
 }
 
@@ -129,7 +143,7 @@ func TestRoundTripsKeepOrder(t *testing.T) {
 }
 
 func TestDiscardedObjectsAreForgotten(t *testing.T) {
-	p, _ := Compile(`reduce range(300) as $i ({}; .["\($i)"] = 1) | length`, Written)
+	p, _ := Compile(`reduce range(300) as $i ({}; .["\($i)"] = 1) | length`, Options{})
 	for range p.Run(nil, 1) {
 	}
 	await.Until(t, "the discarded objects to be forgotten", func() bool {

@@ -14,10 +14,11 @@ func TestTracingKeepsTheMeaningOfAProgram(t *testing.T) {
 		`first(.lines[]), limit(2; .lines[].n)`, `label $out | .lines[] | if .n > 1 then break $out end`, `path(.lines[].n | values)`,
 		`try error({a: 1}) catch .a`, `.sku.x? // "none"`, `.lines[] as [$n] ?// {$n} | $n`, `def f($x; g): $x + g; f(1; .qty)`,
 		`@base64 "a\(.sku)"`, `foreach .lines[] as $l (0; . + $l.n; [., -$l.n])`, `$ENV.HOME, $record`, `.sku | sub("(?<x>.)"; "\(.x)!")`,
+		`"0" * .qty, -.qty * 1.10, {a: (.sku | test("x"))}`,
 	}, edits...)
-	for _, keys := range []Order{Written, Inferred} {
+	for _, options := range []Options{{Order: Written}, {Order: Inferred}, {Strict: true}, {Order: Inferred, Strict: true}} {
 		for _, source := range programs {
-			p, err := Compile("["+source+"] |\nerror", keys)
+			p, err := Compile("["+source+"] |\nerror", options)
 			if err != nil {
 				t.Fatal(source, err)
 			}
@@ -27,7 +28,7 @@ func TestTracingKeepsTheMeaningOfAProgram(t *testing.T) {
 			for _, err := range p.Run(record, 1) {
 				f, _ := errors.AsType[*Failure](err)
 				if p.Locate(t.Context(), f, record, 1); f.Lines != "line 2" {
-					t.Errorf("%s, %s: got %v, want line 2", source, keys, f)
+					t.Errorf("%s, %+v: got %v, want line 2", source, options, f)
 				}
 			}
 		}

@@ -3,11 +3,19 @@
 def now: _received_at;
 def strptime($format): _strptime($format);
 def strptime($format; $zone): _strptime($format; $zone);
-def strftime($format; $zone): if type == "array" then mktime end | _strftime($format; $zone);
+def strftime($format): _strftime($format);
+def strftime($format; $zone): _strftime($format; $zone);
+def strflocaltime($format): strftime($format);
+def mktime: _mktime;
+def gmtime: _gmtime;
+def localtime: gmtime;
 def fromdate: _fromdate;
 def fromdateiso8601: _fromdate;
+def todate: strftime("%Y-%m-%dT%H:%M:%SZ");
+def todateiso8601: todate;
 def todate($zone): strftime("%Y-%m-%dT%H:%M:%S%:z"; $zone);
 
+def _needed(f; subject): (f | _box) // (_report_missing(subject) | empty) | _unbox;
 def required(f): . as $in | [f] | if . == [] or any(. == null) then
   error("a required value is missing" + (try ($in | [path(f | nulls)][0] | ": " + join(".")) catch ""))
   else .[] end;

@@ -46,17 +46,27 @@ func (p *Program) prepare(query *gojq.Query) {
 func rewriteOperator(q *gojq.Query) {
 	if name, ok := operators[q.Op]; ok {
 		*q = gojq.Query{Imports: q.Imports, FuncDefs: q.FuncDefs, Term: call(name, q.Left, q.Right).Term}
-	} else if op, ok := updates[q.Op]; ok {
-		// a += b becomes b as $operand | a |= . + $operand, with a name that no program can use.
-		const operand = "$ operand"
-		operation := &gojq.Query{Left: &gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeIdentity}}, Op: op, Right: call(operand)}
+	} else if operation := expandUpdate(q); operation != nil {
 		rewriteOperator(operation)
-		update := call("_update", q.Left, operation)
-		q.Left = q.Right
-		q.Patterns = []*gojq.Pattern{{Name: operand}}
-		q.Op = gojq.OpPipe
-		q.Right = update
+		rewriteOperator(q.Right)
 	}
+}
+
+// expandUpdate turns a += b into b as $operand | a |= . + $operand, and returns the addition. It
+// returns nil for a query without such an operator.
+func expandUpdate(q *gojq.Query) (operation *gojq.Query) {
+	op, ok := updates[q.Op]
+	if !ok {
+		return nil
+	}
+	const operand = "$ operand" // no program can use this name
+	operation = &gojq.Query{Left: &gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeIdentity}}, Op: op, Right: call(operand)}
+	update := &gojq.Query{Left: q.Left, Op: gojq.OpModify, Right: operation}
+	q.Left = q.Right
+	q.Patterns = []*gojq.Pattern{{Name: operand}}
+	q.Op = gojq.OpPipe
+	q.Right = update
+	return operation
 }
 
 // rewriteIteration turns a[].b into (a | _iterate).b.

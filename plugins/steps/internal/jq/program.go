@@ -32,6 +32,8 @@ var (
 	inferredSource string
 	//go:embed prelude.jq
 	preludeSource string
+	//go:embed strict.jq
+	strictSource string
 )
 
 // Order selects how the keys of new and changed objects are ordered.
@@ -45,6 +47,15 @@ const (
 	Inferred Order = "inferred"
 )
 
+// Options select the meaning of a program.
+type Options struct {
+	Order Order
+	// Strict makes arithmetic decimal, and fails where jq would drop data, mix types or misread a time.
+	Strict bool
+	// Review makes a strict program note where it treats the text of a number as text.
+	Review bool
+}
+
 // Program is a compiled program. It is not safe for concurrent use.
 type Program struct {
 	// RepeatedKeys are set twice in one object literal, which discards the first value.
@@ -56,6 +67,8 @@ type Program struct {
 	traced func() (*gojq.Code, error)
 	tracer tracer
 
+	options    Options
+	notes      Notes
 	code       *gojq.Code
 	order      *keyOrder
 	literals   [][]string // the keys of the object literals
@@ -72,15 +85,15 @@ type Program struct {
 }
 
 // Compile compiles a program without running any of it.
-func Compile(source string, order Order) (*Program, error) {
+func Compile(source string, options Options) (*Program, error) {
 	query, err := gojq.Parse(source)
 	if syntax, ok := errors.AsType[*gojq.ParseError](err); ok {
 		return nil, fmt.Errorf("line %d: %w", lineAt(source, syntax.Offset), err)
 	} else if err != nil {
 		return nil, err
 	}
-	p := &Program{tables: map[string]any{}, order: newKeyOrder(), RepeatedKeys: repeatedKeys(query)}
-	if order == Inferred {
+	p := &Program{options: options, tables: map[string]any{}, order: newKeyOrder(), RepeatedKeys: repeatedKeys(query)}
+	if options.Order == Inferred {
 		p.MayMisalign = valueOrderOf(query) != sortedByKey
 		p.order.inference = &inference{}
 	} else {
@@ -99,21 +112,29 @@ func Compile(source string, order Order) (*Program, error) {
 	return p, nil
 }
 
-// rewrite adds exact numbers, key order and the embedded definitions to a query. An inferred order
+// rewrite adds exact numbers, guards, key order and the embedded definitions to a query. An inferred order
 // records the query's keys in keys. beforeDefinitions is called while the query has only the user's code.
 func (p *Program) rewrite(query *gojq.Query, keys *inference, beforeDefinitions func()) {
 	keepDecimalsExact(query)
-	if p.order.inference != nil {
+	isInferred := p.order.inference != nil
+	if isInferred {
 		keys.prepare(query)
-		beforeDefinitions()
-		prepend(query, inferredSource, preludeSource)
 	} else {
 		keepOrderInRoundTrips(query)
-		beforeDefinitions()
-		prepend(query, writtenSource, preludeSource)
-		p.prepare(query)
-		prepend(query, coreSource)
 	}
+	guardValues(query)
+	beforeDefinitions()
+	if p.options.Strict {
+		prepend(query, strictSource)
+		makeStrict(query)
+	}
+	if isInferred {
+		prepend(query, inferredSource, preludeSource)
+		return
+	}
+	prepend(query, writtenSource, preludeSource)
+	p.prepare(query)
+	prepend(query, coreSource)
 }
 
 func (p *Program) compile(query *gojq.Query, requestVariables ...string) (*gojq.Code, error) {
@@ -171,13 +192,14 @@ func (p *Program) receivedAt(any, []any) any {
 	if err != nil {
 		return errors.New("now needs the property fairlead.received_at, which this message lacks")
 	}
-	return float64(at.UnixMilli()) / 1000
+	return secondsOf(at.Truncate(time.Millisecond))
 }
 
 // Run returns the results for the record that Read returned last. number counts records from 1.
 func (p *Program) Run(record any, number int) iter.Seq2[any, error] {
 	return func(yield func(any, error) bool) {
 		p.refusal = nil
+		p.notes = Notes{}
 		p.decimalComma = hasDecimalComma(record)
 		results := p.code.Run(record, p.variables(number)...)
 		for v, ok := results.Next(); ok && p.refusal == nil; v, ok = results.Next() {

@@ -4,35 +4,15 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/itchyny/gojq"
 )
 
 // gojq handles the steps of a path that need no key order: slices, other indexes and errors.
 var (
-	getStep = compileStep(".[$step]")
-	setStep = compileStep("setpath([$step]; $value)")
+	getStep = compileSnippet(".[$a]")
+	setStep = compileSnippet("setpath([$a]; $b)")
 )
-
-func compileStep(source string) func(v, step, value any) (any, error) {
-	compile := sync.OnceValues(func() (*gojq.Code, error) {
-		query, err := gojq.Parse(source)
-		if err != nil {
-			return nil, err
-		}
-		return gojq.Compile(query, gojq.WithVariables([]string{"$step", "$value"}))
-	})
-	return func(v, step, value any) (any, error) {
-		code, err := compile()
-		if err != nil {
-			return nil, err
-		}
-		result, _ := code.Run(v, step, value).Next()
-		err, _ = result.(error)
-		return result, err
-	}
-}
 
 // draft is a value that one assignment is changing. Consecutive paths share their copies, so that
 // assigning to every item takes linear time.

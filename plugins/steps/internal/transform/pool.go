@@ -23,10 +23,10 @@ func newPool(s setup) *pool {
 	return &pool{setup: s, idle: program.Pool[*process]{IdleTimeout: idleTimeout, Stop: (*process).stop}}
 }
 
-func (p *pool) run(ctx context.Context, j job, content io.ReaderAt, output io.Writer) (sdk.RecordCounts, error) {
+func (p *pool) run(ctx context.Context, j job, content io.ReaderAt, output io.Writer) (summary, error) {
 	w, err := p.take()
 	if err != nil {
-		return sdk.RecordCounts{}, sdk.Busy(fmt.Errorf("start a worker process: %w", err))
+		return summary{}, sdk.Busy(fmt.Errorf("start a worker process: %w", err))
 	}
 	keepAlive := context.AfterFunc(ctx, w.kill)
 	r, err := w.run(j, io.NewSectionReader(content, 0, j.Size), output)
@@ -37,7 +37,7 @@ func (p *pool) run(ctx context.Context, j job, content io.ReaderAt, output io.Wr
 	}
 	switch {
 	case err == nil:
-		return r.Counts, r.Error.restore()
+		return r.Summary, r.Error.restore()
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
 	case errors.Is(err, errCrashed):
@@ -45,7 +45,7 @@ func (p *pool) run(ctx context.Context, j job, content io.ReaderAt, output io.Wr
 			p.idle.StopIdle() // they may be dead too, and the retry needs a live one
 		}
 	}
-	return sdk.RecordCounts{}, err
+	return summary{}, err
 }
 
 func (p *pool) take() (*process, error) {

@@ -19,7 +19,7 @@ const (
 
 type setup struct {
 	Program       string
-	KeyOrder      jq.Order
+	Options       jq.Options
 	Tables        map[string][]byte
 	UsesRequest   bool
 	Skip          bool
@@ -43,8 +43,17 @@ type reply struct {
 
 	Done bool
 	// Error can also come before Done. It then stands if the worker exits.
-	Error  *recordError
-	Counts sdk.RecordCounts
+	Error   *recordError
+	Summary summary
 	// Retire means that the worker has grown, which would leave less memory for the next message.
 	Retire bool
+}
+
+// summary describes a job that has succeeded.
+type summary struct {
+	sdk.RecordCounts
+
+	// Items counts like RecordCounts, but takes the items of a document that is an array for its records.
+	Items sdk.RecordCounts
+	Notes jq.Notes
 }

@@ -41,8 +41,9 @@ type records struct {
 	// announce reports an error before the job ends.
 	announce func(*recordError) error
 
-	pending []byte // output that has not been written yet
-	counts  sdk.RecordCounts
+	pending       []byte // output that has not been written yet
+	counts, items sdk.RecordCounts
+	notes         jq.Notes
 }
 
 func (r *records) transformAll(content io.Reader) error {
@@ -101,6 +102,7 @@ func (r *records) open(content io.Reader) (*jsonscan.Scanner, error) {
 
 func (r *records) transform(record any) error {
 	before := r.counts.Out
+	r.items.In += itemsIn(record, r.Input)
 	for result, err := range r.program.Run(record, int(r.counts.In)) {
 		switch {
 		case err != nil:
@@ -112,16 +114,32 @@ func (r *records) transform(record any) error {
 		case r.Output == "base64" && r.counts.Out > 0:
 			return errors.New("output: base64 writes one file, but the program produced more than one result; put a split step first")
 		}
+		r.items.Out += itemsIn(result, r.Output)
 		if err := r.write(result); err != nil {
 			return err
 		}
 	}
+	notes := r.program.Notes()
 	if r.counts.Out == before {
 		if r.counts.Skipped++; !r.skip {
 			return errNoOutput
 		}
+		r.items.Skipped += itemsIn(record, r.Input)
+		notes[jq.MissingValue] = "" // on_no_output allows it
+	}
+	for topic, text := range notes {
+		if text != "" && r.notes[topic] == "" {
+			r.notes[topic] = strings.TrimPrefix(r.position(nil)+": "+text, ": ")
+		}
 	}
 	return nil
+}
+
+func itemsIn(v any, layout string) int64 {
+	if items, isArray := v.([]any); isArray && layout == "document" {
+		return int64(len(items))
+	}
+	return 1
 }
 
 func (r *records) write(result any) (err error) {

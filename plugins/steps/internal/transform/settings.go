@@ -25,6 +25,9 @@ type settings struct {
 	Output   string `json:"output,omitempty" jsonschema:"enum=document,enum=lines,enum=array,enum=text,enum=base64" jsonschema_description:"How results are written: exactly one as a document, as JSON Lines, as an array, strings as lines of text, or exactly one base64 string as the bytes that it encodes. Default: the same as input."`
 	Encoding string `json:"encoding,omitempty" jsonschema_description:"Character set of the input. The output is always UTF-8. Default: UTF-8, or as detected."`
 
+	Strict bool `json:"strict,omitempty" defaults:"0.8=true" jsonschema_description:"Calculate with exact decimals. Fail the message if an object's member has no value, a number's size is compared with another type, text is multiplied, or a time would be misread."`
+	Review bool `json:"review,omitempty" jsonschema_description:"Warn if the program treats numbers as text, or if strict would change a result. Without strict, each message then runs twice. Tests and the workbench turn it on unless it is set."`
+
 	KeyOrder jq.Order `json:"key_order" jsonschema:"enum=written,enum=inferred,default=written" defaults:"0.4=inferred,legacy" jsonschema_description:"Order of the keys in a merged or changed object: as first written, like jq, or inferred from their names, with the input's keys first."`
 
 	OnNoOutput string `json:"on_no_output" jsonschema:"enum=fail,enum=skip,default=fail" jsonschema_description:"Whether a record without a result fails the message, or is skipped and counted. A message is dropped if all its records are skipped."`
@@ -59,7 +62,8 @@ func (s settings) ValidateFiles(files map[string][]byte) error {
 
 // setup checks and returns what a worker needs.
 func (s settings) setup(files map[string][]byte) (setup, error) {
-	c := setup{Program: s.Program, KeyOrder: s.KeyOrder, Tables: map[string][]byte{}, Skip: s.OnNoOutput == "skip", MaxMemory: s.MaxMemory, RecordTimeout: time.Duration(s.RecordTimeout)}
+	options := jq.Options{Order: s.KeyOrder, Strict: s.Strict, Review: s.Review}
+	c := setup{Program: s.Program, Options: options, Tables: map[string][]byte{}, Skip: s.OnNoOutput == "skip", MaxMemory: s.MaxMemory, RecordTimeout: time.Duration(s.RecordTimeout)}
 	property := "program"
 	if s.ProgramFile != "" {
 		source, err := listedFile(files, s.ProgramFile)
@@ -67,7 +71,7 @@ func (s settings) setup(files map[string][]byte) (setup, error) {
 			return c, &sdk.PropertyError{Property: property, Problem: err.Error()}
 		}
 	}
-	program, err := jq.Compile(c.Program, c.KeyOrder)
+	program, err := jq.Compile(c.Program, c.Options)
 	if err != nil {
 		return c, &sdk.PropertyError{Property: property, Problem: "is not a valid jq program: " + err.Error()}
 	}

@@ -24,14 +24,18 @@ import (
 // Step returns the transform step.
 func Step() sdk.StepType {
 	info := sdk.StepInfo{Name: "transform", Summary: "Reshapes JSON and JSON Lines with a jq program."}
-	return sdk.NewStep(info, func(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
-		c, err := s.setup(env.Files)
-		return &step{settings: s, workers: newPool(c), slots: make(program.Slots, s.MaxProcesses)}, err
-	})
+	return sdk.NewStep(info, openStep)
+}
+
+func openStep(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
+	c, err := s.setup(env.Files)
+	return &step{settings: s, reviewer: newReviewer(c), workers: newPool(c), slots: make(program.Slots, s.MaxProcesses)}, err
 }
 
 type step struct {
 	settings
+	*reviewer
+
 	workers *pool
 	slots   program.Slots
 }
@@ -39,6 +43,7 @@ type step struct {
 // Close stops the workers.
 func (s *step) Close() error {
 	s.workers.close()
+	s.strictWorkers.close()
 	return nil
 }
 
@@ -68,6 +73,11 @@ func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	if err != nil {
 		return err
 	}
+	var actual *sample
+	if s.Review && !s.Strict {
+		actual = &sample{}
+		guard = io.MultiWriter(guard, actual)
+	}
 	w := &output{out: out, guard: guard, layout: layouts[j.Output], limit: s.MaxOutput}
 	counts, err := s.workers.run(ctx, j, content, w)
 	if errors.Is(err, errCrashed) { // for example, killed by an operator
@@ -77,7 +87,16 @@ func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	if err != nil {
 		return err
 	}
-	switch out.Count(counts); {
+	s.report(j, counts.Notes)
+	if actual != nil {
+		s.compareWithStrict(ctx, j, content, actual)
+	}
+	if s.Strict || s.Review {
+		out.Count(counts.Items)
+	} else {
+		out.Count(counts.RecordCounts)
+	}
+	switch {
 	case counts.In == 0 && s.OnEmpty == "fail":
 		return errors.New("the message has no records; if that is expected, set on_empty")
 	case counts.In == 0 && s.OnEmpty == "drop":

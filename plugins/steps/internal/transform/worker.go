@@ -46,7 +46,7 @@ func serve(parentPID string) error {
 	if err := w.decoder.Decode(&c); err != nil {
 		return err
 	}
-	program, err := jq.Compile(c.Program, c.KeyOrder)
+	program, err := jq.Compile(c.Program, c.Options)
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (w *worker) run(r *records) error {
 	r.watchdog.resume()
 	err := r.transformAll(w)
 	r.watchdog.pause()
-	last := reply{Done: true, Output: r.pending, Counts: r.counts, Retire: r.watchdog.hasGrown()}
+	last := reply{Done: true, Output: r.pending, Summary: summary{r.counts, r.items, r.notes}, Retire: r.watchdog.hasGrown()}
 	if err != nil {
 		last.Output = nil
 		last.Error = asRecordError(err)

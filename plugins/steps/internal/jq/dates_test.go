@@ -1,0 +1,37 @@
+package jq
+
+import "testing"
+
+func TestAbbreviationsAreReadInTheNamedZone(t *testing.T) {
+	for text, want := range map[string]string{
+		"2027-06-18 07:47 CEST": `"2027-06-18T05:47:00Z"`,
+		"2027-10-31 02:30 CEST": `"2027-10-31T00:30:00Z"`,
+		"2027-10-31 02:30 CET":  `"2027-10-31T01:30:00Z"`,
+		"2027-06-18 07:47 GMT":  `"2027-06-18T07:47:00Z"`,
+		"2027-06-18 07:47 PDT":  "error: does not use PDT",
+	} {
+		check(t, `strptime("%F %R %Z"; "Europe/Berlin") | todate`, `"`+text+`"`, want)
+	}
+	check(t, `strptime("%R %z %Z") | .[3]`, `"07:47 +0200 CEST"`, "5")
+	check(t, `strptime("%F %Z") | todate`, `"0001-01-01 UTC"`, `"0001-01-01T00:00:00Z"`)
+}
+
+func TestMisreadTimesFailOrAreNoted(t *testing.T) {
+	for _, c := range []struct{ source, lenient, advice string }{
+		{`"07:47 CEST" | strptime("%R %Z") | strftime("%R")`, `"07:47"`, "name the zone"},
+		{`"08.12.27" | strptime("%d.%m.%Y") | strftime("%y%m%d")`, `"271208"`, "use %y"},
+		{`1798902831000 | todate[:5]`, `"58974"`, "divide milliseconds"},
+		{`1798902831000 | gmtime[0]`, `58974`, "divide milliseconds"},
+	} {
+		checkWith(t, c.source, "null", "error: "+c.advice, strict)
+		if got, note := noteOf(t, c.source, "null", Options{}, MisreadTime); got != c.lenient || note == "" {
+			t.Errorf("%s: got %s and the note %q, want %s and a note", c.source, got, note, c.lenient)
+		}
+	}
+}
+
+func TestNoMillisecondChanges(t *testing.T) {
+	const source = `"%FT%T.%fZ" as $format | [.[] + (range(1000; 2000) | tostring[1:]) + "000Z" | . as $text
+		| (fromdate | ., gmtime, . + 1 - 1), (strptime($format) | ., mktime) | strftime($format) | select(. != $text)]`
+	check(t, source, `["2027-01-05T10:00:59.", "1969-12-31T23:59:01.", "9999-12-31T23:59:58."]`, "[]")
+}

@@ -1,0 +1,196 @@
+package jq
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/itchyny/gojq"
+)
+
+// In jq, an expression without a result silently removes the object or row that needs it. The
+// rewriting in this file reports that instead.
+
+// guardValues wraps each expression that must have a result in a call of _needed.
+func guardValues(query *gojq.Query) {
+	exempt := nodesWithDefault(query)
+	walk(reflect.ValueOf(query), func(node any) {
+		if exempt[node] {
+			return
+		}
+		switch n := node.(type) {
+		case *gojq.ObjectKeyVal:
+			guardMember(n)
+		case *gojq.Query:
+			guardOperands(n)
+		case *gojq.String:
+			guardMatches(n.Queries...)
+		case *gojq.Array:
+			if columns := commaItems(n.Query); len(columns) > 1 {
+				guardMatches(columns...)
+			}
+		}
+	})
+}
+
+// nodesWithDefault returns the parts of each A in A // B. It skips an A that repeats, because B does
+// not replace one missing result of several.
+func nodesWithDefault(query *gojq.Query) map[any]bool {
+	nodes := map[any]bool{}
+	for _, q := range find[*gojq.Query](query) {
+		if q.Op == gojq.OpAlt && !repeats(q.Left) {
+			walk(reflect.ValueOf(q.Left), func(node any) { nodes[node] = true })
+		}
+	}
+	return nodes
+}
+
+func guardMember(member *gojq.ObjectKeyVal) {
+	subject := "a member"
+	if key, ok := constantKey(member); ok {
+		subject = fmt.Sprintf("the member %q", key)
+	}
+	guard(member.Val, subject)
+	keyParts := []*gojq.Query{member.KeyQuery}
+	if member.KeyString != nil {
+		keyParts = member.KeyString.Queries
+	}
+	for _, part := range keyParts {
+		guard(part, "a member's key")
+	}
+}
+
+func guardOperands(q *gojq.Query) {
+	_, isUpdate := updates[q.Op]
+	_, isArithmetic := arithmetic[q.Op]
+	switch {
+	case q.Op == gojq.OpAssign || isUpdate:
+		guard(q.Right, "the right side of "+q.Op.String())
+	case q.Op == gojq.OpModify: // |= empty and |= select(…) are jq's ways to delete
+		guardMatches(q.Right)
+	case isArithmetic:
+		guardMatches(q.Left, q.Right)
+	case len(q.Patterns) > 0:
+		guardMatches(q.Left)
+	}
+}
+
+// guardMatches guards the expressions that take one value from a regular expression. Others are left
+// alone, because these places may also filter or iterate.
+func guardMatches(queries ...*gojq.Query) {
+	isMatch := func(f *gojq.Func) bool { return f.Name == "capture" || f.Name == "match" }
+	isFilter := func(f *gojq.Func) bool { return slices.Contains(filters, f.Name) }
+	for _, q := range queries {
+		if hasCall(q, isMatch) && !hasCall(q, isFilter) && !repeats(q) {
+			guard(q, "an expression with capture or match")
+		}
+	}
+}
+
+func guard(q *gojq.Query, subject string) {
+	if mayBeEmpty(q) {
+		original := *q
+		*q = *call("_needed", &original, stringQuery(subject))
+	}
+}
+
+func commaItems(q *gojq.Query) []*gojq.Query {
+	if q == nil || q.Op != gojq.OpComma {
+		return []*gojq.Query{q}
+	}
+	return append(commaItems(q.Left), q.Right)
+}
+
+var (
+	filters   = []string{"select", "empty", "values", "strings"}
+	iterators = []string{"map", "map_values", "with_entries", "walk", "recurse", "paths", "range", "scan", "splits", "while"}
+	// totalFunctions have a result whenever their arguments do. Listing one only saves its guard.
+	totalFunctions = []string{"_number", "_needed", "add", "decimal", "decimal_round", "join", "length", "map", "required", "tonumber", "tostring"}
+)
+
+// repeats reports whether some part of a query may run several times for one input.
+func repeats(q *gojq.Query) (found bool) {
+	walk(reflect.ValueOf(q), func(node any) {
+		switch n := node.(type) {
+		case *gojq.Suffix:
+			found = found || n.Iter
+		case *gojq.Query:
+			found = found || n.Op == gojq.OpComma
+		case *gojq.Term:
+			found = found || n.Type == gojq.TermTypeRecurse
+		case *gojq.Func:
+			found = found || slices.Contains(iterators, n.Name) || isGlobalMatch(n)
+		}
+	})
+	return found
+}
+
+func isGlobalMatch(f *gojq.Func) bool {
+	hasFlags := len(f.Args) == 2 && (f.Name == "capture" || f.Name == "match")
+	return hasFlags && strings.Contains(f.Args[1].String(), "g")
+}
+
+// mayBeEmpty is false only for a query that certainly has a result or an error.
+func mayBeEmpty(q *gojq.Query) bool {
+	switch {
+	case q == nil:
+		return false
+	case q.Op == gojq.OpAlt:
+		return mayBeEmpty(q.Right)
+	case q.Term == nil:
+		return mayBeEmpty(q.Left) || mayBeEmpty(q.Right)
+	}
+	t := q.Term
+	for _, suffix := range t.SuffixList {
+		if suffix.Optional || !isConstantIndex(suffix.Index) {
+			return true
+		}
+	}
+	switch t.Type {
+	case gojq.TermTypeIdentity, gojq.TermTypeNull, gojq.TermTypeTrue, gojq.TermTypeFalse, gojq.TermTypeNumber, gojq.TermTypeArray:
+		return false
+	case gojq.TermTypeObject: // its members have their own guards
+		return false
+	case gojq.TermTypeIndex:
+		return !isConstantIndex(t.Index)
+	case gojq.TermTypeString:
+		return slices.ContainsFunc(t.Str.Queries, mayBeEmpty)
+	case gojq.TermTypeQuery:
+		return mayBeEmpty(t.Query)
+	case gojq.TermTypeFunc:
+		isTotal := strings.HasPrefix(t.Func.Name, "$") || slices.Contains(totalFunctions, t.Func.Name)
+		return !isTotal || slices.ContainsFunc(t.Func.Args, mayBeEmpty)
+	default:
+		return true
+	}
+}
+
+func isConstantIndex(index *gojq.Index) bool {
+	if index == nil || index.Str != nil && index.Str.Queries != nil {
+		return false
+	}
+	return !mayBeEmpty(index.Start) && !mayBeEmpty(index.End)
+}
+
+// boxed carries null or false past the operator //, which would take them for missing.
+type boxed struct{ value any }
+
+func box(v any, _ []any) any {
+	if v == nil || v == false {
+		return boxed{v}
+	}
+	return v
+}
+
+func unbox(v any, _ []any) any {
+	if b, ok := v.(boxed); ok {
+		return b.value
+	}
+	return v
+}
+
+func (p *Program) reportMissing(_ any, args []any) any {
+	return p.refuseIfStrict(MissingValue, fmt.Errorf("%s has no value, which drops the data around it; "+
+		"allow that with a default, as in ((EXPRESSION) // null), or filter with select beforehand", args[0]))
+}

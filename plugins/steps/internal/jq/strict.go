@@ -1,0 +1,67 @@
+package jq
+
+import (
+	"reflect"
+
+	"github.com/itchyny/gojq"
+)
+
+// makeStrict rewrites a program's operators to calls of the functions in arithmetic.go and compare.go.
+func makeStrict(query *gojq.Query) {
+	walk(reflect.ValueOf(query), func(node any) {
+		switch n := node.(type) {
+		case *gojq.Query:
+			if operation := expandUpdate(n); operation != nil {
+				n = operation
+			}
+			makeOperatorStrict(n)
+		case *gojq.Term:
+			if n.Unary != nil && n.Unary.Op == gojq.OpSub && n.Unary.Term.Number == "" { // gojq would write -0.00
+				zero := &gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeNumber, Number: "0"}}
+				replace(n, call(functionOf(gojq.OpSub), zero, &gojq.Query{Term: n.Unary.Term}))
+			}
+		}
+	})
+}
+
+func makeOperatorStrict(q *gojq.Query) {
+	_, isArithmetic := arithmetic[q.Op]
+	_, isComparison := comparisons[q.Op]
+	// Text from the program itself is no amount: "0" * 8 is how jq pads a field.
+	isTextOperation := isArithmetic && (isTextLiteral(q.Left) || isTextLiteral(q.Right))
+	if (isArithmetic || isComparison) && !isTextOperation {
+		*q = gojq.Query{Imports: q.Imports, FuncDefs: q.FuncDefs, Term: call(functionOf(q.Op), q.Left, q.Right).Term}
+	}
+}
+
+func isTextLiteral(q *gojq.Query) bool {
+	return q.Term != nil && q.Term.Type == gojq.TermTypeString && q.Term.Str.Queries == nil
+}
+
+// functionOf returns a name that no program can define.
+func functionOf(op gojq.Operator) string { return "_operator " + op.String() }
+
+func (p *Program) strictFunctions() []gojq.CompilerOption {
+	options := []gojq.CompilerOption{
+		gojq.WithFunction("_tonumber", 0, 0, p.toNumber),
+		gojq.WithFunction("_total", 0, 0, p.total),
+		gojq.WithFunction("_whole", 1, 1, roundToWhole),
+		gojq.WithFunction("_power", 2, 2, power),
+		gojq.WithFunction("_sorted", 1, 1, p.sorted),
+		gojq.WithFunction("_grouped", 1, 1, grouped),
+		gojq.WithFunction("_extreme", 2, 2, p.extreme),
+	}
+	for op, operation := range arithmetic {
+		options = append(options, gojq.WithFunction(functionOf(op), 2, 2, func(_ any, args []any) any {
+			return p.calculate(op, operation, args[0], args[1])
+		}))
+	}
+	for op, holds := range comparisons {
+		bySize := op != gojq.OpEq && op != gojq.OpNe
+		options = append(options, gojq.WithFunction(functionOf(op), 2, 2, func(_ any, args []any) any {
+			c := p.newComparison(bySize)
+			return c.result(holds(c.compare(args[0], args[1])))
+		}))
+	}
+	return options
+}

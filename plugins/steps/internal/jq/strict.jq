@@ -1,0 +1,32 @@
+# In a strict program, these replace the functions that use floating point or order any two types.
+# Their operators are rewritten like the program's.
+
+def tonumber: _tonumber;
+def _add_others: add;
+def add: _total as $total | if $total then $total else _add_others end;
+def add(f): [f] | add;
+def abs: if . < 0 then -. end;
+def fabs: abs;
+def floor: _whole("floor");
+def ceil: _whole("ceiling");
+def round: _whole("half_up");
+def trunc: _whole("down");
+def rint: _whole("half_even");
+def nearbyint: rint;
+def fmod(a; b): a % b;
+def pow(base; exponent): _power(base; exponent);
+def range($from; $to; $by):
+  if $by > 0 then $from | while(. < $to; . + $by) elif $by < 0 then $from | while(. > $to; . + $by) else empty end;
+
+def sort: _sorted(.);
+def sort_by(f): _sorted(map([f]));
+def group_by(f): _grouped(map([f]));
+def unique: _grouped(.) | map(.[0]);
+def unique_by(f): group_by(f) | map(.[0]);
+def min: _extreme(.; "min");
+def max: _extreme(.; "max");
+def min_by(f): _extreme(map([f]); "min");
+def max_by(f): _extreme(map([f]); "max");
+def IN(options): any(options == .; .);
+def IN(source; options): any(source == options; .);
+.
