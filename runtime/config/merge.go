@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -65,17 +64,15 @@ func Merge(parts []Part, set []string) (*Merged, error) {
 	if m.undeclared(root, declared); m.findings.Failed() {
 		return nil, m.findings.listed()
 	}
-	var out bytes.Buffer
-	enc := yaml.NewEncoder(&out)
-	enc.SetIndent(2)
-	if err := enc.Encode(root.node()); err != nil {
+	data, err := encodeWithLines(root.node())
+	if err != nil {
 		return nil, fmt.Errorf("merge deployment files: %w", err)
 	}
 	name := strings.Join(slices.Compact(names), " + ")
 	if ext := strings.ToLower(filepath.Ext(name)); ext == ".json" || ext == ".toml" {
 		name += " (in YAML)" // the extension selects the format
 	}
-	return &Merged{Name: name, Data: out.Bytes(), origins: m.origins, parts: names}, enc.Close()
+	return &Merged{Name: name, Data: data, origins: m.origins, parts: names}, nil
 }
 
 // onlyComments matches a file without values.

@@ -10,6 +10,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
+// placeholder makes room for a block of text. It must not be modified.
+var placeholder = nest("placeholder", scalar(""))
+
 func scalar(text string) *yaml.Node {
 	return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: text}
 }
@@ -140,6 +143,9 @@ func mutate(n *yaml.Node, path []string, value *yaml.Node) (*yaml.Node, error) {
 	out, err := editable(n, path[0], value == nil && len(path) == 1)
 	if err != nil {
 		return nil, err
+	}
+	if value == placeholder {
+		out.Style = 0
 	}
 	i := indexOf(out, path[0])
 	if value == nil && len(path) == 1 {

@@ -79,7 +79,7 @@ func Text(source string, path []string) (text string, line int, err error) {
 }
 
 // SetText replaces or adds the mapping at a path. The text is inserted with its comments, and may use
-// the file's anchors.
+// the file's anchors. Braces around it become blocks, because they cannot hold its lines.
 func SetText(source string, path []string, text string) (string, error) {
 	f, err := parse(source, path)
 	if err != nil {
@@ -87,14 +87,14 @@ func SetText(source string, path []string, text string) (string, error) {
 	}
 	b, ok := f.body(path)
 	if !ok { // make room for a block
-		if source, err = change(source, path, restyle(nest("placeholder", scalar("")))); err != nil {
+		if source, err = change(source, path, placeholder); err != nil {
 			return "", err
 		}
 		if f, err = parse(source, path); err != nil {
 			return "", err
 		}
-		if b, ok = f.body(path); !ok { // inside braces
-			return setParsed(source, path, text)
+		if b, ok = f.body(path); !ok {
+			return "", f.sideEffect(path)
 		}
 	}
 	f.replaceBody(b, text)
@@ -113,14 +113,6 @@ func SetText(source string, path []string, text string) (string, error) {
 		return "", f.sideEffect(path)
 	}
 	return f.String(), nil
-}
-
-func setParsed(source string, path []string, text string) (string, error) {
-	f, err := parse(text, path)
-	if err != nil {
-		return "", err
-	}
-	return change(source, path, expand(f.root))
 }
 
 // sideEffect explains why an edit was rejected.

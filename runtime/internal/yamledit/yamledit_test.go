@@ -97,7 +97,7 @@ func TestTextIsReadAndWrittenWithItsComments(t *testing.T) {
 	}
 	for source, want := range map[string]string{
 		"":                 "ports:\n  erp:\n    # new\n    host: a\n",
-		"ports: {b: {}}\n": "ports: {b: {}, erp: {host: a}}\n",
+		"ports: {b: {}}\n": "ports:\n  b: {}\n  erp:\n    # new\n    host: a\n",
 	} {
 		if got, err := SetText(source, []string{"ports", "erp"}, "# new\nhost: a\n"); got != want {
 			t.Errorf("got %q, %v, want %q", got, err, want)
@@ -125,4 +125,13 @@ func FuzzEdit(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestTextInsideBracesKeepsItsLines(t *testing.T) {
+	const step = "step: transform # net\nprogram: |\n  {a, \n   b}\n"
+	got, err := SetText("in: {to: [out], steps: [{step: set}]} # orders\n", []string{"in", "steps", "1"}, step)
+	want := "in: # orders\n  to: [out]\n  steps:\n    - {step: set}\n    - step: transform # net\n      program: |\n        {a, \n         b}\n"
+	if got != want {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
 }
