@@ -48,17 +48,9 @@ type deploymentSource struct {
 
 // readDeployment reads a deployment's files and merges them if there are several.
 func (c *cli) readDeployment(files []string, over overlays) (*deploymentSource, error) {
-	files, empty, err := c.expandDirectories(files, over.values...)
+	parts, empty, err := c.readParts(files, over.values)
 	if err != nil {
 		return nil, err
-	}
-	var parts []config.Part
-	for i, path := range append(files[:len(files):len(files)], over.values...) {
-		name, data, err := c.readInput(path, api.MaxDeployment)
-		if err != nil {
-			return nil, err
-		}
-		parts = append(parts, config.Part{Name: name, Data: data, Overlay: i >= len(files)})
 	}
 	if len(parts) == 1 && !over.given() {
 		return &deploymentSource{name: parts[0].Name, source: parts[0].Data, empty: empty}, nil
@@ -68,6 +60,22 @@ func (c *cli) readDeployment(files []string, over overlays) (*deploymentSource, 
 		return nil, err
 	}
 	return &deploymentSource{name: merged.Name, source: merged.Data, merged: merged, empty: empty}, nil
+}
+
+// readParts also returns the empty files that it skipped.
+func (c *cli) readParts(paths, values []string) (parts []config.Part, empty []string, err error) {
+	files, empty, err := c.expandDirectories(paths, values...)
+	if err != nil {
+		return nil, nil, err
+	}
+	for i, path := range slices.Concat(files, values) {
+		name, data, err := c.readInput(path, api.MaxDeployment)
+		if err != nil {
+			return nil, nil, err
+		}
+		parts = append(parts, config.Part{Name: name, Data: data, Overlay: i >= len(files)})
+	}
+	return parts, empty, nil
 }
 
 // files returns the source of the files that steps list. For standard input, they are relative to

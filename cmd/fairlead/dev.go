@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -57,7 +58,16 @@ func (c *cli) runDev(ctx context.Context, app *localApp, console, debugged strin
 	if err != nil {
 		return &usageError{err}
 	}
+	var reading sync.Mutex // c remembers the files that it has skipped
+	readForWorkbench := func() ([]config.Part, []string, error) {
+		reading.Lock()
+		defer reading.Unlock()
+		parts, _, err := c.readParts(app.paths, app.over.values)
+		return parts, app.overrides(devmode.Unpin), err
+	}
 	session := devmode.Session{Dir: app.dir, Print: printLine, Load: func(set ...string) (*config.Merged, error) {
+		reading.Lock()
+		defer reading.Unlock()
 		d, err := app.read(c, set...)
 		if err != nil {
 			return nil, err
@@ -87,7 +97,7 @@ func (c *cli) runDev(ctx context.Context, app *localApp, console, debugged strin
 	}
 	defer session.Client.Close()
 	// The previous run's deployment may have another environment's values, so it must not start.
-	n, err := newNode(w.Node, log, attachments{Lock: w.Lock, AwaitDeploy: true, Debug: debug, DevDir: app.absDir})
+	n, err := newNode(w.Node, log, attachments{Lock: w.Lock, AwaitDeploy: true, Debug: debug, DevDir: app.absDir, ReadDevFiles: readForWorkbench})
 	if err != nil {
 		return fmt.Errorf("set up the node: %w", err)
 	}

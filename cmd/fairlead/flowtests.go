@@ -146,6 +146,9 @@ func renderTestResults(p *page, results []flowtest.Result) {
 		for line := range strings.Lines(strings.Join(firstLines(p, details, maxShown), "\n")) {
 			p.linef(plain, "           %s", strings.TrimSuffix(line, "\n"))
 		}
+		for _, text := range r.Warnings {
+			p.linef(warn, "           warning: %s", text)
+		}
 	}
 }
 

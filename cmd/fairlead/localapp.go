@@ -105,6 +105,9 @@ func (a *localApp) adapterDirs(c *cli) ([]string, error) {
 // read reads the files with the application's directory as their base_directory. The user's --set
 // flags override set.
 func (a *localApp) read(c *cli, set ...string) (*deploymentSource, error) {
-	base := []string{"base_directory=" + strconv.Quote(a.absDir)}
-	return c.readDeployment(a.paths, overlays{values: a.over.values, set: slices.Concat(set, a.over.set, base)})
+	return c.readDeployment(a.paths, overlays{values: a.over.values, set: a.overrides(set...)})
+}
+
+func (a *localApp) overrides(set ...string) []string {
+	return slices.Concat(set, a.over.set, []string{"base_directory=" + strconv.Quote(a.absDir)})
 }

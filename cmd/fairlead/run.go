@@ -50,6 +50,8 @@ type attachments struct {
 	Debug       processes.Debug
 	// DevDir is the application's directory under fairlead dev, which must not page anyone.
 	DevDir string
+	// ReadDevFiles is node.Config.ReadApplication.
+	ReadDevFiles func() ([]config.Part, []string, error)
 }
 
 // nodeFactory creates a node from its configuration. Tests supply a fake.

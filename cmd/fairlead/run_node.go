@@ -22,6 +22,6 @@ func newNode(file *config.Node, log *slog.Logger, a attachments) (*node.Node, er
 		Certifier: a.Link.Certifier(), Peers: a.Link.SetPeers,
 		Waiting: a.Link.Ready, // otherwise `systemctl start` would block until the other nodes have started
 		Lock:    a.Lock.File(), LockID: a.Lock.ID(), AwaitDeploy: a.AwaitDeploy, Debug: a.Debug,
-		NoApplicationNotifications: a.DevDir != "", ApplicationDir: a.DevDir,
+		NoApplicationNotifications: a.DevDir != "", ApplicationDir: a.DevDir, ReadApplication: a.ReadDevFiles,
 	})
 }

@@ -121,6 +121,7 @@ func (t *stepTrial) run(c *cli, cmd *cobra.Command, path string) error {
 	if err := trial.Run(cmd.Context(), in, r.add); err != nil {
 		return err
 	}
+	r.Warnings = append(r.Warnings, trial.NewWarnings(cmd.Context())...)
 	r.StepCounts = trial.Counts
 	if err := c.print(r, r.render); err != nil {
 		return err

@@ -327,7 +327,7 @@ func TestWorkbenchFollowsEditsThatAreCopiedToTheFiles(t *testing.T) {
 	u.sees(`"orders": 42`) // the edit that was not copied
 	u.fill("[name=test]", "copied")
 	u.click("Save as test")
-	u.sees("Copy your edits to the files before")
+	u.sees("Save your edits to the files before")
 }
 
 func TestWorkbenchRunsCommandsOnlyOnRequest(t *testing.T) {

@@ -3055,6 +3055,40 @@ paths:
         "503": {$ref: '#/components/responses/Unavailable'}
         "504": {$ref: '#/components/responses/TimedOut'}
         default: {$ref: '#/components/responses/Problem'}
+  /v1/workbench/save:
+    post:
+      operationId: saveWorkbench
+      tags: [Workbench]
+      summary: Write edits of steps to the application's files.
+      description: Works only under `fairlead dev`. Fails if what the edits replace has been changed elsewhere.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/WorkbenchSaveRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/WorkbenchSaved'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
   /v1/messages/{id}/test-case:
     get:
       operationId: getMessageTestCase
@@ -7427,6 +7461,9 @@ components:
         ports:
           items: {type: string}
           type: array
+        revision:
+          type: string
+          description: '`revision` identifies the content of the files of `fairlead dev`.'
         tests:
           items: {type: string}
           type: array
@@ -7458,6 +7495,9 @@ components:
         changes:
           items: {$ref: '#/components/schemas/DraftChange'}
           type: array
+        revision:
+          type: string
+          description: '`revision` is like `base`, for the files of `fairlead dev`.'
         files:
           $ref: '#/components/schemas/StepFiles'
           description: '`files` replace the deployed files with the same paths.'
@@ -7512,6 +7552,9 @@ components:
         messages:
           items: {$ref: '#/components/schemas/WorkbenchMessage'}
           type: array
+        totals:
+          $ref: '#/components/schemas/WorkbenchTotals'
+          description: '`totals` is set for a step that has finished a message.'
       type: object
       description: WorkbenchOutputs has the first 20 messages in each state, and counts all.
     WorkbenchRun:
@@ -7561,6 +7604,26 @@ components:
       additionalProperties: false
       type: object
       description: WorkbenchRunRequest is the body of POST /v1/workbench/run.
+    WorkbenchSaveRequest:
+      properties:
+        draft: {$ref: '#/components/schemas/WorkbenchDraft'}
+        original_steps:
+          items: {$ref: '#/components/schemas/WorkbenchSteps'}
+          type: array
+          description: '`original_steps` and `original_files` have what the edits replace, as it was opened. A new file has no entry.'
+        original_files:
+          $ref: '#/components/schemas/StepFiles'
+          description: '`original_steps` and `original_files` have what the edits replace, as it was opened. A new file has no entry.'
+      additionalProperties: false
+      type: object
+      description: WorkbenchSaveRequest is the body of POST /v1/workbench/save.
+    WorkbenchSaved:
+      properties:
+        files:
+          items: {type: string}
+          type: array
+      type: object
+      description: WorkbenchSaved lists the files that were written.
     WorkbenchStage:
       properties:
         path:
@@ -7580,3 +7643,33 @@ components:
       type: object
       required: [path, results]
       description: WorkbenchStage is the work of a location, of a port, or of a port's response steps.
+    WorkbenchSteps:
+      properties:
+        path:
+          items: {type: string}
+          type: array
+        steps:
+          items: {type: string}
+          type: array
+      additionalProperties: false
+      type: object
+      description: WorkbenchSteps has the YAML of each step at a path.
+    WorkbenchTotals:
+      properties:
+        unit:
+          type: string
+          description: '`unit` is records, or messages if the step does not count records.'
+        in:
+          type: integer
+          format: int64
+          description: '`in` includes `skipped`.'
+        out:
+          type: integer
+          format: int64
+        skipped:
+          type: integer
+          format: int64
+          description: '`in` includes `skipped`.'
+      type: object
+      required: [unit, in, out, skipped]
+      description: WorkbenchTotals counts what went into a step and came out of it.

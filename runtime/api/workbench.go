@@ -20,13 +20,19 @@ type Workbench interface {
 	IsDevelopment() bool
 }
 
+// workbenchSaver is a [Workbench] that can write to an application's files.
+type workbenchSaver interface {
+	Workbench
+	SaveWorkbench(ctx context.Context, r apitypes.WorkbenchSaveRequest) (*apitypes.WorkbenchSaved, error)
+}
+
 // testCaseMaker is a [Backend] that turns messages into test cases.
 type testCaseMaker interface {
 	Backend
 	MessageTestCase(ctx context.Context, id string) (*apitypes.TestCase, error)
 }
 
-var workbenchRoutes = []*route{openWorkbench, runWorkbench, getMessageTestCase}
+var workbenchRoutes = []*route{openWorkbench, runWorkbench, saveWorkbench, getMessageTestCase}
 
 var openWorkbench = newRoute(routes.Route{
 	Pattern: "POST /v1/workbench/open", ID: "openWorkbench", Role: RoleAdmin, Access: routes.Filtered,
@@ -52,6 +58,19 @@ var runWorkbench = newRoute(routes.Route{
 		return nil, err
 	}
 	return w.RunWorkbench(r.Context(), request)
+}))
+
+var saveWorkbench = newRoute(routes.Route{
+	Pattern: "POST /v1/workbench/save", ID: "saveWorkbench", Role: RoleAdmin, Access: routes.Filtered,
+	Summary: "Write edits of steps to the application's files.",
+	Details: "Works only under `fairlead dev`. Fails if what the edits replace has been changed elsewhere.",
+	Body:    apitypes.WorkbenchSaveRequest{}, Reply: apitypes.WorkbenchSaved{},
+}, change(func(r *http.Request, w workbenchSaver) (any, error) {
+	var request apitypes.WorkbenchSaveRequest
+	if err := decodeWorkbench(r, w, &request, &request.Draft); err != nil {
+		return nil, err
+	}
+	return w.SaveWorkbench(r.Context(), request)
 }))
 
 // decodeWorkbench checks the caller and reads a request. draft points into body.

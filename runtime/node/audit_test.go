@@ -210,6 +210,7 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 		"/v1/messages/{id}/replace":                 {nil, "message-replaced"}, // see replaceLetter
 		"/v1/messages/{id}/resend":                  {nil, "message-resent"},   // see TestResendAndHistoryAfterLosingANode
 		"/v1/workbench/run":                         {nil, "content-read"},     // see integration/console
+		"/v1/workbench/save":                        {nil, ""},                 // writes files, which fairlead dev then deploys
 		"/v1/workbench/open":                        {nil, ""},
 		"/v1/drafts/edit":                           {nil, ""},               // returns the edited text
 		"/v1/routes/test":                           {nil, ""},               // changes nothing

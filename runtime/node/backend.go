@@ -119,6 +119,7 @@ func (n *Node) openBackend(context.Context) error {
 		Node: n.name, Witness: n.cfg.File.Node.Role == "witness",
 		Deployer: b.Deployer, Deployed: n.deployed, Grants: b.Store, Adapters: n.adapters, Launcher: n.launcher, Resolver: n.resolver(),
 		ScratchDir: filepath.Join(n.cfg.File.Node.DataDir, "spool-workbench"), ApplicationDir: n.cfg.ApplicationDir, Log: n.log,
+		ReadApplication: n.cfg.ReadApplication,
 	})
 	b.stored = &stored.Lister{Node: n.name, Locations: n.groups.Stored, HideCredentials: n.settings.HideCredentials}
 	b.View = view.New(view.Config{

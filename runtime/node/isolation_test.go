@@ -164,6 +164,7 @@ func (c *teams) request(pattern string, a *team) (request, body string, aimed bo
 		"POST /v1/deployments":      fmt.Sprintf(`{"source": %q}`, a.source("3s")),
 		"POST /v1/drafts/test":      fmt.Sprintf(`{"source": %q, "port": "%s-out"}`, a.source("3s"), a.mark),
 		"POST /v1/workbench/open":   fmt.Sprintf(`{"draft": {"application": %q}}`, a.application),
+		"POST /v1/workbench/save":   fmt.Sprintf(`{"draft": {"application": %q}}`, a.application),
 		"POST /v1/workbench/run":    fmt.Sprintf(`{"draft": {"application": %q}, "case": {"port": "%s-out", "inputs": [{"name": "a"}]}}`, a.application, a.mark),
 		"POST /v1/alerts/mute":      fmt.Sprintf(`{"kind": "port", "name": %q}`, a.name("out")),
 		"POST /v1/alerts/unmute":    fmt.Sprintf(`{"kind": "port", "name": %q}`, a.name("out")),

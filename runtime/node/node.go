@@ -84,6 +84,8 @@ type Config struct {
 	// ApplicationDir is for development. The workbench then needs no sign-in, and reads and saves the
 	// tests in that directory.
 	ApplicationDir string
+	// ReadApplication returns that application's files and overrides, so that the workbench can edit them.
+	ReadApplication func() (parts []config.Part, set []string, err error)
 	// Debug lets a debugger stop an adapter's processes. They no longer enforce the lease themselves,
 	// so New refuses it unless the node is standalone.
 	Debug processes.Debug

@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/testkit/openapitest"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
@@ -22,6 +23,9 @@ func TestEveryRouteMatchesOpenAPI(t *testing.T) {
 	nodes := startPrepared(t, func(n *Node) {
 		install(n)
 		n.cfg.File.Node.AdapterPush = true
+		n.cfg.ReadApplication = func() ([]config.Part, []string, error) {
+			return []config.Part{{Name: "app.yaml", Data: []byte(desks)}}, nil, nil
+		}
 	}, longLease, longLease)
 	c := openapitest.NewClient(t, nodes[0].cfg.File.Listen.Socket)
 	readAll(t, c, "") // an empty cluster is the most likely to return null lists
@@ -153,6 +157,7 @@ func runCommands(t *testing.T, c *openapitest.Client, first, second string) {
 		{"POST /v1/drafts/edit", fmt.Sprintf(`{"source": %q, "changes": [{"path": ["hosts", "mail", "clustered"], "value": false}], "show": ["hosts", "mail"]}`, desks)},
 		{"POST /v1/drafts/test", fmt.Sprintf(`{"source": %q, "port": "out"}`, desks)},
 		{"POST /v1/workbench/open", `{"draft": {"application": "default"}}`},
+		{"POST /v1/workbench/save", `{"draft": {"application": "default"}}`},
 		{"POST /v1/workbench/run", `{"draft": {"application": "default"}, "case": {"location": "letters", "inputs": [{"name": "a"}]}, "save_as": "a"}`},
 		{"POST /v1/deployments/1/restore", `{"dry_run": true}`},
 		{"GET /v1/applications/default/deployments", ""},

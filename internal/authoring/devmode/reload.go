@@ -17,6 +17,9 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
+// Unpin is the override that removes an application's pinned adapters.
+const Unpin = "adapters={}"
+
 // reloader deploys the files when they change.
 type reloader struct {
 	Session
@@ -112,7 +115,7 @@ func (r *reloader) deploy(ctx context.Context) error {
 	}
 	var unpin []string
 	if len(config.PinsIn(m.Name, m.Data)) > 0 { // no local build would match
-		unpin = []string{"adapters={}"}
+		unpin = []string{Unpin}
 		if m, request, err = r.read(unpin...); err != nil {
 			return err
 		}

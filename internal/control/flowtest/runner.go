@@ -45,6 +45,8 @@ type Result struct {
 	Outputs []string `json:"outputs,omitempty"`
 	// Problems has the differences, or the reason why the test could not run.
 	Problems []string `json:"problems,omitempty"`
+	// Warnings are doubts of the steps, which do not fail the test. Only the first test with a warning has it.
+	Warnings []string `json:"warnings,omitempty"`
 	Seconds  float64  `json:"seconds"`
 }
 
@@ -83,8 +85,25 @@ func (r *Runner) Run(ctx context.Context, dir string, update bool) Result {
 	if err := r.run(ctx, dir, update, &result); err != nil {
 		result.State, result.Problems = Broken, []string{err.Error()}
 	}
+	result.Warnings = r.newWarnings(ctx)
 	result.Seconds = time.Since(start).Seconds()
 	return result
+}
+
+func (r *Runner) newWarnings(ctx context.Context) (all []string) {
+	for key, t := range r.trials {
+		subject := "send port " + key.port
+		if key.location != "" {
+			subject = "receive location " + key.location
+		} else if key.responses {
+			subject = "response from " + key.port
+		}
+		for _, text := range t.NewWarnings(ctx) {
+			all = append(all, subject+", "+text)
+		}
+	}
+	slices.Sort(all)
+	return all
 }
 
 // play passes a test's inputs through the application.
@@ -171,11 +190,9 @@ func (r *Runner) open(ctx context.Context, key stepList) (*steptrial.Trial, erro
 		cfg := r.cfg
 		cfg.Location, cfg.Port = key.location, key.port
 		cfg.Responses = key.responses
-		observe, err := r.trace.addStage(key)
-		if err != nil {
+		if err := r.trace.addStage(key, &cfg); err != nil {
 			return nil, err
 		}
-		cfg.Observe = observe
 		t, err := steptrial.Open(ctx, cfg)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", key.location+key.port, err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
 	"github.com/fairlead-io/fairlead/internal/control/steptrial"
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -40,6 +41,7 @@ func Trace(ctx context.Context, cfg steptrial.Config, dir string, options TraceO
 	run := &apitypes.WorkbenchRun{}
 	r.trace = &trace{run: run, runPrograms: options.RunPrograms, deployment: cfg.Deployment, stages: map[stepList]*apitypes.WorkbenchStage{}}
 	_, got, err := r.play(ctx, dir)
+	run.Warnings = r.newWarnings(ctx)
 	if err == nil && options.Record {
 		err = errors.Join(r.canned.removeUnused(), got.replace(dir))
 	}
@@ -71,10 +73,10 @@ type trace struct {
 	runPrograms bool
 }
 
-// addStage returns the steptrial.Config.Observe for a list of steps, or an error if they must not run.
-func (t *trace) addStage(key stepList) (observe func(*steptrial.Output) error, err error) {
+// addStage makes cfg report on a list of steps, or returns an error if they must not run.
+func (t *trace) addStage(key stepList, cfg *steptrial.Config) error {
 	if t == nil {
-		return nil, nil
+		return nil
 	}
 	path := []string{"send_ports", key.port, "steps"}
 	steps := t.deployment.SendPorts[key.port].Steps
@@ -90,9 +92,23 @@ func (t *trace) addStage(key stepList) (observe func(*steptrial.Output) error, e
 	t.run.Stages = append(t.run.Stages, stage)
 	if !t.runPrograms && slices.ContainsFunc(steps, t.runsProgram) {
 		t.run.NeedsPrograms = true
-		return nil, fmt.Errorf("a step of %s runs a real program; set run_programs to allow that", path[1])
+		return fmt.Errorf("a step of %s runs a real program; set run_programs to allow that", path[1])
 	}
-	return func(o *steptrial.Output) error { return t.add(&stage.Steps[o.Step-1], o) }, nil
+	cfg.Observe = func(o *steptrial.Output) error { return t.add(&stage.Steps[o.Step-1], o) }
+	cfg.Count = func(step int, c pipeline.Counts) { addCounts(&stage.Steps[step-1], c) }
+	return nil
+}
+
+// addCounts prefers records to messages, which a step also counts when its condition skips it.
+func addCounts(to *apitypes.WorkbenchOutputs, c pipeline.Counts) {
+	if to.Totals == nil || to.Totals.Unit != c.Unit && c.Unit == pipeline.Records {
+		to.Totals = &apitypes.WorkbenchTotals{Unit: c.Unit}
+	}
+	if to.Totals.Unit == c.Unit {
+		to.Totals.In += c.In
+		to.Totals.Out += c.Out
+		to.Totals.Skipped += c.Skipped
+	}
 }
 
 func (t *trace) runsProgram(s config.Step) bool {

@@ -50,6 +50,8 @@ type Config struct {
 	// Observe, if not nil, gets the outputs of each step, with Step set. Their content is valid only
 	// during the call.
 	Observe func(*Output) error
+	// Count, if not nil, gets the counts of each step that finishes. Steps are numbered from 1.
+	Count func(step int, counts pipeline.Counts)
 
 	// Runner, if not nil, provides the plugins' processes, and outlives the trial.
 	Runner *pipeline.Runner
@@ -60,7 +62,7 @@ type Config struct {
 
 // Trial is the open steps of an endpoint.
 type Trial struct {
-	// Warnings are those that the steps reported when they were opened.
+	// Warnings are those that the steps reported when they were opened, and to NewWarnings.
 	Warnings []string
 	// Counts has the counts of each step after Run, unless the message has failed as a whole.
 	Counts []pipeline.Counts
@@ -86,7 +88,7 @@ func Open(ctx context.Context, cfg Config) (*Trial, error) {
 		steps = d.SendPorts[cfg.Port].ResponseSteps
 	}
 	adapterOf := func(location string) string { return d.ReceiveLocations[appname.Local(location)].Adapter }
-	built, err := stepconfig.Build(steps, stepconfig.Env{Files: d.Files, Defaults: d.Defaults, Resolver: cfg.Resolver, Location: cfg.Location, AdapterOf: adapterOf})
+	built, err := stepconfig.Build(withReview(steps, cfg.Binaries), stepconfig.Env{Files: d.Files, Defaults: d.Defaults, Resolver: cfg.Resolver, Location: cfg.Location, AdapterOf: adapterOf})
 	if err != nil {
 		return nil, err
 	}
@@ -206,7 +208,7 @@ func (t *Trial) run(ctx context.Context, m *adapterpb.Message, drawn Numbers, ea
 	if failure != nil {
 		return each(t.router.output(pipeline.Outcome{Message: m, Failure: failure}, 0))
 	}
-	progress := &observer{report: t.cfg.Observe}
+	progress := &observer{report: t.cfg.Observe, count: t.cfg.Count}
 	result, err := t.chain.Run(ctx, numbered, pipeline.Options{
 		Dir: filepath.Join(t.dir, "spool"), MaxBytes: cmp.Or(t.cfg.MaxBytes, maxOutputBytes),
 		SkipBadParts: t.cfg.Deployment.ReceiveLocations[t.cfg.Location].OnBadPart == "fail_part",
@@ -251,8 +253,9 @@ func partsOf(r *pipeline.Result) int {
 
 // observer follows one run.
 type observer struct {
-	report   func(*Output) error // may be nil
-	finished int                 // steps so far
+	report   func(*Output) error        // may be nil
+	count    func(int, pipeline.Counts) // may be nil
+	finished int                        // steps so far
 	split    bool
 }
 
@@ -260,6 +263,9 @@ type observer struct {
 func (ob *observer) AfterStep(soFar *pipeline.Result) error {
 	ob.finished = len(soFar.Steps)
 	ob.split = soFar.Split
+	if ob.count != nil {
+		ob.count(ob.finished, soFar.Steps[ob.finished-1])
+	}
 	if ob.report == nil {
 		return nil
 	}

@@ -40,6 +40,8 @@ type WorkbenchDraft struct {
 	// Base, if set, makes the request fail if the application has changed since that version.
 	Base    *uint64       `json:"base,omitempty"`
 	Changes []DraftChange `json:"changes,omitempty"`
+	// Revision is like Base, for the files of `fairlead dev`.
+	Revision string `json:"revision,omitempty"`
 	// Files replace the deployed files with the same paths.
 	Files StepFiles `json:"files,omitempty"`
 }
@@ -59,6 +61,8 @@ type Workbench struct {
 	Version   uint64   `json:"version"`
 	Locations []string `json:"locations,omitempty"`
 	Ports     []string `json:"ports,omitempty"`
+	// Revision identifies the content of the files of `fairlead dev`.
+	Revision string `json:"revision,omitempty"`
 	// Tests are known only to `fairlead dev`.
 	Tests []string  `json:"tests,omitempty"`
 	Test  *TestCase `json:"test,omitempty"`
@@ -110,6 +114,18 @@ type WorkbenchStage struct {
 type WorkbenchOutputs struct {
 	Counts   map[string]int     `json:"counts,omitempty"`
 	Messages []WorkbenchMessage `json:"messages,omitempty"`
+	// Totals is set for a step that has finished a message.
+	Totals *WorkbenchTotals `json:"totals,omitempty"`
+}
+
+// WorkbenchTotals counts what went into a step and came out of it.
+type WorkbenchTotals struct {
+	// Unit is records, or messages if the step does not count records.
+	Unit string `json:"unit"`
+	// In includes Skipped.
+	In      int64 `json:"in"`
+	Out     int64 `json:"out"`
+	Skipped int64 `json:"skipped"`
 }
 
 // WorkbenchMessage is a message at one point of a run.
@@ -124,4 +140,23 @@ type WorkbenchMessage struct {
 	Size    int64    `json:"size"`
 	Routes  []string `json:"routes,omitempty"`
 	To      []string `json:"to,omitempty"`
+}
+
+// WorkbenchSaveRequest is the body of POST /v1/workbench/save.
+type WorkbenchSaveRequest struct {
+	Draft WorkbenchDraft `json:"draft"`
+	// OriginalSteps and OriginalFiles have what the edits replace, as it was opened. A new file has no entry.
+	OriginalSteps []WorkbenchSteps `json:"original_steps,omitempty"`
+	OriginalFiles StepFiles        `json:"original_files,omitempty"`
+}
+
+// WorkbenchSteps has the YAML of each step at a path.
+type WorkbenchSteps struct {
+	Path  []string `json:"path"`
+	Steps []string `json:"steps,omitempty"`
+}
+
+// WorkbenchSaved lists the files that were written.
+type WorkbenchSaved struct {
+	Files []string `json:"files,omitempty"`
 }

@@ -33,6 +33,10 @@ function failedRecord({ reason, content, properties }) {
   }
 }
 
+function totalsOf({ unit, in: read, out, skipped }) {
+  return `${plural(read, unit.slice(0, -1))} in, ${out} out${skipped ? `, ${skipped} skipped` : ""}`;
+}
+
 // outputView shows one message at a time, a failed one first. Its options are:
 //
 //   caption      returns the heading for a message
@@ -81,6 +85,7 @@ export function outputView({ caption, withContent = () => true, goToLine }) {
     const counts = Object.entries(outputs.counts ?? {});
     const total = counts.reduce((sum, [, n]) => sum + n, 0);
     badges.replaceChildren(...counts.map(([state, n]) => element("span", { class: "badge " + levels[state] }, total > 1 ? `${n} ${state}` : state)));
+    if (outputs.totals) badges.prepend(element("span", { class: "badge" }, totalsOf(outputs.totals)));
     choice.replaceChildren(...messages.map((m) => element("option", {}, m.state === "ok" ? m.name : `${m.name} (${m.state})`)));
     if (total > messages.length) choice.append(element("option", { disabled: true }, plural(total - messages.length, "more message")));
     choice.hidden = total < 2;

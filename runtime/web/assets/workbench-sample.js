@@ -3,7 +3,7 @@ import { report } from "./api.js";
 import { element } from "./editor-dom.js";
 import { editable } from "./encoding.js";
 
-const maxBytes = Number(document.querySelector("#editor").dataset.limit);
+export const maxBytes = Number(document.querySelector("#editor").dataset.limit);
 
 export function fromBase64(encoded = "") {
   const text = atob(encoded);
@@ -12,7 +12,7 @@ export function fromBase64(encoded = "") {
   return bytes;
 }
 
-function toBase64(bytes) {
+export function toBase64(bytes) {
   let text = "";
   for (let i = 0; i < bytes.length; i += 8192) text += String.fromCharCode.apply(null, bytes.subarray(i, i + 8192));
   return btoa(text);

@@ -1,7 +1,8 @@
 // One list of steps in the workbench: each step's editor beside its output, and then the result.
+import { report } from "./api.js";
 import { button, element } from "./editor-dom.js";
 import { outputView } from "./workbench-output.js";
-import { codeArea, contentEditor, edited } from "./workbench-sample.js";
+import { codeArea, contentEditor, edited, maxBytes, toBase64 } from "./workbench-sample.js";
 
 const readOnly = document.querySelector("#editor").dataset.mode === "nowhere";
 const newStep = "step: transform\nwith:\n  program: |\n    .\n";
@@ -27,20 +28,54 @@ function selectLine(area, number) {
   area.scrollTop = (area.scrollHeight * number) / lines.length - area.clientHeight / 2;
 }
 
-// fileEditor keeps all editors of one file equal, because several steps can list it.
-function fileEditor(name, content) {
+// fileEditor keeps all editors of one file equal, because several steps can list it. stored is
+// undefined for a new file, and original is the content on which the edit is based.
+function fileEditor(name, stored, content = stored, original = stored) {
   const editor = contentEditor("File " + name, content);
   const twins = () => [...document.querySelectorAll("textarea[data-file]")].filter((area) => area.dataset.file === name && area !== editor.node);
   editor.node.dataset.file = name;
   editor.node.readOnly = readOnly;
-  editor.node.value = twins()[0]?.value ?? editor.node.value;
+  if (content === stored) editor.node.value = twins()[0]?.value ?? editor.node.value;
+  else twins().forEach((area) => (area.value = editor.node.value));
   editor.node.addEventListener("input", () => twins().forEach((area) => (area.value = editor.node.value)));
-  return { ...editor, name, isEdited: () => editor.read() !== content };
+  return { ...editor, name, original, isEdited: () => editor.read() !== stored };
 }
 
-function stepRow(yaml, files, controls) {
+// carriedFile returns an editor with an earlier edit, unless the stored file has become its copy.
+function carriedFile(name, stored, earlier) {
+  const isSaved = !earlier || (stored !== undefined && atob(stored).trimEnd() === atob(earlier.read()).trimEnd());
+  return isSaved ? fileEditor(name, stored) : fileEditor(name, stored, earlier.read(), earlier.original ?? "");
+}
+
+// listFile returns the path under which a step lists a file. If the step has no list, it adds one.
+function listFile(area, name) {
+  const path = area.value.split(/[\s,"'[\]{}]+/).find((word) => word.endsWith("/" + name)) ?? name;
+  if (!/^files:/m.test(area.value)) area.value = `${area.value.trimEnd()}\nfiles: [${JSON.stringify(path)}]\n`;
+  else if (!area.value.includes(path)) report(`Add ${path} to the step's files.`);
+  return path;
+}
+
+function stepRow(yaml, files, earlier, controls) {
   const area = Object.assign(codeArea("Step", yaml), { readOnly });
-  const own = Object.entries(files).filter(([name]) => yaml.includes(name)).map(([name, content]) => fileEditor(name, content));
+  const names = Object.keys({ ...files, ...earlier }).filter((name) => yaml.includes(name));
+  const own = names.map((name) => carriedFile(name, files[name], earlier[name]));
+  const fileList = element("div");
+  const drawFiles = () => fileList.replaceChildren(...own.map((file) => element("label", { class: "step-file" }, file.name, file.node)));
+  async function upload({ target }) {
+    const [chosen] = target.files;
+    if (!chosen) return;
+    if (chosen.size > maxBytes) return report(`${chosen.name} exceeds the workbench's limit of ${maxBytes >> 20} MiB. Put it beside the application's files instead.`, true);
+    const content = toBase64(new Uint8Array(await chosen.arrayBuffer()));
+    const name = listFile(area, chosen.name);
+    const i = own.findIndex((file) => file.name === name);
+    own[i < 0 ? own.length : i] = fileEditor(name, files[name], content, own[i]?.original);
+    target.value = "";
+    drawFiles();
+    edited(area);
+  }
+  const chooser = element("input", { type: "file", hidden: true, "aria-label": "File to add", onchange: upload });
+  const addFile = button("Add file", () => chooser.click(), { class: "quiet" });
+  drawFiles();
   function goToLine(number) {
     const programFile = area.value.match(/program_file: *["']?([^\s"',}]+)/)?.[1];
     const file = own.find(({ name }) => name === programFile);
@@ -52,7 +87,7 @@ function stepRow(yaml, files, controls) {
   const output = outputView({ caption: (m) => `${m.state === "ok" ? "Output" : "Input"}: ${m.name}`, goToLine });
   const title = element("h3");
   const editors = element("div", {},
-    element("div", { class: "heading row" }, title, !readOnly && controls), area, own.map((file) => element("label", { class: "step-file" }, file.name, file.node)));
+    element("div", { class: "heading row" }, title, !readOnly && [addFile, ...controls]), chooser, area, fileList);
   return { node: element("div", { class: "pair" }, editors, output.node), title, area, output, files: own };
 }
 
@@ -60,6 +95,9 @@ function stepRow(yaml, files, controls) {
 function changesOf(path, before, after) {
   const at = (i) => [...path, String(i)];
   const changes = [];
+  // Removing the step itself, instead of rewriting those after it, leaves their comments in place.
+  const removed = before.findIndex((yaml) => !after.includes(yaml));
+  if (removed >= 0 && after.length > 0 && after.length < before.length) return [{ path: at(removed) }, ...changesOf(path, before.toSpliced(removed, 1), after)];
   after.forEach((yaml, i) => {
     const empty = { step: "" };
     if (i >= before.length) changes.push(i === 0 ? { path, value: [empty] } : { path: at(i), value: empty });
@@ -97,7 +135,7 @@ export function stageView(path, { steps = [], files = {} }, carried = {}) {
 
   function add(yaml) {
     const quiet = (label, action) => button(label, action, { class: "quiet" });
-    const row = stepRow(yaml, files, [quiet("Move up", moveUp), quiet("Remove", remove)]);
+    const row = stepRow(yaml, files, carried.files ?? {}, [quiet("Move up", moveUp), quiet("Remove", remove)]);
     function moveUp({ target }) {
       const i = rows.indexOf(row);
       if (i > 0) rows.splice(i - 1, 2, row, rows[i - 1]);
@@ -115,10 +153,8 @@ export function stageView(path, { steps = [], files = {} }, carried = {}) {
   const texts = () => rows.map((row) => row.area.value);
   const changes = () => changesOf(path, before, texts());
   const changedFiles = () => rows.flatMap((row) => row.files).filter((file) => file.isEdited());
-  for (const [i, yaml] of (carried.steps ?? steps).entries()) {
-    const row = add(unlessSaved(yaml, before[i]));
-    for (const { name, node } of row.files) node.value = unlessSaved(carried.files?.get(name), node.value);
-  }
+  for (const [i, yaml] of (carried.steps ?? steps).entries()) add(unlessSaved(yaml, before[i]));
+  const original = changes().length > 0 ? carried.original : steps;
   draw();
   const last = element("div", { class: "heading row" }, element("h3", {}, isSend(path) ? "Result" : "Routing"), addButton);
   return {
@@ -127,7 +163,7 @@ export function stageView(path, { steps = [], files = {} }, carried = {}) {
     extras,
     changes,
     editedFiles: () => changedFiles().map((file) => [file.name, file.read()]),
-    edits: () => ({ path, steps: changes().length > 0 ? texts() : null, files: new Map(changedFiles().map((file) => [file.name, file.node.value])) }),
+    edits: () => ({ path, original, steps: changes().length > 0 ? texts() : null, files: Object.fromEntries(changedFiles().map((file) => [file.name, file])) }),
     show(stage) {
       rows.forEach((row, i) => row.output.show(stage?.steps?.[i]));
       result.show(stage?.results);

@@ -25,6 +25,7 @@ const carried = new Map(); // the edits of stages that are being reloaded, by pa
 const responses = new Map(); // by port
 
 const open = (selection) => json(apiPath("openWorkbench"), { draft: base, ...selection });
+const baseVersion = () => base.revision ?? base.base;
 const changes = () => [...stages.values()].flatMap((stage) => stage.changes());
 const editedFiles = () => Object.fromEntries([...stages.values()].flatMap((stage) => stage.editedFiles()));
 const hasEdits = (stage) => stage.changes().length + stage.editedFiles().length > 0;
@@ -82,8 +83,9 @@ function summarize(run) {
   const failed = count("failed", run.stages);
   const dropped = count("dropped", run.stages);
   const sent = count("ok", run.stages.filter((stage) => isSend(stage.path)));
-  const parts = [`${plural(sent, "message")} would be sent`, failed && `${failed} failed`, dropped && `${dropped} dropped`];
-  setSummary(failed ? "critical" : "ok", parts.filter(Boolean).join(", "));
+  const parts = [`${plural(sent, "message")} would be sent`, failed && `${failed} failed`, dropped && `${dropped} dropped`, run.warnings && plural(run.warnings.length, "warning")];
+  const level = run.warnings ? "warning" : "ok";
+  setSummary(failed ? "critical" : level, parts.filter(Boolean).join(", "));
 }
 
 async function addStages(paths) {
@@ -147,14 +149,14 @@ let following = null; // the promise of followDeployment, while it runs
 // withNewest repeats an action that has failed because a newer version was deployed.
 async function withNewest(action) {
   await following;
-  const used = base.base;
+  const used = baseVersion();
   try {
     return await action();
   } catch (failure) {
     if (failure.problem?.status !== 409) throw failure;
     following ??= followDeployment().finally(() => (following = null));
     await following;
-    if (base.base === used) throw failure;
+    if (baseVersion() === used) throw failure;
     return withNewest(action);
   }
 }
@@ -162,8 +164,8 @@ async function withNewest(action) {
 // followDeployment loads a newer version. Edits move to it only under fairlead dev, because a draft
 // could undo another user's deployment.
 async function followDeployment() {
-  const { version } = await open({ draft: { application } });
-  if (version === base.base || base.source) return;
+  const { version, revision } = await open({ draft: { application } });
+  if ((revision ?? version) === baseVersion() || base.source) return;
   if (page.mode !== "files" && editedStages().length > 0) return;
   await loadApplication();
   if (editedStages().length > 0) report("The files have changed, and this page still has edits that differ from them. Reload it to discard those.");
@@ -215,7 +217,7 @@ async function saveTest() {
   const run = await runOnRequest({ save_as: name });
   if (run.saved_to) {
     listTests((await open()).tests);
-    const advice = editedStages().length > 0 ? "Copy your edits to the files before you run it." : "";
+    const advice = editedStages().length > 0 ? "Save your edits to the files before you run it." : "";
     return show(find("#saved"), banner(advice ? "warning" : "ok", `Saved the test in ${run.saved_to}. `, advice));
   }
   downloadAs(name + ".zip", fromBase64(run.archive), "application/zip");
@@ -228,6 +230,23 @@ async function saveToDraft() {
   save(after, all, before.content);
   saveFiles(editedFiles());
   leave("/edit" + (sample.message ? "?message=" + encodeURIComponent(sample.message) : ""));
+}
+
+async function saveToFiles() {
+  find("#saved").replaceChildren();
+  const { files } = await withNewest(() => {
+    const edits = editedStages().map((stage) => stage.edits());
+    return json(apiPath("saveWorkbench"), {
+      draft: request().draft,
+      original_steps: edits.map(({ path, original }) => ({ path, steps: original })),
+      original_files: Object.fromEntries(edits.flatMap((stage) => Object.values(stage.files)).map((file) => [file.name, file.original])),
+    });
+  });
+  await following;
+  stages.clear(); // the files have the edits now
+  following = loadApplication().finally(() => (following = null));
+  await refresh();
+  show(find("#saved"), banner("ok", files ? `Saved ${files.join(", ")}.` : "The files already have all edits."));
 }
 
 function listTests(names = []) {
@@ -243,8 +262,9 @@ async function loadApplication() {
     if (draft.base !== deployed.version) throw new Error("Your draft is older than the deployment. Update or discard it under Deployments.");
     if (isEdited()) base = { application, name: draft.name, source: draft.source, files: draft.files };
   }
-  const { version, locations = [], ports = [], tests } = await open();
-  base.base = version;
+  const { version, revision, locations = [], ports = [], tests } = await open();
+  if (revision) base.revision = revision;
+  else base.base = version;
   const selected = entry.value;
   const option = (value, label) => element("option", { value, selected: value === selected }, label);
   entry.replaceChildren(...locations.map((name) => option("location " + name, "Receive location " + name)), ...ports.map((name) => option("port " + name, "Send port " + name)));
@@ -275,6 +295,7 @@ function listen() {
   find("#run").addEventListener("click", task(runOnRequest));
   find("#save").addEventListener("submit", task(saveTest));
   find("#keep")?.addEventListener("click", task(saveToDraft));
+  find("#write")?.addEventListener("click", task(saveToFiles));
   if (page.mode === "files") addEventListener("focus", refresh); // the user may have saved a file
   // A page from the back-forward cache would overwrite later edits with its own copy of the draft.
   addEventListener("pageshow", (event) => event.persisted && location.reload());

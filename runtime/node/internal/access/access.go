@@ -41,6 +41,7 @@ type Source interface {
 	secretSource
 	api.TrafficReader
 	api.Workbench
+	SaveWorkbench(ctx context.Context, r apitypes.WorkbenchSaveRequest) (*apitypes.WorkbenchSaved, error)
 	BatchesIn(ctx context.Context, applications api.ApplicationSet, port string) (*apitypes.BatchList, error)
 	GrantedTo(applications ...string) grants.Set
 }

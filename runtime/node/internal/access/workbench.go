@@ -41,6 +41,14 @@ func (f *Filter) RunWorkbench(ctx context.Context, r apitypes.WorkbenchRunReques
 	return f.source.RunWorkbench(ctx, r)
 }
 
+// SaveWorkbench records nothing, because the deployment of the saved files has its own event.
+func (f *Filter) SaveWorkbench(ctx context.Context, r apitypes.WorkbenchSaveRequest) (*apitypes.WorkbenchSaved, error) {
+	if err := api.Require(ctx, appname.Deploy, r.Draft.Application); err != nil {
+		return nil, err
+	}
+	return f.source.SaveWorkbench(ctx, r)
+}
+
 // MessageTestCase returns a message as a test case, with the rights and the events of Content.
 func (f *Filter) MessageTestCase(ctx context.Context, id string) (*apitypes.TestCase, error) {
 	return workbench.CaseOf(ctx, f, id)

@@ -4,7 +4,6 @@ import (
 	"archive/zip"
 	"bytes"
 	"cmp"
-	"context"
 	"errors"
 	"io/fs"
 	"maps"
@@ -25,11 +24,7 @@ var yamlFileName = regexp.MustCompile(`^(?:console edit of )?(?:.*[/\\])?(.+\.ya
 
 // addArchive packs the test in project, and the edited files that it needs to pass. Edits that
 // no file can hold become a diff.
-func (b *Bench) addArchive(ctx context.Context, run *apitypes.WorkbenchRun, project string, r apitypes.WorkbenchRunRequest) error {
-	d, err := b.edit(ctx, r.Draft)
-	if err != nil {
-		return err
-	}
+func (d draft) addArchive(run *apitypes.WorkbenchRun, project string, r apitypes.WorkbenchRunRequest) (err error) {
 	edited := apitypes.StepFiles{}
 	maps.Copy(edited, r.Draft.Files)
 	if d.Source != string(d.deployed.GetSource()) {

@@ -3,11 +3,13 @@ package workbench
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/control/flowtest"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -21,26 +23,60 @@ import (
 type draft struct {
 	*api.Draft
 
-	files    apitypes.StepFiles
-	deployed *pb.Deployment // nil for a new application
+	// editedFiles take precedence over storedFiles.
+	editedFiles apitypes.StepFiles
+	storedFiles config.FileSource
+	project     *project       // nil unless the application is that of `fairlead dev`
+	deployed    *pb.Deployment // nil for a new application
 }
 
-// edit applies a request's edits to the deployed application.
+var errNotDeployed = errors.New("is not among the application's files; upload it with Add file")
+
+func (d draft) readFile(key, name string) ([]byte, error) {
+	if content, ok := d.editedFiles[name]; ok {
+		return content, nil
+	}
+	return d.storedFiles(key, name)
+}
+
+// edit applies a request's edits to the files of `fairlead dev`, or else to the deployed application.
 func (b *Bench) edit(ctx context.Context, r apitypes.WorkbenchDraft) (d draft, err error) {
 	var current *pb.Deployment
 	b.cfg.Deployed.View(func(s *pb.State) { current = ledger.Current(s, r.Application) })
-	d = draft{files: apitypes.StepFiles{}, deployed: current}
+	d = draft{editedFiles: r.Files, deployed: current}
 	if r.Base != nil && *r.Base != current.GetVersion() { // changes address steps by their numbers
 		return d, api.Conflict("application %s has changed since you started editing; copy your edits, and reload the page", r.Application)
 	}
 	if r.Source == "" {
+		if d.project, err = b.readProject(r.Application); err != nil {
+			return d, err
+		} else if d.project != nil {
+			return d.editProject(ctx, r)
+		}
 		r.Name, r.Source = current.GetName(), string(current.GetSource())
 	}
+	files := map[string][]byte{}
 	for name, content := range b.running(r.Application).Files {
-		d.files[config.StepFilePath(name)] = content
+		files[config.StepFilePath(name)] = content
 	}
-	maps.Copy(d.files, r.Files)
+	d.storedFiles = config.FilesIn(files, errNotDeployed)
 	d.Draft, err = b.cfg.Deployer.EditDraft(ctx, api.DraftRequest{Name: r.Name, Source: r.Source, Changes: r.Changes})
+	return d, err
+}
+
+func (d draft) editProject(ctx context.Context, r apitypes.WorkbenchDraft) (draft, error) {
+	if r.Revision != "" && r.Revision != d.project.revision {
+		return d, api.Conflict("the application's files have changed since you started editing; copy your edits, and reload the page")
+	}
+	if err := d.project.apply(ctx, r.Changes); err != nil {
+		return d, err
+	}
+	merged, err := d.project.merge()
+	if err != nil {
+		return d, err
+	}
+	d.storedFiles = merged.Files()
+	d.Draft, err = d.project.editor.EditDraft(ctx, api.DraftRequest{Name: merged.Name, Source: string(merged.Data)})
 	return d, err
 }
 
@@ -67,15 +103,15 @@ func (b *Bench) checkNode(ctx context.Context, application string) error {
 }
 
 // admit returns the edited application, if the caller could deploy it.
-func (b *Bench) admit(ctx context.Context, r apitypes.WorkbenchDraft) (*config.Deployment, error) {
-	d, err := b.edit(ctx, r)
-	if err != nil {
-		return nil, err
-	}
+func (b *Bench) admit(ctx context.Context, application string, d draft) (*config.Deployment, error) {
 	if d.Source == "" {
-		return nil, api.NotFound("application %s is not deployed", r.Application)
+		return nil, api.NotFound("application %s is not deployed", application)
 	}
-	return b.cfg.Deployer.AdmitDraft(ctx, api.DeployRequest{Application: r.Application, Name: d.Name, Source: d.Source, Files: &d.files})
+	files, err := config.ReadStepFiles(d.Name, []byte(d.Source), d.readFile)
+	if err != nil {
+		return nil, invalid(err)
+	}
+	return b.cfg.Deployer.AdmitDraft(ctx, api.DeployRequest{Application: application, Name: d.Name, Source: d.Source, Files: api.StepFiles(files).OrNil()})
 }
 
 // OpenWorkbench implements api.Workbench.
@@ -91,26 +127,44 @@ func (b *Bench) OpenWorkbench(ctx context.Context, r apitypes.WorkbenchOpenReque
 		Version: d.deployed.GetVersion(), Files: apitypes.StepFiles{},
 		Locations: slices.Sorted(maps.Keys(sections["receive_locations"])), Ports: slices.Sorted(maps.Keys(sections["send_ports"])),
 	}
+	if d.project != nil {
+		w.Revision = d.project.revision
+	}
 	if len(r.Path) == 0 {
 		return w, b.addTests(w, r.Test)
 	}
-	if len(r.Path) != 3 || !slices.Contains([]string{"steps", "response_steps"}, r.Path[2]) {
-		return nil, api.BadRequest(`invalid path: must lead to steps, like ["send_ports", "erp", "steps"]`)
+	if w.Steps, err = b.stepsAt(ctx, d, r.Path); err != nil {
+		return nil, err
 	}
-	steps := sections[r.Path[0]][r.Path[1]][r.Path[2]]
-	for i, step := range steps[:min(len(steps), config.MaxSteps)] {
-		shown, err := b.cfg.Deployer.EditDraft(ctx, api.DraftRequest{Name: d.Name, Source: d.Source, Show: append(r.Path, strconv.Itoa(i))})
-		if err != nil {
-			return nil, err
-		}
-		w.Steps = append(w.Steps, shown.Entry)
+	for _, step := range sections[r.Path[0]][r.Path[1]][r.Path[2]] {
 		for _, name := range step.Files {
-			if content, ok := d.files[name]; ok {
+			if content, err := d.readFile(strings.Join(r.Path, "."), name); err == nil { // a run reports the error
 				w.Files[name] = content
 			}
 		}
 	}
 	return w, nil
+}
+
+// stepsAt returns the YAML of each step, as the user wrote it.
+func (b *Bench) stepsAt(ctx context.Context, d draft, path []string) (steps []string, _ error) {
+	if len(path) != 3 || !slices.Contains([]string{"steps", "response_steps"}, path[2]) {
+		return nil, api.BadRequest(`invalid path: must lead to steps, like ["send_ports", "erp", "steps"]`)
+	}
+	file := api.DraftRequest{Name: d.Name, Source: d.Source}
+	if d.project != nil {
+		part := d.project.partWith(ctx, path)
+		file = api.DraftRequest{Name: part.Name, Source: string(part.Data)}
+	}
+	for i := range config.MaxSteps {
+		file.Show = append(slices.Clip(path), strconv.Itoa(i))
+		shown, err := b.cfg.Deployer.EditDraft(ctx, file)
+		if err != nil || shown.Entry == "" {
+			return steps, err
+		}
+		steps = append(steps, shown.Entry)
+	}
+	return steps, nil
 }
 
 // addTests lists the application's tests, and reads the selected one, if any.

@@ -46,9 +46,10 @@ type Config struct {
 	Resolver config.Resolver
 	// ScratchDir holds the content of the current run.
 	ScratchDir string
-	// ApplicationDir is set only under `fairlead dev`.
-	ApplicationDir string
-	Log            *slog.Logger
+	// ApplicationDir and ReadApplication are set only under `fairlead dev`.
+	ApplicationDir  string
+	ReadApplication func() (parts []config.Part, set []string, err error)
+	Log             *slog.Logger
 }
 
 // Bench is a node's workbench. Safe for concurrent use.
@@ -93,7 +94,11 @@ func (b *Bench) RunWorkbench(ctx context.Context, r apitypes.WorkbenchRunRequest
 	if err != nil {
 		return nil, api.BadRequest("%v", err)
 	}
-	d, err := b.admit(ctx, r.Draft)
+	edited, err := b.edit(ctx, r.Draft)
+	if err != nil {
+		return nil, err
+	}
+	d, err := b.admit(ctx, r.Draft.Application, edited)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +114,7 @@ func (b *Bench) RunWorkbench(ctx context.Context, r apitypes.WorkbenchRunRequest
 	case b.IsDevelopment():
 		run.SavedTo, err = b.save(dir)
 	default:
-		err = b.addArchive(ctx, run, project, r)
+		err = edited.addArchive(run, project, r)
 	}
 	return run, err
 }
@@ -145,8 +150,25 @@ func (b *Bench) trace(ctx context.Context, d *config.Deployment, dir string, opt
 	run.Problem = strings.ReplaceAll(run.Problem, dir+string(filepath.Separator), "")
 	for _, stage := range run.Stages {
 		run.Warnings = append(run.Warnings, withheld[[3]string(stage.Path)]...)
+		explainLimits(stage)
 	}
 	return run, nil
+}
+
+// ownLimits corrects the advice of steps, which cannot know that they run in the workbench.
+var ownLimits = strings.NewReplacer(
+	fmt.Sprintf("does not fit in the node's spool (%d bytes)", maxOutput),
+	fmt.Sprintf("exceeds the workbench's limit of %d MiB; use a smaller sample, or `fairlead test`", maxOutput>>20),
+	"the node's spool", "the workbench's remaining space",
+	"raise max_memory", fmt.Sprintf("raise max_memory (the workbench allows at most %d GiB)", maxMemory>>30),
+)
+
+func explainLimits(stage *apitypes.WorkbenchStage) {
+	for _, outputs := range append([]apitypes.WorkbenchOutputs{stage.Results}, stage.Steps...) {
+		for i, m := range outputs.Messages {
+			outputs.Messages[i].Reason = ownLimits.Replace(m.Reason)
+		}
+	}
 }
 
 // save copies a test to the application's directory.
