@@ -169,7 +169,7 @@ check: lint all $(GOTESTSUM)
 # servers: unpack the real servers that tests use, from Debian's packages, where that is possible
 GATE_SERVERS := vsftpd sshd samba seaweedfs azurite rclone dovecot exim rabbitmq postgres mariadb nginx nginx-stream xml mono hl7 kafka artemis classic jms mina camel as2lib
 servers: gate-servers
-	$(call servers,proftpd pureftpd pyftpd courier zeep nats kcat lftp archivers msi gnupg rabbitmq4 proton kdc pgtools pgbouncer postgres18 mysql minio languages prometheus haproxy helm keepalived msmq-relay openpyxl wine)
+	$(call servers,proftpd pureftpd pyftpd courier zeep nats kcat lftp archivers msi gnupg rabbitmq4 proton kdc pgtools pgbouncer postgres18 mariadb-client mysql minio languages prometheus haproxy helm keepalived msmq-relay openpyxl wine)
 	$(call servers,openapi-generator openapi-python podman)
 	$(call servers,cyrus postfix squid glewlwyd openas2 pyas2 jq-manual)
 

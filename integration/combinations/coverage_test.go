@@ -104,7 +104,7 @@ var excluded = map[string][]string{
 	},
 	"it is another way to read or write rows; scenarios mark each row and carry its content in one column": {
 		`sql\.receive\.(outbox|procedure|repeat|skip_null_result|message|cursor|cursor_type|commit_delay|consumer|start|format|properties|version|volatile|on_change|max_rows|column_types(\..*)?)`,
-		`sql\.send\.(rows|optional|max_row_size|id_table|format|if_no_rows|column_types(\..*)?)`,
+		`sql\.send\.(rows|optional|max_row_size|id_table|format|if_no_rows|strict_sql|column_types(\..*)?)`,
 	},
 	"it adapts to a kind of FTP server that the test does not run": {
 		`ftp\.\w+\.(server_time_zone|encoding|transfer|commands_before|commands_after)`,

@@ -21,10 +21,13 @@ func (s *Statement) findPlaceholders() {
 	if len(s.placeholders) != len(s.Names) { // one adjoins a word, which the server will reject
 		s.placeholders = make([]outline.Placeholder, len(s.Names))
 	}
+}
+
+// castPairs guesses that :a + :b are numbers, because PostgreSQL cannot deduce their types.
+func (s *Statement) castPairs() {
 	if s.driver != Postgres {
 		return
 	}
-	// PostgreSQL infers a parameter's type from the other operand, so one of a pair needs a type.
 	casts := map[int]string{}
 	for i, p := range s.placeholders {
 		if p.IsArithmeticPair() {
@@ -34,6 +37,7 @@ func (s *Statement) findPlaceholders() {
 	if len(casts) > 0 {
 		s.SQL = s.replace(casts)
 		s.findPlaceholders()
+		s.castPairs()
 	}
 }
 
@@ -53,19 +57,6 @@ func (s *Statement) replace(texts map[int]string) string {
 	return b.String() + s.SQL[copied:]
 }
 
-// DeclareNumber makes a parameter a number even where it is tested for equality with a column. Only
-// SQLite needs that for a decimal; MySQL would compare it with a text column in floating point.
-func (s *Statement) DeclareNumber(name string, kind Kind) {
-	if kind != Integer && (kind != Decimal || s.driver != SQLite) {
-		return
-	}
-	for i, p := range s.placeholders {
-		if s.Names[i] == name && p.Usage == outline.Matched {
-			s.placeholders[i].Usage = outline.Selected
-		}
-	}
-}
-
 // Bind returns the SQL to run and its arguments, given the value of each name. No driver can bind
 // a decimal, so its digits are bound as text, and the SQL converts them where a number is needed.
 func (s *Statement) Bind(value func(name string) (Value, error)) (query string, args []any, err error) {
@@ -73,24 +64,12 @@ func (s *Statement) Bind(value func(name string) (Value, error)) (query string, 
 		return s.SQL, unusedArgument(), nil
 	}
 	b := binding{Statement: s, args: make([]any, len(s.Names)), casts: map[int]string{}}
-	afterNumber := false
 	for i, name := range s.Names {
 		v, err := value(name)
 		if err == nil {
-			v, err = s.fit(i, v)
+			err = b.add(i, v)
 		}
-		number := v.Kind == Integer || v.Kind == Decimal
-		switch b.args[i] = v.Arg(s.driver); {
-		case err != nil:
-		case v.Kind == Null && s.driver == SQLServer:
-			b.null(i)
-		case !number:
-		case s.driver != Postgres:
-			err = b.number(i, v)
-		case afterNumber && s.placeholders[i-1].PairedBy != "": // they would be compared as text
-			b.casts[i] = fmt.Sprintf("$%d::numeric", i+1)
-		}
-		if afterNumber = number; err != nil {
+		if err != nil {
 			return "", nil, fmt.Errorf("parameter :%s: %w", name, err)
 		}
 	}
@@ -103,6 +82,27 @@ type binding struct {
 	args         []any
 	casts        map[int]string
 	declarations string
+	// previous is the value of the preceding placeholder.
+	previous Value
+}
+
+func (b *binding) add(i int, v Value) (err error) {
+	if v, err = b.fit(i, v); err != nil {
+		return err
+	}
+	b.args[i] = v.Arg(b.driver)
+	switch {
+	case b.driver == Postgres:
+		b.castPostgres(i, v)
+	case v.Kind == Null && b.driver == SQLServer:
+		b.null(i)
+	case v.Kind == Instant && b.driver == MySQL && b.strict:
+		b.casts[i] = "CAST(? AS datetime(6))"
+	case v.Kind.isNumber():
+		err = b.number(i, v)
+	}
+	b.previous = v
+	return err
 }
 
 // decimalLimits holds the maximum precision and scale of each server's decimal type.
@@ -118,6 +118,8 @@ func (b *binding) number(i int, v Value) error {
 	case !asText && use == outline.Matched && b.driver == SQLServer:
 		b.args[i] = mssql.VarChar(v.Text)
 	case !asText:
+	case b.isKnownNumber(i):
+		return b.decimal(i, v.Text)
 	case use == outline.Stored, use == outline.Matched:
 		// SQL Server does not convert text with an exponent to a decimal column.
 		if d, ok := parseDecimal(v.Text); ok && b.driver == SQLServer && strings.ContainsAny(v.Text, "eE") && d.fits(SQLServer) {
@@ -131,6 +133,16 @@ func (b *binding) number(i int, v Value) error {
 		}
 	}
 	return nil
+}
+
+// isKnownNumber reports whether the server or the declaration requires a number, whatever the usage.
+// A column of unknown type still gets text, which it converts exactly or rejects.
+func (b *binding) isKnownNumber(i int) bool {
+	t := b.target(i)
+	if !b.strict || b.driver == SQLite || t.mayBeText() {
+		return false
+	}
+	return t.isNumber() || b.declaredKind(i).isNumber() && !b.placeholders[i].IsDirect()
 }
 
 // decimal gives a number the type that it would have as a literal.

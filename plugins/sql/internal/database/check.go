@@ -40,7 +40,7 @@ func (db *DB) compile(ctx context.Context, s *Statement, warnf func(string, ...a
 	defer cancel()
 	switch db.Connection.Driver {
 	case Postgres:
-		_, err := db.ParameterTypes(ctx, s)
+		_, err := db.parameterTypes(ctx, s.typedSQL(), nil)
 		return err
 	case SQLServer: // the driver's Prepare does not contact the server
 		_, err := db.ExecContext(ctx, "EXEC sp_describe_undeclared_parameters @p1", s.SQL)
@@ -55,6 +55,19 @@ func (db *DB) compile(ctx context.Context, s *Statement, warnf func(string, ...a
 		return err
 	}
 	return prepared.Close()
+}
+
+// IsBatch asks SQL Server whether s has several statements, which need no separator there. Only a single
+// statement compiles between IF and ELSE, unless the last one is itself an IF. Nothing is run.
+func (db *DB) IsBatch(ctx context.Context, s *Statement) (bool, error) {
+	const syntaxErrorAtKeyword = 156
+	_, err := db.ExecContext(ctx, "EXEC sp_describe_undeclared_parameters @p1", "IF 1 = 0 "+s.SQL+"\nELSE PRINT ''")
+	e, fromServer := errors.AsType[mssql.Error](err)
+	if !fromServer || db.IsTransient(err) {
+		return false, err
+	}
+	first := allErrors(e)[0]
+	return first.Number == syntaxErrorAtKeyword && strings.Contains(first.Message, "ELSE"), nil
 }
 
 // cannotAnalyze reports whether only the analysis failed, which cannot deduce every parameter's type

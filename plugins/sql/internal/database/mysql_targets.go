@@ -43,6 +43,9 @@ func (db *DB) describeMySQL(ctx context.Context, s *Statement, d *description) e
 			name = p.Destination
 		}
 		targets[i].rounds = integerTypes[byName[name].typeName]
+		// A JSON number has its own type, but text is calculated in floating point and compared as text.
+		needsType := p.Verbatim && !p.Converted || p.Operand == ":?"
+		targets[i].untyped = needsType && s.declaredKind(i) == Null
 	}
 	d.targets = targets
 	d.columns = byName
@@ -90,7 +93,7 @@ func (s *Statement) fitMySQL(i int, v Value) (Value, error) {
 	t := s.target(i)
 	switch {
 	case t.rounds && hasFraction(v.Text):
-		return v, fmt.Errorf("%w by rounding it to an integer; correct the message, or use ROUND in the statement", ErrAltered)
+		return v, errRounded
 	case v.Kind == Text && mySQLTimeTypes[t.typeName] && !mySQLTime.MatchString(v.Text):
 		return v, fmt.Errorf("%w, which is not a time such as 2026-01-31 21:30:00; correct the message, or use STR_TO_DATE in the statement", ErrAltered)
 	case v.Kind == Bool && t.mayBeText(): // as the number 0, false would match nearly any text

@@ -136,8 +136,8 @@ func (r committingRows) Close() error {
 	return r.tx.Commit()
 }
 
-// ParameterTypes compiles a PostgreSQL statement, and returns the type OID of each parameter.
-func (db *DB) ParameterTypes(ctx context.Context, s *Statement) (types []uint32, err error) {
+// parameterTypes compiles a PostgreSQL statement, and returns the type OID of each parameter.
+func (db *DB) parameterTypes(ctx context.Context, query string, given []uint32) (types []uint32, err error) {
 	conn, err := db.Conn(ctx)
 	if err != nil {
 		return nil, err
@@ -150,7 +150,7 @@ func (db *DB) ParameterTypes(ctx context.Context, s *Statement) (types []uint32,
 			return err
 		}
 		defer func() { _ = tx.Rollback() }() // there is nothing to keep
-		described, err := c.Conn().PgConn().Prepare(ctx, "", s.SQL, nil)
+		described, err := c.Conn().PgConn().Prepare(ctx, "", query, given)
 		if err == nil {
 			types = described.ParamOIDs
 		}

@@ -37,7 +37,7 @@ func checkPrivileges(ctx context.Context, tx *sql.Tx, s *Statement, warnf func(s
 		return fmt.Errorf("permission denied for procedure %s; grant EXECUTE on it", name)
 	}
 	var plan string
-	if err := tx.QueryRowContext(ctx, "EXPLAIN (VERBOSE, FORMAT XML) "+s.SQL, make([]any, len(s.Names))...).Scan(&plan); err != nil {
+	if err := tx.QueryRowContext(ctx, "EXPLAIN (VERBOSE, FORMAT XML) "+s.typedSQL(), make([]any, len(s.Names))...).Scan(&plan); err != nil {
 		return err
 	}
 	for _, use := range plannedSequence.FindAllStringSubmatch(plan, -1) {

@@ -2,16 +2,10 @@ package database
 
 import (
 	"fmt"
-	"slices"
 	"strings"
-)
 
-// mayTypeResult reports whether the type of a NULL at placeholder i can alter another value. ISNULL
-// converts its second argument to the type of its first.
-func (s *Statement) mayTypeResult(i int) bool {
-	p := s.placeholders[i]
-	return p.Nested && !p.Converted && !p.Verbatim && slices.Contains(s.Words, "ISNULL")
-}
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
+)
 
 // nullType returns a type that holds every value of the deduced one, or "" if that is unknown. It
 // prefers text, which never forces a conversion on another operand.
@@ -22,7 +16,7 @@ func (d deducedType) nullType() string {
 	case "datetime", "smalldatetime", "float", "real", "money", "smallmoney": // their text is rounded
 		return name
 	case "char", "nchar", "varchar", "nvarchar", "text", "ntext":
-		return "nvarchar(max)"
+		return longText
 	}
 	return boundNullType
 }
@@ -30,20 +24,35 @@ func (d deducedType) nullType() string {
 // boundNullType is how the driver declares the NULL of [Value.Arg].
 const boundNullType = "nvarchar(4000)"
 
-// null gives a NULL its target's type. The driver cannot bind most of them, so it declares a variable.
+const longText = "nvarchar(max)"
+
+// strictNullTypes has the declared types whose columns may be rounded as text.
+var strictNullTypes = map[Kind]string{Decimal: "decimal(38,19)", Instant: "datetimeoffset"}
+
+// null types a NULL in an expression, where other values may be converted to its type, as in
+// ISNULL(:name, name). The driver cannot bind most types, so it declares a variable.
 func (b *binding) null(i int) {
-	d := b.described.Load()
-	if d == nil || !b.mayTypeResult(i) {
+	d, p := b.described.Load(), b.placeholders[i]
+	inExpression := p.Nested || p.Usage == outline.Selected
+	if d == nil || !inExpression || p.Converted || p.Verbatim {
 		return
 	}
-	switch nullType := d.targets[i].nullType; nullType {
-	case boundNullType:
-	case "":
-		const format = "SQL Server does not report the type of parameter :%s, so if it is NULL, ISNULL may round the other value or cut it to 4000 characters; " +
-			"use COALESCE, or CAST the parameter to its column's type"
-		d.warn("null:"+b.Names[i], fmt.Sprintf(format, b.Names[i]))
-	default:
-		b.casts[i] = fmt.Sprintf("@fairlead_null%d", i+1)
-		b.declarations += fmt.Sprintf("DECLARE %s %s; ", b.casts[i], nullType)
+	name, kind := d.targets[i].nullType, b.declaredKind(i)
+	if p.HasSentinel && !strings.HasPrefix(name, "nvarchar") {
+		name = "" // the sentinel may not convert to that type
 	}
+	switch declared := strictNullTypes[kind]; {
+	case name == boundNullType:
+		return
+	case name != "":
+	case declared != "" && b.strict:
+		name = declared
+	default:
+		name = longText
+		if kind == Null || declared != "" {
+			d.reportDoubt(b.Names[i])
+		}
+	}
+	b.casts[i] = fmt.Sprintf("@fairlead_null%d", i+1)
+	b.declarations += fmt.Sprintf("DECLARE %s %s; ", b.casts[i], name)
 }

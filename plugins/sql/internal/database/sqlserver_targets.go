@@ -35,8 +35,7 @@ func (db *DB) sqlServerTargets(ctx context.Context, s *Statement, warn func(code
 	targets := make([]target, len(s.placeholders))
 	alert := ""
 	for i, p := range s.placeholders {
-		targets[i] = types[sqlServerName(i)].target(p.Site)
-		targets[i].nullType = types[sqlServerName(i)].nullType()
+		targets[i] = s.sqlServerTarget(i, types[sqlServerName(i)])
 		if targets[i].typeName != "" {
 			continue
 		}
@@ -47,6 +46,23 @@ func (db *DB) sqlServerTargets(ctx context.Context, s *Statement, warn func(code
 	}
 	warn("truncation", alert)
 	return targets, nil
+}
+
+func (s *Statement) sqlServerTarget(i int, d deducedType) target {
+	p := s.placeholders[i]
+	t := d.target(p.Site)
+	t.nullType = d.nullType()
+	if p.Converted {
+		return t
+	}
+	isInteger := integerTypes[d.declaration]
+	isAssigned := p.IsDirect() || p.SetsVariable
+	t.rounds = isInteger && isAssigned
+	if s.declaredKind(i) == Null {
+		t.mayRound = isInteger
+		t.untyped = d.declaration == "" && !p.SetsVariable && (p.Usage == outline.Selected || p.Usage == outline.Computed)
+	}
+	return t
 }
 
 func (d deducedType) target(s outline.Site) target {

@@ -25,7 +25,7 @@ func (s *Statement) fitSQLServer(i int, v Value) (Value, error) {
 		s.described.Load().warn("date-order:"+s.Names[i], fmt.Sprintf("SQL Server does not report the type of parameter :%s, and the login's language swaps its month and day in a datetime column; "+
 			"check the written dates, and give the parameter a type, as in CAST(:%[1]s AS datetime2)", s.Names[i]))
 	}
-	return v, nil
+	return v, s.checkNumber(i, v)
 }
 
 // sqlServerLength ignores trailing spaces, as the server does for a column.

@@ -34,6 +34,11 @@ type Statement struct {
 
 	driver       Driver
 	placeholders []outline.Placeholder
+	// uncast is SQL before castPairs.
+	uncast string
+	// declared and strict are set by [Statement.Declare].
+	declared map[string]Kind
+	strict   bool
 	// described is set by [DB.Describe].
 	described *atomic.Pointer[description]
 }
@@ -94,7 +99,9 @@ func Parse(d Driver, text string) (*Statement, error) {
 			return nil, err
 		}
 	}
+	s.uncast = s.SQL
 	s.findPlaceholders()
+	s.castPairs()
 	return s, nil
 }
 

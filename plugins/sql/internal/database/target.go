@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // ErrAltered is wrapped by the error for a value that the server would silently convert or truncate.
@@ -17,8 +18,14 @@ type target struct {
 	typeName string
 	// limit is the length at which the server silently truncates the value, or 0.
 	limit int
-	// rounds means that the value ends up in an integer, which MySQL silently rounds it to.
+	// rounds means that the value ends up in an integer, so that a fraction would be lost.
 	rounds bool
+	// mayRound means that SQL Server expects an integer, although a fraction may be valid, as in qty * :price.
+	mayRound bool
+	// untyped is the condition of [Statement.Untyped].
+	untyped bool
+	// cast is the type that PostgreSQL gets with each value, if any.
+	cast string
 	// dayFirst means that the type is unknown, and the login reads 2026-03-01 as January 3.
 	dayFirst bool
 	// nullType is the result of [deducedType.nullType].
@@ -41,19 +48,25 @@ type description struct {
 	columns   map[string]target
 	isMariaDB bool
 	warn      func(code, text string)
+
+	mu sync.Mutex
+	// doubtful has the parameters of reportDoubt.
+	doubtful []string
 }
 
 // Describe asks the server for the types that a statement's parameters are converted to, so that
 // [Statement.Bind] can check their values. It reports whether the types have changed. warn gets the
-// alerts about values that cannot be checked. PostgreSQL and SQLite need no such checks.
+// alerts about values that cannot be checked. SQLite needs no such checks.
 func (db *DB) Describe(ctx context.Context, s *Statement, warn func(code, text string)) (changed bool, err error) {
-	if len(s.Names) == 0 {
+	if len(s.Names) == 0 && s.driver != Postgres {
 		return false, nil
 	}
 	ctx, cancel := db.Bound(ctx)
 	defer cancel()
 	d := &description{warn: warn}
 	switch s.driver {
+	case Postgres:
+		d.targets, err = db.postgresTargets(ctx, s)
 	case MySQL:
 		err = db.describeMySQL(ctx, s, d)
 	case SQLServer:
@@ -82,6 +95,8 @@ func (s *Statement) fit(i int, v Value) (Value, error) {
 		return v, nil
 	case s.driver == MySQL:
 		return s.fitMySQL(i, v)
+	case s.driver == Postgres:
+		return v, s.checkNumber(i, v)
 	case s.driver == SQLServer:
 		return s.fitSQLServer(i, v)
 	}

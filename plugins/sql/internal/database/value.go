@@ -38,6 +38,8 @@ const (
 	timeOfDay
 )
 
+func (k Kind) isNumber() bool { return k == Integer || k == Decimal }
+
 const timestampLayout = "2006-01-02T15:04:05.999999999"
 
 // Value is a column value or parameter in an exact text form. The zero Value is NULL.

@@ -43,6 +43,15 @@ func (p Placeholder) IsArithmeticPair() bool { return arithmetic[p.PairedBy] }
 // IsEquality reports whether Operator is =, <> or a synonym.
 func (p Placeholder) IsEquality() bool { return equality[p.Operator] }
 
+// IsDirect reports whether the value goes straight into a column or an argument, or is added to its
+// column. The type that a server deduces for it is then the type in which it is stored.
+func (p Placeholder) IsDirect() bool {
+	if p.Nested {
+		return p.Destination != "" && p.Verbatim
+	}
+	return p.Destination != "" || p.Usage == Stored
+}
+
 // The values of the driver property.
 const (
 	postgres  = "postgres"

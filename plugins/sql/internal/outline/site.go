@@ -15,6 +15,8 @@ type Site struct {
 	Destination string
 	// Nested means that the placeholder is only part of the value: an operand or a function's argument.
 	Nested bool
+	// HasSentinel means that a nonempty string stands for NULL, as in NULLIF(:v, 'n/a').
+	HasSentinel bool
 	// Converted means that the statement converts the value explicitly.
 	Converted bool
 	// Verbatim means that the statement relies on the form of the text, as CONVERT with a style does.
@@ -36,10 +38,11 @@ func (o outline) site(i int) Site {
 	function := o.at(l.parent - 1)
 	calculated := arithmetic[before] || arithmetic[after]
 	s := Site{
-		Converted: converters[function],
-		Verbatim:  calculated || strings.HasSuffix(function, "CONVERT") && after == ",",
-		Pattern:   patternOperators[before] || function == "CONCAT" && patternOperators[o.at(l.parent-2)],
-		InExec:    strings.HasPrefix(o.at(l.clause), "EXEC"),
+		HasSentinel: function == "NULLIF" && o.endsWithText(l.parent),
+		Converted:   converters[function],
+		Verbatim:    calculated || strings.HasSuffix(function, "CONVERT") && after == ",",
+		Pattern:     patternOperators[before] || function == "CONCAT" && patternOperators[o.at(l.parent-2)],
+		InExec:      strings.HasPrefix(o.at(l.clause), "EXEC"),
 	}
 	switch {
 	case calculated:
@@ -59,6 +62,12 @@ func (o outline) site(i int) Site {
 	s.Operand = Unquote(s.Operand)
 	s.Destination = o.destination(i, i)
 	return s
+}
+
+// endsWithText reports whether the list that starts at open ends with a nonempty string.
+func (o outline) endsWithText(open int) bool {
+	last := o.at(o.lexemes[open].partner - 1)
+	return strings.HasPrefix(last, "'") && last != "''"
 }
 
 // Unquote removes the quotes around a name.

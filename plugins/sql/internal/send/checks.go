@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/jackc/pgx/v5/pgtype"
-
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -41,13 +39,14 @@ func (s *sink) ready(ctx context.Context) (*serverLimits, error) {
 	if limits := s.server.Load(); limits != nil {
 		return limits, nil
 	}
-	limits, err := s.checkServer(ctx)
+	checked, err, _ := s.checking.Do("", func() (any, error) { return s.checkServer(ctx) })
 	if err != nil {
 		if err = s.mark("prepare to write", err); !sdk.IsDisconnected(err) {
 			err = sdk.Disconnected(err)
 		}
 		return nil, err
 	}
+	limits := checked.(*serverLimits)
 	s.server.Store(limits)
 	return limits, nil
 }
@@ -74,34 +73,16 @@ func (s *sink) checkServer(ctx context.Context) (*serverLimits, error) {
 		return nil, err
 	}
 	limits := &serverLimits{}
-	switch s.db.Connection.Driver {
-	case database.MySQL:
+	if s.db.Connection.Driver == database.MySQL {
 		return limits, s.db.QueryRowContext(ctx, "SELECT @@max_allowed_packet").Scan(&limits.packet)
-	case database.Postgres:
-		return limits, s.checkBinaryParameters(ctx)
 	}
-	return limits, nil
+	return limits, s.checkSingleStatement(ctx, s.warn)
 }
 
 // typesChanged reports whether a column or procedure was altered since the port looked up its types.
 func (s *sink) typesChanged(ctx context.Context) bool {
 	changed, err := s.db.Describe(ctx, s.plan.statement, s.warn)
 	return err == nil && changed
-}
-
-// checkBinaryParameters rejects text for a bytea parameter, because PostgreSQL would interpret
-// its backslashes, and would store base64 without decoding it.
-func (s *sink) checkBinaryParameters(ctx context.Context) error {
-	oids, err := s.db.ParameterTypes(ctx, s.plan.statement)
-	if err != nil {
-		return fmt.Errorf("prepare the statement: %w", err)
-	}
-	for i, name := range s.plan.statement.Names {
-		if oids[i] == pgtype.ByteaOID && s.plan.parameters[name].kind != database.Binary {
-			return fmt.Errorf("parameter :%s is bytea; set types: {%[1]s: binary} on the port", name)
-		}
-	}
-	return nil
 }
 
 // readOnlyQueries return 1 on a server that rejects writes.
@@ -131,7 +112,7 @@ func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	if err := s.db.ExamineZone(ctx, x.Warn); err != nil {
 		return err
 	}
-	if err := s.db.CheckOrWarn(ctx, s.plan.statement, x.Warn); err != nil {
+	if err := s.examineStatement(ctx, x); err != nil {
 		return s.db.Mark("prepare the statement", err)
 	}
 	x.Step("prepare the statement", s.plan.describe())
@@ -151,6 +132,19 @@ func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	}
 	x.Step("check the ID table", s.ids.name)
 	return nil
+}
+
+func (s *sink) examineStatement(ctx context.Context, x *sdk.Examination) error {
+	if _, err := s.db.Describe(ctx, s.plan.statement, s.warn); err != nil {
+		return err
+	}
+	if err := s.db.CheckOrWarn(ctx, s.plan.statement, x.Warn); err != nil {
+		return err
+	}
+	if names := s.plan.statement.Untyped(); len(names) > 0 {
+		x.Warn("the server does not report a type for :%s; declare each under types, or CAST it in the statement", strings.Join(names, ", :"))
+	}
+	return s.checkSingleStatement(ctx, func(_, text string) { x.Warn("%s", text) })
 }
 
 // describe lists the source of each parameter.

@@ -37,6 +37,36 @@ func countable(words []string) bool {
 		!slices.Contains(words, ";") && !slices.Contains(words, "EXEC") && !slices.Contains(words, "EXECUTE")
 }
 
+// looksLikeBatch finds the obvious second statements in T-SQL, for validation without a server.
+func looksLikeBatch(words []string) bool {
+	changes := 0
+	for i, word := range words {
+		isMergeAction := i > 0 && words[i-1] == "THEN"
+		if !isMergeAction && (word == "INSERT" || word == "UPDATE" || word == "DELETE") {
+			changes++
+		}
+	}
+	return changes > 1 || slices.Contains(words, "IF")
+}
+
+var errBatch = errors.New("the SQL has several statements, but if_no_rows checks only one; remove if_no_rows, and add IF @@ROWCOUNT = 0 THROW after the statement that must match")
+
+// checkSingleStatement refuses a T-SQL batch under if_no_rows: fail. Older defaults only warn, because
+// the counted statement may be the intended one.
+func (s *sink) checkSingleStatement(ctx context.Context, warn func(code, text string)) error {
+	if !s.plan.needsRows || s.db.Connection.Driver != database.SQLServer {
+		return nil
+	}
+	switch isBatch, err := s.db.IsBatch(ctx, s.plan.statement); {
+	case err != nil, !isBatch && !looksLikeBatch(outerWords(s.plan.statement)):
+		return err
+	case s.plan.strict:
+		return errBatch
+	}
+	warn("batch", errBatch.Error())
+	return nil
+}
+
 // changeRows runs the statement once, and fails unless it matches a row.
 func (s *sink) changeRows(ctx context.Context, tx *sql.Tx, query string, args []any, results *resultSets) (sets []database.Set, err error) {
 	var count int64

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"golang.org/x/sync/singleflight"
+
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -39,6 +41,8 @@ type sink struct {
 
 	// server is nil until the checks have passed, and again after the server was unavailable.
 	server atomic.Pointer[serverLimits]
+	// checking lets concurrent sends share those checks.
+	checking singleflight.Group
 }
 
 var (

@@ -112,3 +112,17 @@ func TestSQLServerStatementThatCannotBeAnalyzedIsAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestSQLServerGetsOutputAndTableValuedParameters(t *testing.T) {
+	t.Parallel()
+	const statement = "DECLARE @id int, @lines dbo.Lines; INSERT INTO @lines SELECT qty FROM OPENJSON(:lines) WITH (qty int); " +
+		"EXEC pay @lines, @id OUTPUT; SELECT @id AS id"
+	peer := scriptedPeer(t, tds.Rows("id", "7"))
+	p := scriptedPort(t, peer, settings{"statement": statement, "strict_sql": true})
+	if r, err := p.h.SendForResponse(p.name, message(`{"lines": [{"qty":2}]}`)); err != nil || string(r.Body) != `[{"id":"7"}]` {
+		t.Fatalf("got %+v, %v", r, err)
+	}
+	if r := peer.Requests("pay")[0]; !strings.Contains(r.SQL, "= pay @lines, @id OUTPUT;") || r.Args[0] != `[{"qty":2}]` {
+		t.Errorf("got %+v", r)
+	}
+}

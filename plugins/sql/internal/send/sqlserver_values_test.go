@@ -127,11 +127,12 @@ func TestSQLServerGetsANullThatCutsNothing(t *testing.T) {
 		{keep, "datetime", "datetime"},
 		{keep, "money", "money"},
 		{"UPDATE pay SET a = isnull(NULLIF(:v, ''), a)", "float", "float"},
+		{keep, "", "nvarchar(max)"},
+		{"UPDATE pay SET a = COALESCE(:v, a)", "money", "money"},
+		{"UPDATE pay SET a = NULLIF(:v, 'n/a')", "float", "nvarchar(max)"},
 		// These statements must not change.
 		{keep, "int", ""},
-		{keep, "", ""},
 		{"UPDATE pay SET a = :v, b = ISNULL(b, 0)", "sql_variant", ""},
-		{"UPDATE pay SET a = NULLIF(:v, 'n/a')", "float", ""},
 		{"INSERT pay VALUES (:v)", "datetime", ""},
 	} {
 		want := strings.Replace(c.statement, ":v", "@p1", 1)
@@ -174,9 +175,9 @@ func TestSQLServerValueThatCannotBeCheckedRaisesAnAlert(t *testing.T) {
 		{"INSERT #pay VALUES (CAST(:v AS datetime2))", "2026-03-01", ""},
 		{"INSERT #pay EXEC dbo.pay :v", "a", "truncation"},
 		{"DECLARE @a nvarchar(max) = :v; EXEC (@a)", "a", ""},
-		{"UPDATE #pay SET a = ISNULL(:v, a)", "NULL", "null:v"},
+		{"UPDATE #pay SET a = ISNULL(:v, a)", "NULL", "types"},
 		{"UPDATE #pay SET a = ISNULL(CAST(:v AS money), a)", "NULL", ""},
-		{"UPDATE #pay SET a = COALESCE(:v, a)", "NULL", ""},
+		{"MERGE pay USING (VALUES (:v)) s (at) ON 1 = 1", "NULL", "types"},
 		{"UPDATE #pay SET a = :v, b = ISNULL(b, 0)", "NULL", ""},
 	} {
 		db, err := database.Open(t.Context(), sqltest.Decode[database.Connection](t, britishPeer(t, "").Properties(nil)), 1)

@@ -1,0 +1,82 @@
+package database
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
+)
+
+// Declare sets the types that the user has given to parameters. With strict, a number of doubtful type
+// is refused instead of reported. Call it before [DB.Describe].
+func (s *Statement) Declare(kinds map[string]Kind, strict bool) {
+	s.declared, s.strict = kinds, strict
+	if strict {
+		s.SQL = s.uncast
+		s.findPlaceholders()
+	}
+	// These stay numbers in a test for equality. MySQL would compare a decimal with text in floating point.
+	for i, p := range s.placeholders {
+		kind := s.declaredKind(i)
+		if p.Usage == outline.Matched && (kind == Integer || kind == Decimal && s.driver == SQLite) {
+			s.placeholders[i].Usage = outline.Selected
+		}
+	}
+}
+
+// declaredKind returns the declared type of placeholder i, or Null.
+func (s *Statement) declaredKind(i int) Kind { return s.declared[s.Names[i]] }
+
+// Untyped returns the parameters whose type matters, but is neither declared nor known to the server.
+func (s *Statement) Untyped() (names []string) {
+	for i, name := range s.Names {
+		if s.target(i).untyped && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+var (
+	errUntyped    = errors.New("the server does not know its type, so it may confuse this number with text; declare it under types")
+	errRounded    = fmt.Errorf("%w by rounding it to an integer; correct the message, or use ROUND in the statement", ErrAltered)
+	errNotInteger = fmt.Errorf("%w, because it expects an integer here; correct the message, or declare the parameter as decimal under types", ErrAltered)
+)
+
+// checkNumber compares a number with the type that PostgreSQL or SQL Server has deduced.
+func (s *Statement) checkNumber(i int, v Value) error {
+	if !v.Kind.isNumber() {
+		return nil
+	}
+	d, _ := parseDecimal(v.Text)
+	isWhole := strings.Trim(d.fraction, "0") == ""
+	var doubt error
+	switch t := s.target(i); {
+	case t.rounds && !isWhole:
+		return errRounded
+	case t.mayRound && !isWhole:
+		doubt = errNotInteger
+	case t.untyped:
+		doubt = errUntyped
+	}
+	if doubt == nil || s.strict {
+		return doubt
+	}
+	s.described.Load().reportDoubt(s.Names[i])
+	return nil
+}
+
+// reportDoubt adds a parameter to the alert about values that were sent without a reliable type.
+func (d *description) reportDoubt(name string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if slices.Contains(d.doubtful, name) {
+		return
+	}
+	d.doubtful = append(d.doubtful, name)
+	const format = "the server has no reliable type for :%s, so it may round values or confuse numbers with text; " +
+		"check the written rows, and declare each parameter under types, or CAST it if it is already declared"
+	d.warn("types", fmt.Sprintf(format, strings.Join(d.doubtful, ", :")))
+}

@@ -1,0 +1,199 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
+)
+
+var postgresTypes = map[Kind]struct {
+	name string
+	oid  uint32
+}{
+	Text: {"text", pgtype.TextOID}, Binary: {"bytea", pgtype.ByteaOID}, JSON: {"json", pgtype.JSONOID},
+	Integer: {"bigint", pgtype.Int8OID}, Decimal: {"numeric", pgtype.NumericOID},
+	Bool: {"boolean", pgtype.BoolOID}, Instant: {"timestamptz", pgtype.TimestamptzOID},
+}
+
+func isIntegerOID(oid uint32) bool {
+	return oid == pgtype.Int2OID || oid == pgtype.Int4OID || oid == pgtype.Int8OID
+}
+
+// typing is the result of compiling a statement with some of its parameters' types given.
+type typing struct {
+	// given has 0 for each type that the server must deduce.
+	given, deduced []uint32
+	err            error
+}
+
+// lacksType reports whether the statement may compile once another type is given.
+func (t typing) lacksType() bool {
+	const indeterminateType, ambiguousFunction, typeMismatch = "42P18", "42725", "42804"
+	e, ok := errors.AsType[*pgconn.PgError](t.err)
+	return ok && (e.Code == indeterminateType || e.Code == ambiguousFunction || e.Code == typeMismatch)
+}
+
+// typeProbe asks PostgreSQL which types a statement accepts.
+type typeProbe struct {
+	*Statement
+	db *DB
+	// failure is the first error that says nothing about the statement. It voids all results.
+	failure error
+}
+
+func (p *typeProbe) compile(ctx context.Context, given []uint32) typing {
+	t := typing{given: given, err: p.failure}
+	if t.err != nil {
+		return t
+	}
+	t.deduced, t.err = p.db.parameterTypes(ctx, p.SQL, given)
+	if t.err != nil && (p.db.IsTransient(t.err) || p.db.Classify(t.err) == Unknown) {
+		p.failure = t.err
+	}
+	return t
+}
+
+// with compiles the statement with another type for placeholder i.
+func (p *typeProbe) with(ctx context.Context, t typing, i int, oid uint32) typing {
+	given := slices.Clone(t.given)
+	given[i] = oid
+	return p.compile(ctx, given)
+}
+
+func (db *DB) postgresTargets(ctx context.Context, s *Statement) ([]target, error) {
+	p := &typeProbe{Statement: s, db: db}
+	t := p.applyDeclared(ctx)
+	switch {
+	case p.failure != nil:
+		return nil, p.failure
+	case t.lacksType():
+		return nil, fmt.Errorf("%w; declare the parameters under types, or CAST them (in order: :%s)", t.err, strings.Join(s.Names, ", :"))
+	case t.err != nil:
+		return nil, t.err
+	}
+	targets := make([]target, len(s.Names))
+	for i, name := range s.Names {
+		kind := s.declaredKind(i)
+		if t.deduced[i] == pgtype.ByteaOID && kind != Binary { // it would interpret backslashes, and not decode base64
+			return nil, fmt.Errorf("parameter :%s is bytea; set types: {%[1]s: binary} on the port", name)
+		}
+		if s.strict && kind == Null && t.deduced[i] == pgtype.Float8OID { // ROUND and ABS prefer it to numeric
+			if exact := p.with(ctx, t, i, pgtype.NumericOID); exact.err == nil {
+				t, kind = exact, Decimal
+			}
+		}
+		if t.given[i] == 0 {
+			targets[i].untyped = p.defaultsToText(ctx, t, i)
+			continue
+		}
+		targets[i].cast = postgresTypes[kind].name
+		if kind == Decimal && (!s.strict || s.placeholders[i].IsDirect()) { // the cast must not hide a lost fraction
+			uncast := p.with(ctx, t, i, 0)
+			targets[i].rounds = uncast.err == nil && isIntegerOID(uncast.deduced[i])
+		}
+	}
+	return targets, p.failure
+}
+
+// applyDeclared gives each parameter its declared type, unless the server rejects that type in its place,
+// as it does bigint for a procedure's int.
+func (p *typeProbe) applyDeclared(ctx context.Context) typing {
+	t := p.compile(ctx, make([]uint32, len(p.Names)))
+	wanted := make([]uint32, len(p.Names))
+	for i := range wanted {
+		if p.wantsCast(t, i) {
+			wanted[i] = postgresTypes[p.declaredKind(i)].oid
+		}
+	}
+	if all := p.compile(ctx, wanted); all.err == nil {
+		return all
+	}
+	for progress := true; progress; {
+		progress = false
+		for i := range wanted {
+			oid := postgresTypes[p.declaredKind(i)].oid
+			if t.given[i] == oid || wanted[i] == 0 && t.err == nil {
+				continue
+			}
+			next := p.with(ctx, t, i, oid)
+			if next.err == nil || t.err != nil && next.lacksType() && !sameError(next.err, t.err) {
+				t, progress = next, true
+			}
+		}
+	}
+	return t
+}
+
+func sameError(a, b error) bool {
+	first, _ := errors.AsType[*pgconn.PgError](a)
+	second, _ := errors.AsType[*pgconn.PgError](b)
+	return first != nil && second != nil && *first == *second
+}
+
+// wantsCast reports whether placeholder i gets its declared type even if it compiles without it.
+func (p *typeProbe) wantsCast(own typing, i int) bool {
+	kind, place := p.declaredKind(i), p.placeholders[i]
+	switch {
+	case kind == Text, kind == Binary: // like a quoted literal, these take the column's type, such as citext
+		return false
+	case p.strict, own.err != nil:
+		return true
+	case !kind.isNumber(), place.Usage != outline.Computed, place.Destination != "":
+		return false
+	}
+	// Older defaults change only wrong results: comparisons as text, and integer divisions.
+	inExpression := place.Nested || place.IsEquality() // a cast in id > :n would only defeat the index
+	mayDivide := kind == Decimal && inExpression && strings.Contains(p.SQL, "/")
+	return own.deduced[i] == pgtype.TextOID || mayDivide && isIntegerOID(own.deduced[i])
+}
+
+// defaultsToText reports whether placeholder i may get a number, and is text only for lack of a type.
+func (p *typeProbe) defaultsToText(ctx context.Context, t typing, i int) bool {
+	kind, place := p.declaredKind(i), p.placeholders[i]
+	isPaired := place.PairedBy != "" || i > 0 && p.placeholders[i-1].PairedBy != ""
+	switch {
+	case t.deduced[i] != pgtype.TextOID, kind != Null && !kind.isNumber():
+		return false
+	case isPaired && !p.strict: // see castPostgres
+		return false
+	case place.Usage == outline.Selected && place.Nested:
+		return true // a subquery's column
+	case place.Destination != "", place.IsDirect() && place.Operand == "":
+		return false // it is only stored, which saves a probe for each column of a wide table
+	}
+	// A text column or function would reject a number in an expression, and other parameters would not
+	// follow its type.
+	asNumber := p.with(ctx, t, i, pgtype.NumericOID)
+	if asNumber.err != nil {
+		return false
+	}
+	asNumber.deduced[i] = t.deduced[i]
+	return place.Usage == outline.Computed || !slices.Equal(asNumber.deduced, t.deduced)
+}
+
+func (b *binding) castPostgres(i int, v Value) {
+	name := b.target(i).cast
+	_, err := strconv.ParseInt(v.Text, 10, 64)
+	exceedsBigint := name != "" && v.Kind == Integer && err != nil
+	pairsNumbers := v.Kind.isNumber() && b.previous.Kind.isNumber() && b.placeholders[i-1].PairedBy != ""
+	if exceedsBigint || pairsNumbers && !b.strict {
+		name = "numeric"
+	}
+	if name != "" {
+		b.casts[i] = fmt.Sprintf("($%d::%s)", i+1, name)
+	}
+}
+
+// typedSQL returns a PostgreSQL statement with the casts that [DB.Describe] has chosen.
+func (s *Statement) typedSQL() string {
+	query, _, _ := s.Bind(func(string) (Value, error) { return Value{}, nil }) // NULL passes every check
+	return query
+}

@@ -1,0 +1,138 @@
+package send
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/sqltest"
+	tds "github.com/fairlead-io/fairlead/plugins/sql/internal/tdstest"
+	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
+)
+
+// The outcomes of sendOnce.
+const (
+	passes  = "passes"
+	alerts  = "alerts"
+	refuses = "refuses"
+)
+
+// sendOnce sends a message through a new port without an ID table.
+func sendOnce(t *testing.T, properties settings, strict bool, body string) string {
+	t.Helper()
+	properties["id_table"], properties["strict_sql"] = noIDTable, strict
+	var alerted atomic.Bool
+	a := adapter
+	a.Send = sdk.Sends(func(ctx context.Context, p Properties, env sdk.Env) (sdk.Sink, error) {
+		s, err := open(ctx, p, env)
+		if err == nil {
+			s.(*sink).warn = func(_, text string) { alerted.CompareAndSwap(false, text != "") }
+		}
+		return s, err
+	}, sdk.Probes())
+	h := adaptertest.Start(t, a, adaptertest.Endpoint{Name: "out", Properties: properties})
+	h.SetTimeout(time.Minute)
+	defer h.Kill()
+	switch err := h.Send("out", message(body)); {
+	case sdk.IsPermanent(err), sdk.IsDisconnected(err):
+		t.Log(err)
+		return refuses
+	case err != nil:
+		t.Fatal(err)
+	case alerted.Load():
+		return alerts
+	}
+	return passes
+}
+
+func TestSQLServerNumberOfDoubtfulType(t *testing.T) {
+	t.Parallel()
+	const merge = "MERGE pay USING (SELECT :v AS a) s ON pay.a = s.a WHEN MATCHED THEN DELETE"
+	for _, c := range []struct{ statement, deduced, declared, value, older, strict string }{
+		{"UPDATE pay SET a = a - :v", "int", "", "2.5", refuses, refuses},
+		{"UPDATE pay SET a = a - :v", "int", "decimal", "1998.9999999999998", refuses, refuses},
+		{"UPDATE pay SET a = a - :v", "int", "", "2.0", passes, passes},
+		{"UPDATE pay SET a = a - :v", "numeric(38,19)", "", "2.5", passes, passes},
+		{"EXEC dbo.pay :v", "int", "decimal", "2.5", refuses, refuses},
+		{"UPDATE pay SET a = COALESCE(:v, a)", "int", "", "2.5", alerts, refuses},
+		{"UPDATE pay SET b = a * :v", "int", "decimal", "2.5", passes, passes},
+		{"INSERT #pay VALUES (:v)", "", "", "2.5", passes, passes},
+		{merge, "", "", "42", alerts, refuses},
+		{merge, "", "text", "42", passes, passes},
+		{merge, "", "integer", "2.5", refuses, refuses},
+		{merge, "", "integer", "null", passes, passes},
+		{merge, "", "decimal", "null", alerts, passes},
+	} {
+		properties := britishPeer(t, c.deduced).Properties(settings{"statement": c.statement})
+		if c.declared != "" {
+			properties["types"] = settings{"v": c.declared}
+		}
+		for strict, want := range map[bool]string{false: c.older, true: c.strict} {
+			if got := sendOnce(t, properties, strict, `{"v": `+c.value+`}`); got != want {
+				t.Errorf("%+v: with strict_sql: %v, the port %s", c, strict, got)
+			}
+		}
+	}
+}
+
+func TestSQLServerBatchCannotHideAMissingRow(t *testing.T) {
+	t.Parallel()
+	peer := tds.Start(t, func(r tds.Request) []tds.Token {
+		if strings.Contains(fmt.Sprint(r.Args), "SELECT 1\nELSE") {
+			return []tds.Token{tds.Error(156, "Incorrect syntax near the keyword 'ELSE'."), tds.Error(11501, "not analyzed")}
+		}
+		return []tds.Token{tds.Rows("", "1")}
+	})
+	for _, c := range []struct{ statement, older, strict string }{
+		{"UPDATE pay SET a = 1 INSERT audit VALUES (1)", alerts, "is invalid"},
+		{"UPDATE pay SET a = 1 IF 1 = 1 SELECT 2", alerts, "is invalid"},
+		{"UPDATE pay SET a = 1 SELECT 1", alerts, refuses},
+		{"MERGE pay USING s ON 1 = 1 WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (1)", passes, passes},
+	} {
+		for strict, want := range map[bool]string{false: c.older, true: c.strict} {
+			properties := peer.Properties(settings{"statement": c.statement, "if_no_rows": "fail"})
+			p, got := sqltest.Decode[Properties](t, properties), "is invalid"
+			if p.StrictSQL = strict; p.Validate() == nil {
+				got = sendOnce(t, properties, strict, "")
+			}
+			if got != want {
+				t.Errorf("%s: with strict_sql: %v, the port %s", c.statement, strict, got)
+			}
+		}
+	}
+}
+
+func TestValidationAsksForUnknownTypes(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createTables(t, db)
+		examine := func(statement string, types settings) string {
+			return fmt.Sprint(adaptertest.Examine(t, adapter, false, db.Properties(settings{"statement": statement, "types": types, "strict_sql": true})))
+		}
+		for _, statement := range []string{"DELETE FROM payments WHERE :id > :amount", "UPDATE payments SET amount = :id + :amount"} {
+			if got := examine(statement, settings{}); !strings.Contains(got, "under types") || !strings.Contains(got, ":id, :amount") {
+				t.Errorf("%s: got %s", statement, got)
+			}
+			if got := examine(statement, settings{"id": "integer", "amount": "decimal"}); strings.Contains(got, "problem") || strings.Contains(got, "warning") {
+				t.Errorf("%s with types: got %s", statement, got)
+			}
+		}
+		if got := examine(insertPayment, settings{}); strings.Contains(got, "under types") {
+			t.Errorf("got %s", got)
+		}
+	}, database.Postgres, database.MySQL)
+}
+
+func TestOlderDefaultsKeepTheirResultsOnPostgreSQL(t *testing.T) {
+	db := sqltest.New(t, database.Postgres)
+	db.Run(t, "CREATE TABLE kept (code text, ratio numeric(4,1), at timestamp)")
+	startPort(t, db, "out", settings{
+		"statement": "INSERT INTO kept (code, ratio, at) VALUES (COALESCE(:code, :code), :a / :b, :at)", "id_table": noIDTable,
+		"types": settings{"code": "integer", "a": "integer", "b": "integer", "at": "instant"},
+	}).send(message(`{"code": "007", "a": 7, "b": 2, "at": "2026-03-01T10:00:00+05:00"}`))
+	wantColumn(t, db, "SELECT concat_ws(' ', code, ratio, at) FROM kept", "007 3.5 2026-03-01 10:00:00")
+}
