@@ -1,10 +1,12 @@
 package ports
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -52,7 +54,9 @@ type localPort struct {
 	rate        *rate.Limiter
 	state       *adapterpb.EndpointState
 	can         Capabilities
-	turn        chan struct{} // capacity 1; held while waiting for the rate limiter
+	turn        chan struct{} // capacity 1; held by the upload that is admitted next
+	finishing   atomic.Int64  // the other requests that wait for a slot
+	search      search        // guarded by Local.mu
 	removed     chan struct{} // closed when the port stops accepting calls
 	// retiring is closed by refuseSends when the port stops accepting new messages.
 	retiring    chan struct{}
@@ -227,7 +231,7 @@ func (p *Local) State(name string) (state, lastError string, runs bool) {
 	case adapterpb.EndpointState_REJECTED, adapterpb.EndpointState_STOPPED:
 		return "stopped", port.state.GetError().GetText(), true
 	}
-	return "ready", port.state.GetError().GetText(), true
+	return "ready", cmp.Or(port.search.note(), port.state.GetError().GetText()), true
 }
 
 // Capabilities returns what a port on this node supports.
@@ -238,85 +242,6 @@ func (p *Local) Capabilities(name string) Capabilities {
 		return port.can
 	}
 	return Capabilities{}
-}
-
-// ErrWithdrawn is the error of a request that was withdrawn before it reached the handler.
-var ErrWithdrawn = Unreachable("the send was canceled before it started")
-
-// admit acquires one of the port's slots. A rate-limited request also waits for the limiter.
-// Only one such request holds a slot while it waits, so the other slots stay free for
-// publishing.
-func (p *localPort) admit(ctx context.Context, r *Request) error {
-	if p.rate == nil || !r.Op.Writes() {
-		return p.acquire(ctx, p.slotsFor(r), r)
-	}
-	if err := p.acquire(ctx, p.turn, r); err != nil {
-		return err
-	}
-	defer func() { <-p.turn }()
-	if r.isPaused() {
-		return ErrWithdrawn
-	}
-	if err := p.acquire(ctx, p.slots, r); err != nil {
-		return err
-	}
-	turn := p.rate.Reserve()
-	if turn.Delay() == 0 {
-		return nil
-	}
-	timer := time.NewTimer(turn.Delay())
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-p.retiring:
-	case <-r.Withdraw:
-	case <-ctx.Done():
-	}
-	turn.Cancel()
-	<-p.slots
-	return p.refusal(ctx)
-}
-
-// acquire acquires one of the port's semaphores. If it can do so without waiting, it ignores a
-// withdrawal.
-func (p *localPort) acquire(ctx context.Context, semaphore chan struct{}, r *Request) error {
-	closed := p.removed
-	if r.Op.Writes() || r.Op == OpMark {
-		closed = p.retiring
-	}
-	select {
-	case semaphore <- struct{}{}:
-	default:
-		select {
-		case semaphore <- struct{}{}:
-		case <-closed:
-			return p.refusal(ctx)
-		case <-r.Withdraw:
-			return ErrWithdrawn
-		case <-ctx.Done():
-			return p.refusal(ctx)
-		}
-	}
-	select {
-	case <-closed:
-		<-semaphore
-		return p.refusal(ctx)
-	default:
-		return nil
-	}
-}
-
-// refusal returns the reason why a request stopped waiting for the port.
-func (p *localPort) refusal(ctx context.Context) error {
-	select {
-	case <-p.retiring:
-		return Unreachable("send port %s is restarting", p.name)
-	case <-ctx.Done():
-		return Unreachable("send port %s: gave up waiting for the max_in_flight or rate limit: %v", p.name, ctx.Err())
-	default:
-		return ErrWithdrawn
-	}
 }
 
 // lockMessage waits until no other attempt to send the message through the port is in flight.

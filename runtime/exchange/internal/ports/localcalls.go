@@ -75,6 +75,7 @@ func (p *Local) ask(ctx context.Context, c *call) (Reply, error) {
 	p.next++
 	c.number = p.next
 	p.calls[c.number] = c
+	c.port.search.count(c.request.Op, 1)
 	p.mu.Unlock()
 
 	if err := link.Send(ctx, c.request.toAdapter(c.number)); err != nil {
@@ -118,6 +119,7 @@ func (p *Local) release(c *call) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.calls, c.number)
+	c.port.search.count(c.request.Op, -1)
 	p.unlockMessageLocked(c.request.messageAtPort())
 }
 
