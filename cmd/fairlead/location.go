@@ -134,6 +134,14 @@ func renderLocations(p *page, locations []api.LocationStatus) {
 		"NEXT-POLL", "LAST-RECEIVED", "LAST-ERROR"}, rows)
 }
 
+func inFlightLimit(l *api.LocationStatus) string {
+	text := fmt.Sprintf("%d (%s)", l.MaxInFlight, l.InFlightReason)
+	if l.MinInFlight > 0 {
+		text += fmt.Sprintf("; down to %d while messages are slow or large", l.MinInFlight)
+	}
+	return text
+}
+
 func renderLocation(p *page, l *api.LocationStatus) {
 	p.linef(bold, "location %s (adapter %s, host %s)", l.Name, l.Adapter, l.Host)
 	p.linef(stateStyle(l.State), "%s", locationLine(l))
@@ -145,6 +153,9 @@ func renderLocation(p *page, l *api.LocationStatus) {
 	}
 	if l.Position != "" {
 		facts = append(facts, fact{"position", l.Position})
+	}
+	if l.MaxInFlight > 0 {
+		facts = append(facts, fact{"max in flight", inFlightLimit(l)})
 	}
 	p.facts(facts)
 	renderStepProblems(p, l.Steps)

@@ -5638,6 +5638,15 @@ components:
         suspended: {type: integer}
         last_item: {type: string}
         last_error: {type: string}
+        max_in_flight:
+          type: integer
+          description: '`max_in_flight` is the limit of a running location, and `in_flight_reason` explains it. `min_in_flight`, if set, is the limit while messages are slow or large.'
+        min_in_flight:
+          type: integer
+          description: '`max_in_flight` is the limit of a running location, and `in_flight_reason` explains it. `min_in_flight`, if set, is the limit while messages are slow or large.'
+        in_flight_reason:
+          type: string
+          description: '`max_in_flight` is the limit of a running location, and `in_flight_reason` explains it. `min_in_flight`, if set, is the limit while messages are slow or large.'
         error_code:
           type: string
           description: '`error_code` identifies `last_error`, and `error_subject` names the port that it refers to, if any.'

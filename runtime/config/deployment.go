@@ -99,6 +99,7 @@ type ReceiveLocation struct {
 	SettleAfter string         `json:"settle_after,omitempty" jsonschema:"enum=chain,enum=call" defaults:"0.6=chain" jsonschema_description:"When an item whose port responds leaves its source, or its sender is answered. With chain, that is once all results are delivered. With call, it is once the first response is stored; the response then continues by itself. Default: \"chain\", but \"call\" for a waiting sender or a row that can change."`
 
 	minInFlight     int
+	inFlightReason  string
 	widens          bool
 	defaultInFlight bool // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
 }
@@ -136,7 +137,7 @@ type SendPort struct {
 	Retry             Retry             `json:"retry" jsonschema_description:"Retry policy for failed sends. A destination outage uses no attempts: messages wait until it ends."`
 	InDoubt           string            `json:"in_doubt" jsonschema:"enum=resend,enum=suspend,default=resend" jsonschema_description:"What to do when a message may have arrived before a failover and the adapter cannot check: resend it with fairlead.redelivered set, or suspend it for an operator to decide."`
 	ImplicitOverwrite string            `json:"implicit_overwrite,omitempty" jsonschema:"enum=warn,enum=refuse" defaults:"0.6=refuse,legacy" jsonschema_description:"What validation does if two messages can get the same file name, and the port would overwrite the first only because if_exists is not set. Default: warn."`
-	MaxInFlight       int               `json:"max_in_flight" jsonschema:"minimum=1,maximum=4096,default=16" jsonschema_description:"Maximum number of concurrent sends. The default is 384 for a JetStream port, 256 for a Kafka port with defaults 0.7, and 128 for most file ports, unless they set rate, steps or ordered. A port with batch adds up to 256 messages at a time to its batches by default."`
+	MaxInFlight       int               `json:"max_in_flight" jsonschema:"minimum=1,maximum=4096,default=16" jsonschema_description:"Maximum number of concurrent sends. The default is 384 for a JetStream port, 256 for a Kafka port from defaults 0.7, and 128 for most file ports, unless they set rate or ordered, or have steps before defaults 0.8. A port with batch adds up to 256 messages at a time to its batches by default."`
 	Ordered           bool              `json:"ordered" jsonschema:"default=false" jsonschema_description:"If true, each message is sent only after the previous one has arrived. Every location that sends to this port must be ordered."`
 	OnFailure         string            `json:"on_failure,omitempty" jsonschema:"enum=suspend,enum=hold" jsonschema_description:"With hold, an item that is suspended on its way to this ordered port holds back the later items of its location. Other failures do not. Default: suspend."`
 	Backup            string            `json:"backup,omitempty" jsonschema_description:"Send port that gets a message when this port cannot deliver it. If there is no backup, or it also fails, the message is suspended."`

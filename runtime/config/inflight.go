@@ -49,7 +49,7 @@ func (d *Deployment) withDefaults(tables defaultTables) *Deployment {
 			continue
 		case p.Adapter == batchconfig.Adapter && p.defaultInFlight:
 			p.MaxInFlight = gatheringInFlight
-		case p.Rate != "" || len(p.Steps) > 0:
+		case p.Rate != "", len(p.Steps) > 0 && !d.hasInFlightRule(name):
 		case p.defaultInFlight:
 			p.MaxInFlight = max(generalInFlight, declared.always, declared.sends)
 			capacity[name] = declared
@@ -60,22 +60,15 @@ func (d *Deployment) withDefaults(tables defaultTables) *Deployment {
 	}
 	reach := d.Reach()
 	for name, l := range d.ReceiveLocations {
-		if !l.defaultInFlight || !d.mayRaiseInFlight(l) {
+		if !l.defaultInFlight {
 			continue
 		}
-		ports := reach(name)
 		declared := receives.of(l.Adapter, adapters[l.Adapter].ReceiveSchema).at(l.Endpoint, d.defaultsOf(name))
-		always := declared.always
-		most := declared.byRule
-		for _, port := range ports { // a message that waits for a slot is in doubt after a crash
-			always = min(always, capacity[port].always)
-			most = min(most, capacity[port].most())
-		}
-		l.MaxInFlight = max(generalInFlight, always)
-		if most > l.MaxInFlight && d.followsInFlightRules(l, ports) {
-			l.minInFlight = l.MaxInFlight
-			l.MaxInFlight = most
-			l.widens = declared.widens
+		path := flightPath{source: declared, ports: reach(name), byPort: capacity}
+		if d.hasInFlightRule(name) {
+			d.limitInFlight(&l, path)
+		} else {
+			d.keepEarlierInFlight(&l, path)
 		}
 		out.ReceiveLocations[name] = l
 	}
@@ -88,22 +81,6 @@ func (l ReceiveLocation) MinInFlight() int { return l.minInFlight }
 
 // PacesOffers reports whether the adapter is configured with MinInFlight, and is granted the rest as it runs.
 func (l ReceiveLocation) PacesOffers() bool { return l.widens }
-
-// mayRaiseInFlight reports whether more messages in flight are harmless. They would multiply the
-// memory of steps, and keep work from the other nodes of a
-// shared location. With routes, the value would depend on them, and editing one would restart the location.
-func (d *Deployment) mayRaiseInFlight(l ReceiveLocation) bool {
-	return d.Hosts[l.Host].Clustered && len(l.To) > 0 && len(l.Steps) == 0 && !l.Ordered
-}
-
-// followsInFlightRules is false if a crash would repeat or suspend the location's messages in flight,
-// if steps would hold their responses in memory, or if one port would set the pace for another.
-func (d *Deployment) followsInFlightRules(l ReceiveLocation, ports []string) bool {
-	return len(l.To) == 1 && l.Delivery != AtLeastOnce && !slices.ContainsFunc(ports, func(name string) bool {
-		p := d.SendPorts[name]
-		return p.InDoubt == "suspend" || len(p.ResponseSteps) > 0
-	})
-}
 
 // unsetInFlight lists the endpoints whose file sets no max_in_flight, sorted by name. The ledger stores
 // it beside their values, which only nodes that do not know this list use.

@@ -147,8 +147,12 @@ type Location struct {
 	SettleAfter string `json:",omitempty"`
 	// MaxInFlight is the maximum number of concurrent deliveries.
 	MaxInFlight int
-	// MinInFlight, unless it is zero, is the limit while deliveries are slow.
+	// MinInFlight, unless it is zero, is the limit while deliveries are slow or large.
 	MinInFlight int `json:",omitempty"`
+	// FixedOffers means that a source that pushes is configured with MaxInFlight, and not with MinInFlight.
+	FixedOffers bool `json:"-"`
+	// InFlightReason explains MaxInFlight in the status.
+	InFlightReason string `json:"-"`
 	// PollItems and PollBytes limit how much is picked up per listing. Zero means no limit.
 	PollItems int
 	PollBytes int64

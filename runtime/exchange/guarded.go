@@ -82,6 +82,16 @@ func (g *guardedIntake) SendIsSlow(t *items.Ticket) {
 	g.lock().SendIsSlow(t)
 }
 
+func (g *guardedIntake) Weighed(key string, bytes int64) {
+	defer g.unlock()
+	g.lock().Weighed(key, bytes)
+}
+
+func (g *guardedIntake) Decided(key string) {
+	defer g.unlock()
+	g.lock().Decided(key)
+}
+
 func (g *guardedIntake) RemovalIsSlow(key string, bytes int64) {
 	defer g.unlock()
 	g.lock().RemovalIsSlow(key, bytes)

@@ -138,6 +138,10 @@ func (s *simulation) chooseFlow() {
 	if s.oneIn(3) {
 		s.flow.Route = func(p map[string]string) ([]string, error) { return strings.Fields(p["route"]), nil }
 	}
+	if s.flow.MaxInFlight == 16 && !s.flow.Ordered && s.oneIn(2) {
+		s.flow.MinInFlight, s.flow.FixedOffers = 2, true
+		s.note("paced")
+	}
 	s.note("%s, max_in_flight %d, ordered %t, at least once %t, routes %t, lookups %t",
 		s.kind, s.flow.MaxInFlight, s.flow.Ordered, s.flow.AtLeastOnce, s.flow.Route != nil, s.lookups)
 }

@@ -3,6 +3,7 @@ package exchange
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -56,6 +57,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	settings := intake.Config{
 		Name: l.Name, Record: record, MaxInFlight: l.MaxInFlight, MinInFlight: l.MinInFlight, PollItems: l.PollItems, PollBytes: l.PollBytes,
 		Ordered: l.Ordered, Hold: l.Hold, HoldFor: l.HoldFor, Lane: l.Lane, IgnoresRecords: l.IgnoresRecords, Timetable: l.Timetable,
+		FixedOffers: l.FixedOffers, MayGrow: e.mayGrow(l),
 		ReadsAhead: oneLane && !l.KeepShared && !limitsPolls,
 		Ports:      l.Ports, Routed: l.Route != nil, SeveralPorts: l.Route != nil || len(l.Ports) > 1,
 		StoresFirst: l.storesFirst(), HoldsClaims: l.HoldsClaims, CompleteLedger: l.CompleteLedger, Epoch: cfg.Tenure.Epoch,
@@ -87,6 +89,13 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		r.delivery.Ports.Markers = delivery.NewMarkers(fates)
 	}
 	return r
+}
+
+// mayGrow returns intake.Config.MayGrow. A port can get steps while the location runs.
+func (e *Exchange) mayGrow(l *Location) func() bool {
+	always := l.Steps != nil || l.Route != nil || l.Claims != ""
+	to := l.Ports
+	return func() bool { return always || slices.ContainsFunc(to, e.sendPorts.HasSteps) }
 }
 
 func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItems, log *slog.Logger) *delivery.Config {

@@ -34,6 +34,11 @@ type LocationStatus struct {
 	Suspended int    `json:"suspended"`
 	LastItem  string `json:"last_item"`
 	LastError string `json:"last_error"`
+	// MaxInFlight is the limit of a running location, and InFlightReason explains it. MinInFlight, if set,
+	// is the limit while messages are slow or large.
+	MaxInFlight    int    `json:"max_in_flight,omitempty"`
+	MinInFlight    int    `json:"min_in_flight,omitempty"`
+	InFlightReason string `json:"in_flight_reason,omitempty"`
 	// ErrorCode identifies LastError, and ErrorSubject names the port that it refers to, if any.
 	ErrorCode    string `json:"error_code,omitempty"`
 	ErrorSubject string `json:"error_subject,omitempty"`

@@ -67,6 +67,7 @@ func (g *group) report(to *view.Report, p *plan) (running []survivors.Hosts) {
 		to.Hosts[name] = view.HostReport{Epoch: g.tenure.Epoch, Draining: g.draining.Load(), Handlers: handlers, Addresses: g.addresses.Status()}
 	}
 	if locations, ports := g.exchange.States(); g.tenure.Group != ownership.Local || len(locations) > 0 {
+		p.addLimits(locations)
 		to.AddExchange(g.cfg.Node, locations, ports, listing)
 	}
 	for name := range p.Ports {
@@ -87,6 +88,18 @@ func (g *group) report(to *view.Report, p *plan) (running []survivors.Hosts) {
 		}
 	}
 	return running
+}
+
+// addLimits uses the plan, because a limit's reason can change while its location keeps running.
+func (p *plan) addLimits(locations []api.LocationStatus) {
+	for i := range locations {
+		status := &locations[i]
+		if l, ok := p.locations[status.Name]; ok {
+			status.MaxInFlight = l.MaxInFlight
+			status.MinInFlight = l.MinInFlight
+			status.InFlightReason = l.InFlightReason
+		}
+	}
 }
 
 // exchanges returns the exchanges of the running groups.

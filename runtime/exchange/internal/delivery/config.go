@@ -177,6 +177,10 @@ type Scheduler interface {
 	SendIsSlow(*items.Ticket)
 	// RemovalIsSlow frees the slot of a delivered item that still holds this many bytes of memory.
 	RemovalIsSlow(key string, bytes int64)
+	// Weighed reports the size of an unweighed job, including the outputs of its steps.
+	Weighed(key string, bytes int64)
+	// Decided reports that a paced job only waits for its broker to confirm a verdict.
+	Decided(key string)
 	IsPortFull(port string) bool
 	// Review reports a change in an item's items.Activity.
 	Review(key string)

@@ -63,7 +63,7 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 		d.yieldsDuringRemoval = true
 	case items.Pushed:
 		base.archives = base.archives || d.cfg.ArchiveSuspendedOffers && !d.cfg.ArchiveAll
-		d.origin = &pushedItem{wholeItem: base, job: &d.job, noticed: &d.repeatNoticed, original: !c.Recalled}
+		d.origin = &pushedItem{wholeItem: base, job: &d.job, scheduler: d.cfg.Scheduler, noticed: &d.repeatNoticed, original: !c.Recalled}
 	case items.Accepted:
 		d.origin = &request{wholeItem: base, responses: &d.responses, activity: d.activity, storesFirst: d.cfg.StoresFirst}
 		d.responses.replyFrom = d.cfg.ReplyFrom

@@ -15,8 +15,9 @@ import (
 // pushedItem is a broker's message. Every offer needs a verdict.
 type pushedItem struct {
 	wholeItem
-	job     *items.Job
-	noticed *bool // set by noticeRepeat
+	job       *items.Job
+	scheduler Scheduler
+	noticed   *bool // set by noticeRepeat
 	// original means that a verdict reaches the broker's own message, and not a recalled copy.
 	original bool
 }
@@ -117,12 +118,14 @@ func (o *pushedItem) Reject(ctx context.Context, r rejection) error {
 
 func (o *pushedItem) End(ctx context.Context, err error) {
 	if isFailure(ctx, err) { // without a verdict, the broker would not redeliver the message
+		o.leaveWindow()
 		_, _ = o.session.Settle(ctx, adapterpb.Verdict_VERDICT_RETRY, "")
 	}
 }
 
 // verdict gives the broker a final verdict, and commits its confirmation for an outstanding item.
 func (o *pushedItem) verdict(ctx context.Context, v adapterpb.Verdict, reason string) error {
+	o.leaveWindow()
 	refusal, err := o.session.Settle(ctx, v, reason)
 	confirmed := err == nil && refusal == nil
 	outstanding := o.original && o.fate.current().IsOutstanding()

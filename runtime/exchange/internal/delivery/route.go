@@ -27,6 +27,7 @@ func (d *Delivery) route(ctx context.Context, m *Message) error {
 	if err != nil {
 		return err
 	}
+	d.weigh(m, ports)
 	if d.fate.current() == nil && d.fate.skipsLedger() && d.sends.hasChain(ports) {
 		d.fate.record() // even at least once, a completed call is not repeated
 	}

@@ -71,6 +71,7 @@ func (s *portSend) runSteps(ctx context.Context, runner *stepRunner, source *Mes
 	}
 	s.journal.recordProcessed(s.port, s.m, only.Message)
 	s.m = only.Message
+	s.activity.addWeight(ports.SizeOf(s.m))
 	s.output.track(source, s.m)
 	switch {
 	case err != nil:

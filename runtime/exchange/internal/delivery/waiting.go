@@ -21,8 +21,9 @@ type activity struct {
 	// awaited means that a sender is waiting.
 	awaited bool
 	// large means that the delivery holds spool space or parts, and size is that of its largest message.
-	large atomic.Bool
-	size  atomic.Int64
+	large  atomic.Bool
+	size   atomic.Int64
+	weight weight
 	// refused means that a destination has refused the item or one of its parts.
 	refused atomic.Bool
 

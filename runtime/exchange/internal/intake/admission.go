@@ -76,15 +76,6 @@ func (m *Machine) hasCapacity() bool {
 	return len(m.flights.byKey)+len(m.Sharing.locking)-idle < m.inFlightLimit()
 }
 
-// inFlightLimit does not pace a broker's offers, which their window has done already. An offer that
-// was held back here could block the acknowledgments of later ones.
-func (m *Machine) inFlightLimit() int {
-	if m.Source.pushed {
-		return m.cfg.MaxInFlight
-	}
-	return m.pace.limit(&m.cfg)
-}
-
 // begin starts a candidate's delivery if it needs one now, and reports whether it did.
 func (m *Machine) begin(c items.Candidate) bool {
 	key := c.Key()
@@ -123,6 +114,7 @@ func (m *Machine) begin(c items.Candidate) bool {
 		return false
 	}
 	m.flights.byKey[key] = &flight{Candidate: c, originals: originals}
+	m.pace.enter(&m.cfg, m.flights.byKey[key], &job)
 	delete(m.Store.unsent, key)
 	job.Attempts = m.Parking.unpark(key)
 	job.Sequenced = m.ahead.isSequenced(job)
@@ -171,6 +163,7 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	f := m.flights.byKey[key]
 	k := m.Fates.byKey[key]
 	delete(m.flights.byKey, key)
+	m.pace.setShare(f, share{})
 	m.endRemoval(key)
 	m.Backlog.broker.finished++
 	if k != nil && k.unsent {

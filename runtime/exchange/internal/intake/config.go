@@ -15,6 +15,7 @@ type Config struct {
 	Name, Record  string
 	MaxInFlight   int
 	MinInFlight   int
+	FixedOffers   bool
 	PollItems     int
 	PollBytes     int64
 	Ordered, Hold bool
@@ -33,7 +34,9 @@ type Config struct {
 	Epoch                       uint64
 
 	// The machine only reads through the following.
-	Now     func() time.Time
+	Now func() time.Time
+	// MayGrow reports whether steps or claims can make a message larger than its item. It may be nil.
+	MayGrow func() bool
 	Version func() uint32 // of the ledger's state machine
 
 	// These are as in exchange.Location.

@@ -15,6 +15,7 @@ type flights struct {
 type flight struct {
 	items.Candidate
 	originals []string // nil once the item has replaced one of them
+	share     share
 }
 
 func (f *flights) has(key string) bool { return f.byKey[key] != nil }

@@ -1,16 +1,83 @@
 package intake
 
-import "time"
+import (
+	"cmp"
+	"time"
 
-// paceWindow is how much work a paced location has in flight beyond its minimum.
-const paceWindow = 2 * time.Second
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+)
+
+// Beyond its minimum, a paced location has at most paceWindow of work and paceBytes of content in flight.
+const (
+	paceWindow = 2 * time.Second
+	paceBytes  = 8 << 20
+)
 
 // pace limits the items in flight to the number that were just delivered. At a slow server, more would
 // only wait for a connection, where they time out, delay a stop, and are in doubt after a crash.
 type pace struct {
 	// delivered has the times of the latest deliveries, oldest first, and at most max_in_flight.
 	delivered []time.Time
+	// bytes and decided are the totals of the shares.
+	bytes   int64
+	decided int
 }
+
+// share is what an item in flight takes of the window.
+type share struct {
+	bytes int64
+	// decided means that it has left the window, and waits for its broker's confirmation.
+	decided bool
+}
+
+func (p *pace) setShare(f *flight, s share) {
+	p.bytes += s.bytes - f.share.bytes
+	if f.share.decided {
+		p.decided--
+	}
+	if s.decided {
+		p.decided++
+	}
+	f.share = s
+}
+
+// enter gives a new job its share. Until its size is known, the minimum number of such jobs fills the
+// window. Steps therefore run no more messages at a time than without pacing.
+func (p *pace) enter(cfg *Config, f *flight, job *items.Job) {
+	if cfg.MinInFlight == 0 {
+		return
+	}
+	size := job.Item.GetSize()
+	job.Paced = true
+	job.Unweighed = size < 0 || cfg.MayGrow != nil && cfg.MayGrow()
+	if job.Unweighed {
+		size = max(size, paceBytes/int64(cfg.MinInFlight))
+	}
+	p.setShare(f, share{bytes: min(size, paceBytes)})
+}
+
+// Weighed replaces the estimate of an item's size.
+func (m *Machine) Weighed(key string, bytes int64) {
+	m.pace.setShare(m.flights.byKey[key], share{bytes: bytes})
+}
+
+// Decided takes an offer out of the window. It still counts toward max_in_flight.
+func (m *Machine) Decided(key string) { m.pace.setShare(m.flights.byKey[key], share{decided: true}) }
+
+// inFlightLimit returns how many items may be in flight now, not counting idle ones.
+func (m *Machine) inFlightLimit() int {
+	limit := m.pace.limit(&m.cfg)
+	switch {
+	case m.pace.bytes >= paceBytes:
+		limit = m.cfg.MinInFlight
+	case m.Source.pushed && !m.cfg.FixedOffers: // the offers are paced already
+		limit = m.cfg.MaxInFlight
+	}
+	return min(limit+m.pace.decided, m.cfg.MaxInFlight)
+}
+
+// slowInFlight returns the limit for slow deliveries.
+func (c *Config) slowInFlight() int { return cmp.Or(c.MinInFlight, c.MaxInFlight) }
 
 func (p *pace) record(cfg *Config) {
 	if cfg.MinInFlight == 0 {
@@ -22,7 +89,7 @@ func (p *pace) record(cfg *Config) {
 	}
 }
 
-// limit returns how many items may be in flight now.
+// limit returns how many items the recent deliveries allow.
 func (p *pace) limit(cfg *Config) int {
 	if cfg.MinInFlight == 0 {
 		return cfg.MaxInFlight

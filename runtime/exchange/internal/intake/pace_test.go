@@ -73,3 +73,52 @@ func TestOffersFollowTheRateOfDeliveries(t *testing.T) {
 		}
 	}
 }
+
+func TestWindowCountsTheOutputOfSteps(t *testing.T) {
+	s := newSimulation(t, false)
+	s.cfg.MinInFlight = 4
+	s.cfg.MaxInFlight = 32
+	s.cfg.MayGrow = func() bool { return true }
+	for i := range 500 {
+		s.source = append(s.source, fmt.Sprintf("a/out/%d", i))
+	}
+	s.list()
+	s.perform()
+	for _, phase := range []struct {
+		output int64 // 0 if the steps have not finished
+		want   int
+	}{{0, 4}, {1 << 10, 32}, {50 << 20, 4}, {1 << 20, 8}} {
+		for range 100 {
+			s.advance(s.running[0])
+			for key := range s.flights.byKey {
+				if phase.output > 0 {
+					s.Weighed(key, phase.output)
+				}
+			}
+			s.perform()
+		}
+		if len(s.running) != phase.want {
+			t.Errorf("with outputs of %d bytes, %d items are in flight, want %d", phase.output, len(s.running), phase.want)
+		}
+	}
+}
+
+func TestOffersThatAwaitConfirmationLeaveTheWindow(t *testing.T) {
+	s := newSimulation(t, false)
+	s.cfg.MinInFlight = 4
+	s.cfg.MaxInFlight = 32
+	s.cfg.FixedOffers = true
+	for i := range 32 {
+		s.source = append(s.source, fmt.Sprintf("a/out/%d", i))
+		s.offered(&adapterpb.Offer{Item: &adapterpb.Item{Key: s.source[i], Size: paceBytes}})
+	}
+	for _, want := range []int{4, 8, 12} {
+		s.perform()
+		if len(s.running) != want {
+			t.Fatalf("%d offers have started, want %d", len(s.running), want)
+		}
+		for key := range s.flights.byKey {
+			s.Decided(key)
+		}
+	}
+}

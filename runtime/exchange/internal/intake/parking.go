@@ -168,7 +168,12 @@ func (item *loadedItem) isDispensable() bool {
 	return true
 }
 
-func (s *queues) holdsTooMany() bool { return len(s.yielded) > maxIdle*s.cfg.MaxInFlight }
+func (s *queues) holdsTooMany() bool {
+	if s.yieldedBytes >= paceBytes {
+		return len(s.yielded) > maxIdle*s.cfg.slowInFlight()
+	}
+	return len(s.yielded) > maxIdle*s.cfg.MaxInFlight
+}
 
 // isLasting reports whether the wait for a port is unlikely to end soon.
 func (s *queues) isLasting(port string) bool {

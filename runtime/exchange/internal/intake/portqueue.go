@@ -26,6 +26,8 @@ type portQueue struct {
 
 	// sending counts the limited sends in progress, by item key.
 	sending map[string]int
+	// slow counts the slow ones among them. While there are any, slowLimit replaces limit.
+	slow, slowLimit int
 	// While the port is down, trial is the entry that was resumed to try it, and reloading the key of
 	// the parked item that is being read for that purpose.
 	trial     *entry
@@ -59,7 +61,7 @@ func newPortQueue(limit int, turn func(*ports.Attempts) ports.Turn) *portQueue {
 		return cmp.Or(cmp.Compare(b.rank, a.rank), cmp.Compare(b.failures, a.failures), cmp.Compare(a.serial, b.serial)) < 0
 	}
 	return &portQueue{
-		limit: limit, turn: turn, sending: map[string]int{},
+		limit: limit, slowLimit: limit, turn: turn, sending: map[string]int{},
 		delayed: btree.NewG(degree, soonestFirst),
 		loaded:  btree.NewG(degree, retriesFirst),
 		parked:  btree.NewG(degree, retriesFirst),
@@ -108,6 +110,9 @@ func (q *portQueue) remove(e *entry) {
 			delete(q.sending, e.Key)
 		}
 	}
+	if e.slow {
+		q.slow--
+	}
 	e.sending = false
 	e.slow = false
 	if q.trial == e {
@@ -122,7 +127,12 @@ func (q *portQueue) hasRoom(e *entry) bool {
 	return exempt || !q.isFull()
 }
 
-func (q *portQueue) isFull() bool { return len(q.sending) >= q.limit }
+func (q *portQueue) isFull() bool {
+	if q.slow > 0 {
+		return len(q.sending) >= q.slowLimit
+	}
+	return len(q.sending) >= q.limit
+}
 
 func (q *portQueue) beginSend(e *entry) {
 	if e.Limited && !e.sending {

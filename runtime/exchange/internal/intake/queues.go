@@ -60,6 +60,7 @@ func (s *queues) change(port string) *portQueue {
 	if q == nil {
 		cfg := s.cfg
 		q = newPortQueue(cfg.MaxInFlight, func(a *ports.Attempts) ports.Turn { return cfg.Turn(port, a) })
+		q.slowLimit = cfg.slowInFlight()
 		s.byPort[port] = q
 	}
 	s.changed[port] = q
@@ -109,7 +110,8 @@ func (m *Machine) SendIsSlow(t *items.Ticket) {
 	if item == nil {
 		return // the delivery has just ended
 	}
-	if e := item.entries[t]; e != nil && e.sending {
+	if e := item.entries[t]; e != nil && e.sending && !e.slow {
+		m.Queues.byPort[t.Port].slow++
 		e.slow = true
 		item.waiting[e] = true
 		m.Review(t.Key)

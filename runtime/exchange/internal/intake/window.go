@@ -1,8 +1,6 @@
 package intake
 
 import (
-	"cmp"
-
 	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -76,7 +74,12 @@ func (w *offerWindow) waitingOffers() int {
 }
 
 // baseOffers returns the limit with which the source was configured.
-func (w *offerWindow) baseOffers() int { return cmp.Or(w.cfg.MinInFlight, w.cfg.MaxInFlight) }
+func (w *offerWindow) baseOffers() int {
+	if w.cfg.FixedOffers {
+		return w.cfg.MaxInFlight
+	}
+	return w.cfg.slowInFlight()
+}
 
 // extraOffers returns how many offers the source may have outstanding beyond baseOffers.
 func (w *offerWindow) extraOffers() int {
@@ -84,7 +87,7 @@ func (w *offerWindow) extraOffers() int {
 		return 0
 	}
 	base := w.baseOffers()
-	paced := w.pace.limit(w.cfg) - base
+	paced := max(0, w.pace.limit(w.cfg)-base)
 	return max(0, min(paced+w.waitingOffers()-w.unsafeToRedeliver(), maxWindow-base))
 }
 

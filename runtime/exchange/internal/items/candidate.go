@@ -109,6 +109,9 @@ type Job struct {
 	Backlog bool
 	// SharesSlots means that further messages can reach other ports while one port is slow, even without routes.
 	SharesSlots bool
+	// Paced means that the job counts in a window that follows size and progress. Unweighed means that
+	// this window has only an estimate of its size.
+	Paced, Unweighed bool
 	// Sequenced means that the job may overlap with others in its lane. If it starts before its turn,
 	// After is the key of the previous one.
 	Sequenced bool

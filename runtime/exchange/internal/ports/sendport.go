@@ -84,6 +84,12 @@ func (s *Set) Policy(name string) Policy {
 	return Policy{}
 }
 
+// HasSteps reports whether a port is deployed with steps.
+func (s *Set) HasSteps(name string) bool {
+	p := s.Get(name)
+	return p != nil && p.Policy().Steps != nil
+}
+
 // Wake makes the waiting messages check again whether they may be sent.
 func (s *Set) Wake() {
 	for _, p := range s.All() {

@@ -1,0 +1,47 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestInFlightIsTheLowestLimitAlongThePath(t *testing.T) {
+	declaring := func(n int) []byte { return fmt.Appendf(nil, `{"properties": {"at": {"x-fairlead-in-flight": %d}}}`, n) }
+	adapters := map[string]AdapterFacts{"q": {ReceiveSchema: declaring(256), SendSchema: declaring(256)}, "dir": {SendSchema: declaring(128)}}
+	const step = "steps: [{step: transform}]"
+	for _, c := range []struct {
+		location, port string
+		earlier, want  int
+		reason         string
+	}{
+		{"to: [out], " + step, "", 16, 256, "adapter q"},
+		{"to: [out]", step, 16, 256, "adapter q"},
+		{"", "", 16, 128, "port archive has that limit"},
+		{"to: [out, archive]", "", 128, 128, "port archive"},
+		{"to: [out]", "backup: mail", 16, 16, "port mail"},
+		{"to: [out]", "max_in_flight: 32", 32, 32, "sets max_in_flight"},
+		{"to: [out]", "in_doubt: suspend", 256, 16, "suspend"},
+		{"to: [out]", "response_to: [archive]", 128, 16, "responses"},
+		{"to: [out], delivery: at-least-once", "", 256, 16, "repeats"},
+		{"to: [out], max_in_flight: 8", "", 8, 8, "set in the deployment"},
+	} {
+		locationWith := func(version string) ReceiveLocation {
+			d, err := ParseDeployment("app.yaml", fmt.Appendf(nil, `
+defaults: %q
+receive_locations: {in: {adapter: q, endpoint: {at: a}, %s}}
+send_ports: {out: {adapter: q, endpoint: {at: b}, %s}, archive: {adapter: dir, endpoint: {at: c}}, mail: {adapter: smtp, endpoint: {}}}
+routes: [{to: [out, archive]}]
+`, version, c.location, c.port), Facts{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return d.WithAdapterDefaults(adapters).ReceiveLocations["in"]
+		}
+		earlier, l := locationWith("0.7"), locationWith("0.8")
+		isPaced := l.MinInFlight() == 16
+		if earlier.MaxInFlight != c.earlier || l.MaxInFlight != c.want || isPaced != (c.want > 16) || !strings.Contains(l.InFlightReason(), c.reason) {
+			t.Errorf("%+v: got %d before, and %d to %d because %q", c, earlier.MaxInFlight, l.MinInFlight(), l.MaxInFlight, l.InFlightReason())
+		}
+	}
+}
