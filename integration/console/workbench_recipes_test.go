@@ -18,6 +18,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/authoring/scaffold"
 	"github.com/fairlead-io/fairlead/internal/control/flowtest"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
@@ -45,10 +46,14 @@ func TestWorkbenchEqualsTheNodeForEveryRecipe(t *testing.T) {
 			cli := testcluster.NewCLI(t, t.TempDir())
 			cli.Env = m.Env
 			cli.Run("init", "--recipe", r.Name)
+			if r.Name == "e-invoice" {
+				servers.CompleteEInvoice(t, cli.Dir)
+				must(t, os.CopyFS(filepath.Join(m.Dir, "commands"), os.DirFS(filepath.Join(cli.Dir, "commands"))))
+			}
 			tests, err := flowtest.Find(cli.Dir)
 			must(t, err)
 			for i, dir := range tests {
-				if !strings.HasPrefix(filepath.Base(dir), "unknown") { // these deliver nothing
+				if name := filepath.Base(dir); !strings.HasPrefix(name, "unknown") && name != "invalid" { // these deliver nothing
 					compareWithNode(t, cli, client, fmt.Sprint(r.Name, i), dir)
 				}
 			}
@@ -80,9 +85,9 @@ func compareWithNode(t *testing.T, cli testcluster.CLI, client *api.Client, appl
 	request := apitypes.WorkbenchRunRequest{Draft: apitypes.WorkbenchDraft{Application: application}, Case: *stored}
 	run, err := client.RunWorkbench(t.Context(), request)
 	must(t, err)
-	if strings.HasPrefix(application, "biztalk-map") {
+	if strings.HasPrefix(application, "biztalk-map") || strings.HasPrefix(application, "e-invoice") {
 		if !run.NeedsPrograms {
-			t.Error("the map's script has run without run_programs")
+			t.Error("a program has run without run_programs")
 		}
 		request.RunPrograms = true
 		run, err = client.RunWorkbench(t.Context(), request)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/authoring/scaffold"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
@@ -35,6 +36,9 @@ func TestEveryRecipeHasAPassingTest(t *testing.T) {
 				}
 			}
 			p.run("init --recipe "+r.Name, 0, "app.yaml")
+			if r.Name == "e-invoice" {
+				servers.CompleteEInvoice(t, p.dir)
+			}
 			// A busy machine may postpone compilation until the test runs the step.
 			if out := p.run("test", 0, "0 failed"); strings.Count(out, "warning") > strings.Count(out, "validation ran out of time") {
 				t.Error(out)

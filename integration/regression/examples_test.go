@@ -51,6 +51,9 @@ func readExamples(t *testing.T, tree fs.FS) (all []example) {
 		if !isPage && path.Ext(file) != ".yaml" {
 			return nil
 		}
+		if exampleName(file) == "recipe-e-invoice" {
+			return nil // users download its schemas and rules
+		}
 		e := example{name: exampleName(file), source: readFile(t, tree, file), stepFiles: map[string]string{}}
 		if isPage {
 			block := yamlBlock.FindStringSubmatch(e.source)

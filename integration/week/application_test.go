@@ -16,6 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/disks"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/proof"
@@ -53,6 +54,10 @@ func newApplication(t *testing.T, w *week, f flow) *application {
 		secrets: map[string]string{}, found: map[finding]bool{}, failures: map[failure][]string{},
 	}
 	f.create(t, a.dir)
+	if f.name == "e-invoice" {
+		servers.CompleteEInvoice(t, a.dir)
+		must(t, os.CopyFS(filepath.Join(w.dir, "commands"), os.DirFS(filepath.Join(a.dir, "commands"))))
+	}
 	published := readFile(t, a.dir, "app.yaml")
 	var d struct {
 		Locations map[string]*endpoint `yaml:"receive_locations"`

@@ -5,6 +5,7 @@ package week
 import (
 	"archive/zip"
 	"cmp"
+	"encoding/base64"
 	"fmt"
 	"io"
 	"io/fs"
@@ -50,7 +51,14 @@ func (s sample) fill(t *testing.T, dir string, it *item) {
 	}
 }
 
+// embeddedPDF matches a PDF file in base64.
+var embeddedPDF = regexp.MustCompile(`JVBERi[A-Za-z0-9+/=\n]+`)
+
 func (s sample) stamp(text, tag string) string {
+	text = embeddedPDF.ReplaceAllStringFunc(text, func(encoded string) string {
+		pdf, _ := base64.StdEncoding.DecodeString(encoded) // the recipe's own test decodes it
+		return base64.StdEncoding.EncodeToString([]byte(s.stamp(string(pdf), tag)))
+	})
 	for _, match := range slices.Backward(regexp.MustCompile(s.mark).FindAllStringSubmatchIndex(text, -1)) {
 		text = text[:match[2]] + tag + text[match[3]:]
 	}
@@ -84,7 +92,11 @@ func numbered(name string, record int) string {
 // number and the transaction sets.
 var ownInterchange = regexp.MustCompile(`(?s)\AISA.{28}\*ZZ\*SHOP.{50}\*(\d{9})\*.*?\n(ST\*.*)GE\*.*IEA\*1\*\d{9}~\s*\z`)
 
-// normalize removes final line breaks, and X12 envelopes that contain the current time.
+// transferIdentity matches the values of a SEPA credit transfer that come from the message ID.
+var transferIdentity = regexp.MustCompile(`<(MsgId|CreDtTm|PmtInfId)>[^<]+`)
+
+// normalize removes final line breaks, and the X12 envelopes and SEPA values that depend on the current time.
 func normalize(content string) string {
+	content = transferIdentity.ReplaceAllString(content, "<$1>")
 	return strings.TrimRight(ownInterchange.ReplaceAllString(content, "$2"), "\n")
 }

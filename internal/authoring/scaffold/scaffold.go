@@ -30,6 +30,9 @@ var samples embed.FS
 // CommandDir is the directory of an application with the programs that its steps may run locally.
 const CommandDir = "commands"
 
+// setupPage is a copy of the page of a recipe that needs downloads.
+const setupPage = "SETUP.md"
+
 // Application describes what Create has written.
 type Application struct {
 	Name  string   `json:"name"`
@@ -84,13 +87,29 @@ var localDirectory = regexp.MustCompile(`(directory: "?)/srv/(edi/)?`)
 
 func (p *plan) add(r Recipe) error {
 	text := localDirectory.ReplaceAllString(r.deployment, "$1")
+	var downloads []string // public standards, which the recipe does not include
 	d, err := config.ParseDeployment("app.yaml", []byte(text), config.Facts{Files: func(_, file string) ([]byte, error) {
-		return fairlead.Recipes.ReadFile(path.Join(r.dir, file))
+		data, err := fairlead.Recipes.ReadFile(path.Join(r.dir, file))
+		if errors.Is(err, fs.ErrNotExist) {
+			downloads = append(downloads, file)
+			return nil, nil
+		}
+		return data, err
 	}})
 	if err != nil {
 		return err
 	}
+	if len(downloads) > 0 {
+		p.files[setupPage], _ = fairlead.Recipes.ReadFile(r.page) // it is embedded
+		p.Setup = append(p.Setup, "cat "+setupPage+"   # and download the files that it lists")
+	}
+	if err := p.copy(fairlead.Recipes, path.Join(r.dir, CommandDir), CommandDir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
 	for file, data := range d.Files {
+		if slices.Contains(downloads, file) {
+			continue
+		}
 		if path.Dir(file) == "." { // it could be taken for a deployment file
 			text, file = strings.ReplaceAll(text, file, "files/"+file), "files/"+file
 		}
@@ -124,8 +143,15 @@ func (p *plan) addEndpoint(adapter string, endpoint map[string]any, steps []conf
 		p.Remote = true
 	}
 	for _, s := range steps {
-		if run, _ := s.With["run"].([]any); len(run) > 0 {
-			p.programs = append(p.programs, fmt.Sprint(run[0]))
+		run, _ := s.With["run"].([]any)
+		if len(run) == 0 {
+			continue
+		}
+		program := fmt.Sprint(run[0])
+		if _, included := p.files[path.Join(CommandDir, program)]; included {
+			p.ignore(CommandDir + "/*") // the directories with its libraries
+		} else {
+			p.programs = append(p.programs, program)
 			p.ignore(CommandDir)
 		}
 	}
@@ -160,7 +186,11 @@ func (p *plan) write(dir string) error {
 		if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
 			return err
 		}
-		if err := os.WriteFile(to, p.files[file], 0o666); err != nil {
+		mode := fs.FileMode(0o666)
+		if path.Dir(file) == CommandDir {
+			mode = 0o755
+		}
+		if err := os.WriteFile(to, p.files[file], mode); err != nil {
 			return err
 		}
 	}

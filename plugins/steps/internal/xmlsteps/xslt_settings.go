@@ -55,7 +55,7 @@ func (s xsltSettings) checkAgainst(sheet *stylesheet.Sheet, engine xmlengine.Nee
 	case libxslt && (s.Extensions != "" || s.Culture != "" || s.StripWhitespace):
 		return sdk.PropertyErrorf("engine", "libxslt does not support culture, extensions or strip_whitespace; set engine: dotnet")
 	case libxslt && sheet.LaterVersion != "":
-		return sdk.PropertyErrorf("stylesheet", `%s uses XSLT %.10s, parts of which libxslt would silently skip; declare version="1.0" if that is sufficient, or run Saxon in a command step`, s.Stylesheet, sheet.LaterVersion)
+		return sdk.PropertyErrorf("stylesheet", `%s uses XSLT %.10s, parts of which libxslt would silently skip; declare version="1.0" if that is sufficient, or run Saxon in a command step, as the e-invoice recipe does`, s.Stylesheet, sheet.LaterVersion)
 	case !sheet.OnlyCSharp() && runtime.GOOS != "windows":
 		return sdk.PropertyErrorf("stylesheet", "%s has scripts in %s, but Mono compiles only C#; rewrite them in C#, or use Windows nodes", s.Stylesheet, strings.Join(sheet.Languages, " and "))
 	case sheet.DependsOnCulture && s.Culture == "":

@@ -1,0 +1,1 @@
+Broken rules: BR-CO-16
