@@ -63,7 +63,8 @@ func (s settings) checkEDI(p *problems) {
 // ediSettingNames lists the settings that apply.
 func (s settings) ediSettingNames() []string {
 	names := []string{"from", "to", "encoding", "on_empty", "keep_name"}
-	names = append(names, "keep_blanks", "keep_edi_encoding", "check_repeats") // a version of the defaults sets these on every step
+	// A version of the defaults sets these on every step.
+	names = append(names, "keep_blanks", "keep_edi_encoding", "check_repeats", "varying_shapes", "skip_delimiter_spaces")
 	if standards[s.To] != nil {
 		return append(names, "segment_order", "separators", "control_numbers", "output_encoding")
 	}
