@@ -11,6 +11,9 @@ import (
 // Withheld replaces the value of a message property that is a credential.
 const Withheld = "(not kept)"
 
+// KafkaKey is the property that holds a Kafka record's key.
+const KafkaKey = "queue.header.Kafka-Key"
+
 // maxNesting limits how often a parameter's value is decoded in search of another URL.
 const maxNesting = 3
 
@@ -46,6 +49,7 @@ func (n Names) Property(name, value string) string {
 	namespace, rest, _ := strings.Cut(name, ".")
 	kind, parameter, _ := strings.Cut(rest, ".")
 	switch {
+	case name == KafkaKey && !n.Lists(name): // it only looks like a credential
 	case IsName(name), (kind == "header" || kind == "query" || kind == "form") && n.isParameter(parameter):
 		return Withheld
 	case namespace != "fairlead" && n.has(name): // the runtime reads its own properties from the history
@@ -58,6 +62,12 @@ func (n Names) Property(name, value string) string {
 		return n.hideText(value, maxNesting)
 	}
 	return n.hideNamedValues(n.hideText(value, maxNesting))
+}
+
+// Lists reports whether the user has declared a property, or the header that it holds.
+func (n Names) Lists(property string) bool {
+	_, header, isHeader := strings.Cut(property, ".header.")
+	return n.has(property) || isHeader && n.has(header)
 }
 
 func (n Names) has(name string) bool {

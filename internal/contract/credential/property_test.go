@@ -42,3 +42,12 @@ func TestBearerTokenInAnyHeaderIsHidden(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestKafkaKeyIsShownUnlessItIsDeclared(t *testing.T) {
+	if got := Names(nil).Property(KafkaKey, "7"); got != "7" {
+		t.Errorf("the key is shown as %q", got)
+	}
+	if got := (Names{"kafka-key"}).Property(KafkaKey, "7"); got != Withheld {
+		t.Errorf("a declared key is shown as %q", got)
+	}
+}

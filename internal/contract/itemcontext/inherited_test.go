@@ -3,6 +3,8 @@ package itemcontext
 import (
 	"maps"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 )
 
 func TestAResponseInheritsNoCredentials(t *testing.T) {
@@ -14,6 +16,17 @@ func TestAResponseInheritsNoCredentials(t *testing.T) {
 	maps.Copy(message, want)
 	want["http.query"] = "dry_run=1&code=DE"
 	if got := Inherited(message, map[string]string{"http.status": "200"}); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestAResponseInheritsABrokersHeadersUnlessTheyAreDeclared(t *testing.T) {
+	credential.Declare(credential.Names{"pin", "Kafka-Key"})
+	defer credential.Declare(nil)
+	want := map[string]string{KafkaKey: "7", "queue.header.code": "DE", "queue.header.cardToken": "t", "queue.header.content-owner": "o"}
+	message := map[string]string{"queue.header.pin": "1234", "http.header.kafka-key": "k"}
+	maps.Copy(message, want)
+	if got := Inherited(message, nil); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

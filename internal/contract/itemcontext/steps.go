@@ -96,6 +96,8 @@ func staysBehind(name, value string) bool {
 		return false
 	case namespace == "fairlead", namespace == "claim":
 		return true
+	case namespace == "queue" && kind == "header": // a broker's headers are data, and a queue port revises those about the body
+		return credential.Declared().Lists(name) && !IsAddress(name)
 	case rest == "decoded", strings.HasPrefix(rest, "header.content-"):
 		return true
 	case kind == "query", kind == "form": // a name such as "code" is masked in the history, but may well be data
