@@ -30,7 +30,7 @@ func (c *deploymentCheck) takesFiles(adapter string) bool {
 func (e *endpointCheck) undeclaredPlaceholders(root map[string]any, values map[string]any, p keyPath) {
 	var known *declaredContext
 	eachText(root, root, values, p, func(s map[string]any, text string, at keyPath) {
-		if !takesPlaceholders(s) {
+		if !takesPlaceholders(s) && values[templateEnabler(root, at[len(p)])] == nil {
 			return
 		}
 		t, err := sdk.ParseTemplate(text)

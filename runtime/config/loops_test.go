@@ -141,6 +141,8 @@ func TestLoopsFollowTheFlow(t *testing.T) {
 		"response steps":    {`a: {@a}, to: [p]}`, `p: {adapter: web, response_steps: [{step: map}], response_to: [q]}, q: {@a}}`, "", "warned"},
 		"batch":             {`a: {@a}, to: [p]}`, `p: {@a}, batch: {max_messages: 2}}`, "", "refused"},
 		"queue":             {`a: {` + bus + `x}, to: [p]}`, `p: {` + bus + `x}}`, "", "refused"},
+		"templated topic":   {`a: {` + bus + `x.de}, to: [p]}`, `p: {` + bus + `"x.{{custom.a}}"}}`, "", "warned"},
+		"other template":    {`a: {` + bus + `x.de}, to: [p]}`, `p: {` + bus + `"y.{{custom.a}}"}}`, "", "accepted"},
 		"same broker":       {`a: {` + bus + `x, broker: one}, to: [p]}`, `p: {` + bus + `x, broker: one}}`, "", "refused"},
 		"other account":     {`a: {` + bus + `x, user: one}, to: [p]}`, `p: {` + bus + `x, user: two}}`, "", "warned"},
 		"other broker":      {`a: {` + bus + `x, broker: one}, to: [p]}`, `p: {` + bus + `x, broker: two}}`, "", "accepted"},

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/defaults"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -24,14 +25,26 @@ func (e *endpointCheck) unexpandedPlaceholders(root map[string]any, values map[s
 		if len(property) == 0 || showsPlaceholder(property) || showsPlaceholder(s) {
 			return
 		}
+		remedy := "use a fixed value; if the braces are intended, put the value in a reference such as ${file:PATH}"
+		if enabler := templateEnabler(root, at[len(p)]); values[enabler] != nil {
+			return
+		} else if enabler != "" {
+			remedy = "set " + enabler + " to make it a template, or " + remedy
+		}
 		report := e.warnf
 		// Other syntax may belong to the adapter or to the other system.
 		if _, err := sdk.ParseTemplate(found); err == nil && e.hasDefaultsOf("0.7") {
 			report = e.errorf
 		}
-		report(at, "use a fixed value; if the braces are intended, put the value in a reference such as ${file:PATH}",
-			"is not a template, so %s would be used literally", found)
+		report(at, remedy, "is not a template, so %s would be used literally", found)
 	})
+}
+
+// templateEnabler returns the property that makes another one a template, or "".
+func templateEnabler(root map[string]any, property string) string {
+	enablers, _ := root[itemcontext.TemplatesKeyword].(map[string]any)
+	enabler, _ := enablers[property].(string)
+	return enabler
 }
 
 // showsPlaceholder also recognizes the properties that an adapter expands in its own way.

@@ -7,7 +7,8 @@ import (
 )
 
 func TestPlaceholderOutsideATemplateIsReported(t *testing.T) {
-	const schema = `{"type": "object", "properties": {
+	const schema = `{"type": "object", "x-fairlead-templates": {"topic": "tags"}, "properties": {
+		"topic": {"type": "string"},
 		"queue": {"type": "string"},
 		"tags": {"type": "array", "items": {"type": "string"}},
 		"password": {"type": "string", "writeOnly": true},
@@ -16,6 +17,9 @@ func TestPlaceholderOutsideATemplateIsReported(t *testing.T) {
 	for _, c := range []struct{ version, endpoint, want string }{
 		{"0.6", `queue: "{{queue.reply_to}}"`, "warning"},
 		{"0.7", `queue: "{{queue.reply_to}}"`, "error"},
+		{"0.6", `topic: "{{filename}}"`, "warning"},
+		{"0.7", `topic: "{{filename}}"`, "error"},
+		{"0.7", `topic: "{{filename}}", tags: [a]`, ""},
 		{"0.7", `tags: [a, "x-{{ filename }}"]`, "error"},
 		{"0.7", `queue: "{{customer}}"`, "warning"},
 		{"0.7", `queue: "{{1,2},{3,4}}"`, ""},

@@ -171,7 +171,8 @@ func (p propertyCheck) checkPlaceholders(at keyPath, schema string, endpoint map
 		return
 	}
 	eachText(s.raw, s.raw, endpoint, at.with("endpoint"), func(about map[string]any, text string, at keyPath) {
-		if t, err := sdk.ParseTemplate(text); err == nil && (takesPlaceholders(about) || at[len(at)-2] == headersKey) {
+		isTemplate := takesPlaceholders(about) || endpoint[templateEnabler(s.raw, at[len(at)-1])] != nil
+		if t, err := sdk.ParseTemplate(text); err == nil && (isTemplate || at[len(at)-2] == headersKey) {
 			p.warnUnset(at, slices.DeleteFunc(t.Properties(), func(name string) bool { return name == "filename" }), set)
 		}
 	})

@@ -128,10 +128,11 @@ func (r *reader) picksMessages(p *Port) certainty {
 		}
 	}
 	read, written := rules.text(r.Endpoint, rules.Topic), p.Rules.text(p.Endpoint, p.Rules.writes.Topic)
+	fixed, _, isTemplate := strings.Cut(written, "{{")
 	switch wildcard := strings.IndexAny(read, rules.Wildcards); {
 	case read == "" || read == written:
 		return c
-	case wildcard >= 0 && strings.HasPrefix(written, read[:wildcard]):
+	case wildcard >= 0 && strings.HasPrefix(written, read[:wildcard]), isTemplate && strings.HasPrefix(read, fixed):
 		return maybe
 	}
 	return never
