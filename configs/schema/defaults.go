@@ -103,6 +103,7 @@ func (t defaultsTable) page() ([]byte, error) {
 	}
 	slices.Sort(lines)
 	slices.Sort(switches)
+	switches = slices.Compact(switches) // locations and ports can share one
 
 	current, err := os.ReadFile(defaultsPage)
 	if err != nil {

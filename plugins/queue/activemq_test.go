@@ -22,6 +22,7 @@ func TestArtemisWithJMS(t *testing.T) {
 	b := activeMQ{servers.StartArtemis(t, "QUEUES=plain", "TOPICS=prices::shop,archive news::desk")}
 	b.runShared(t)
 	t.Run("keeps parts that share a duplicate ID", b.keepsParts)
+	t.Run("keeps the address", b.keepsAddress)
 	t.Run("drops a repeated delivery", b.dropsRepeats)
 	t.Run("sends to one subscriber", b.sendsToSubscriber)
 	t.Run("refuses the wrong kind of address", b.refusesWrongKind)
@@ -31,6 +32,13 @@ func TestArtemisWithJMS(t *testing.T) {
 func TestClassicWithJMS(t *testing.T) {
 	b := activeMQ{servers.StartClassic(t)}
 	b.runShared(t)
+	t.Run("reports a binary key", func(t *testing.T) {
+		m := messageWith(t, "x", map[string]string{"queue.header.Kafka-Key": "/w==", "queue.header_type.Kafka-Key": "base64"})
+		mustSend(t, b.port(t, map[string]any{"queue": queuetest.NewID(t)}), m)
+		if got := m.Dropped(); len(got) != 1 || got[0].Name != "type of header Kafka-Key" {
+			t.Errorf("the port reports %v", got)
+		}
+	})
 	t.Run("warns of a subscription that is not durable", func(t *testing.T) {
 		if note := b.location(t, map[string]any{"queue": "topic://ticks"}).WaitNote("in"); !strings.Contains(note, "set consumer") {
 			t.Errorf("the location reports %q", note)
@@ -40,11 +48,13 @@ func TestClassicWithJMS(t *testing.T) {
 
 func (b activeMQ) runShared(t *testing.T) {
 	t.Run("keeps a durable subscription", b.keepsSubscription)
+	t.Run("reads JMS names", b.readsJMSNames)
 	t.Run("refuses an expired message", b.refusesExpired)
 	t.Run("acknowledges after a stop", b.acknowledgesAfterStop)
 	t.Run("reports a removed dead letter", b.reportsRemovedDeadLetter)
 	for name, test := range map[string]func(*testing.T, *servers.JMS){
 		"publishes to a topic":             b.publishes,
+		"chooses topics":                   b.choosesTopics,
 		"composes messages":                b.composes,
 		"relabels a changed body":          b.relabels,
 		"answers requests":                 b.answers,

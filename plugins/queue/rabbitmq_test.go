@@ -252,6 +252,8 @@ func (r *rabbit) runIndependent(t *testing.T) {
 		"refuses sessions":            r.refusesSessions,
 		"bridges AMQP 0-9-1":          r.bridges091,
 		"answers requests":            r.answersRequests,
+		"replies through an exchange": r.repliesThroughExchange,
+		"chooses routing keys":        r.choosesRoutingKeys,
 		"bridges between brokers":     r.bridgesBrokers,
 	}
 	for _, scheme := range amqpSchemes {

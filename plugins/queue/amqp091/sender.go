@@ -53,6 +53,7 @@ type sender struct {
 // pendingConfirm is a message that the broker has not confirmed yet.
 type pendingConfirm struct {
 	id     string // Fairlead's message ID
+	key    string // the routing key
 	size   int
 	doneCh chan error
 }
@@ -67,14 +68,16 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 		b: b, c: c, to: to, exchange: to.Exchange, key: to.RoutingKey, largest: &b.largest, timeout: b.cfg.Servers.Timeout,
 		lostCh: make(chan struct{}), trial: make(chan struct{}, 1), waiting: map[uint64]*pendingConfirm{},
 	}
-	if to.Exchange == "" {
-		s.key, s.direct = to.Queue, true
-		if !to.Reply { // a requester's queue is usually exclusive, and cannot be inspected
-			_, err = b.checkQueue(ctx, c, to.Queue, false)
-		}
-	} else {
+	switch {
+	case to.Reply: // a requester's queue is usually exclusive, so its settings are hidden
+		s.exchange, s.key, err = c.resolveReply(ctx, to)
+	case to.Exchange == "":
+		s.key = to.Queue
+		_, err = b.checkQueue(ctx, c, to.Queue, false)
+	default:
 		err = c.checkExchange(ctx, to.Exchange)
 	}
+	s.direct = s.exchange == ""
 	if err == nil {
 		s.ch, err = c.channel(ctx)
 	}
@@ -125,10 +128,10 @@ func (s *sender) listen(closed chan *amqp.Error, returns chan amqp.Return, confi
 // outcome returns the result of a publish.
 func (s *sender) outcome(ack, isBack bool, r amqp.Return, size int) error {
 	switch {
-	case isBack && s.to.Reply:
-		return s.to.Refused(fmt.Errorf("%s does not exist", s.target()))
+	case isBack && s.to.Reply && s.direct:
+		return s.to.Refused(missingReplyQueue(s.key))
 	case isBack:
-		return sdk.Disconnected(fmt.Errorf("no queue is bound to %s (%s); add a binding", s.target(), r.ReplyText))
+		return s.to.Refused(fmt.Errorf("no queue is bound to %s (%s); add a binding", s.describe(r.RoutingKey), r.ReplyText))
 	case ack:
 		return nil
 	case s.direct:
@@ -137,11 +140,13 @@ func (s *sender) outcome(ack, isBack bool, r amqp.Return, size int) error {
 	return fmt.Errorf("a queue bound to %s rejected the message because it is full or its node is unhealthy; other queues may have received it", s.target())
 }
 
-func (s *sender) target() string {
+func (s *sender) target() string { return s.describe(s.key) }
+
+func (s *sender) describe(key string) string {
 	if s.direct {
-		return fmt.Sprintf("queue %q", s.key)
+		return fmt.Sprintf("queue %q", key)
 	}
-	return fmt.Sprintf("exchange %q with routing key %q", s.exchange, s.key)
+	return fmt.Sprintf("exchange %q with routing key %q", s.exchange, key)
 }
 
 // end fails all pending confirmations after the channel has closed.
@@ -167,12 +172,33 @@ func (s *sender) end(reason *amqp.Error) {
 			w.doneCh <- mq.TooLarge(size, 0, limit)
 			continue
 		}
+		if refused && s.refusesChoice(reason, tag, w.key) {
+			w.doneCh <- s.to.Refused(fmt.Errorf("%s: %w; check that it exists and that the user may write to it", s.describe(w.key), reason))
+			continue
+		}
 		if refused && tag == s.lastTag {
 			w.doneCh <- sdk.Disconnected(fmt.Errorf("the broker refused the message to %s: %w; check that it exists and that the user has the write permission", s.target(), reason))
 			continue
 		}
 		w.doneCh <- sdk.Interrupted(fmt.Errorf("message not confirmed: %w", err))
 	}
+}
+
+// refusesChoice reports whether the channel was closed because of the exchange or the routing key that
+// a message has chosen. A user's topic permissions apply per key.
+func (s *sender) refusesChoice(reason *amqp.Error, tag uint64, key string) bool {
+	if s.to.Templated {
+		return strings.Contains(reason.Reason, "access to topic '"+key+"'")
+	}
+	return s.to.Reply && !s.direct && tag == s.lastTag
+}
+
+// keyOf returns a message's routing key.
+func (s *sender) keyOf(m *mq.Message) string {
+	if s.to.Templated {
+		return m.Destination
+	}
+	return s.key
 }
 
 // Largest implements mq.Sender.
@@ -202,7 +228,7 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 	if err := s.checkUnblocked(); err != nil {
 		return sdk.Disconnected(err)
 	}
-	w := &pendingConfirm{id: cmp.Or(mq.Text(m.Headers[mq.HeaderFairleadID]), m.ID), size: len(m.Body), doneCh: make(chan error, 1)}
+	w := &pendingConfirm{id: cmp.Or(mq.Text(m.Headers[mq.HeaderFairleadID]), m.ID), key: s.keyOf(m), size: len(m.Body), doneCh: make(chan error, 1)}
 	tag, err := s.write(w, m)
 	if err != nil {
 		return err
@@ -310,8 +336,8 @@ func (s *sender) write(w *pendingConfirm, m *mq.Message) (tag uint64, err error)
 	s.waiting[tag], s.lastTag = w, tag
 	s.mu.Unlock()
 	// RabbitMQ returns a mandatory direct reply even if it has delivered it.
-	isDirectReply := s.to.Reply && strings.HasPrefix(s.key, "amq.rabbitmq.reply-to.")
-	_, err = s.ch.PublishWithDeferredConfirm(s.exchange, s.key, !isDirectReply, false, publishing(m))
+	isDirectReply := s.to.Reply && strings.HasPrefix(s.key, directReplyPrefix)
+	_, err = s.ch.PublishWithDeferredConfirm(s.exchange, w.key, !isDirectReply, false, publishing(m))
 	if err == nil {
 		return tag, nil
 	}
@@ -327,7 +353,7 @@ func (s *sender) write(w *pendingConfirm, m *mq.Message) (tag uint64, err error)
 // checkEncodable returns an error for a message that the protocol cannot encode. Sending it
 // would make the broker close the connection.
 func (s *sender) checkEncodable(m *mq.Message) error {
-	for what, text := range map[string]string{"message ID": m.ID, propCorrelation: m.CorrelationID, propReplyTo: m.ReplyTo, "queue name": s.key, "content type": m.ContentType} {
+	for what, text := range map[string]string{"message ID": m.ID, propCorrelation: m.CorrelationID, propReplyTo: m.ReplyTo, "routing key or queue name": s.keyOf(m), "content type": m.ContentType} {
 		if len(text) > maxShort {
 			return fmt.Errorf("%s is %d bytes long; AMQP 0-9-1 allows %d", what, len(text), maxShort)
 		}

@@ -60,6 +60,8 @@ type Config struct {
 	Deduplicate bool
 	// AlwaysBytes keeps ActiveMQ from presenting bytes as text.
 	AlwaysBytes bool
+	// JMSNames sends Fairlead's own properties under names that are Java identifiers.
+	JMSNames bool
 }
 
 func (c *Config) warn(subject, text string) {
@@ -236,6 +238,12 @@ func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 		return "", err
 	}
 	defer c.close()
+	if at.Templated {
+		if c.rabbit != 0 {
+			return "", errNoTopics
+		}
+		return "connected", nil
+	}
 	source := at.Queue == ""
 	if source {
 		at = b.cfg.source()

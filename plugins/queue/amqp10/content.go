@@ -48,6 +48,8 @@ func (b *broker) Decode(m *mq.Message) *mq.Message {
 		out.Unfit = fmt.Errorf("%s; have the sender use strings instead of char and decimal values, and send the message again", mq.Text(m.Headers[headerUnreadable]))
 	case m.Truncated:
 		out.Unfit = errTruncated
+	case m.BodyKind == mq.BodyText:
+		out.TextToBytes()
 	case isStructured && b.cfg.JSON:
 		out.Body, out.Unfit = bodyAsJSON(m.Raw.(*amqp.Message))
 		out.BodyKind = mq.BodyText

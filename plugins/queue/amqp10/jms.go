@@ -85,6 +85,11 @@ func (b *broker) fitActiveMQ(m *mq.Message, product jmsProduct, deliveryID strin
 	if b.cfg.AlwaysBytes && m.BodyKind == mq.BodyBytes {
 		m.BodyKind = mq.BodyBinaryValue
 	}
+	for name, value := range m.Headers {
+		if _, isBinary := value.([]byte); isBinary && product == classic {
+			m.Drop("type of header "+name, "ActiveMQ Classic's JMS transformer turns binary properties into text")
+		}
+	}
 	if b.cfg.Deduplicate && product == artemis {
 		m.SetDuplicateID(deliveryID)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/Azure/go-amqp"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
@@ -20,6 +21,7 @@ const (
 
 func fromAMQP(m *amqp.Message, queue string) *mq.Message {
 	headers, _ := fromValue(m.ApplicationProperties).(map[string]any)
+	renameAll(headers, fromJMSName)
 	out := &mq.Message{Destination: queue, Headers: mq.UnescapeRouting(unescapeArtemis(headers)), Raw: m}
 	readAnnotations(out, m.Annotations)
 	if h := m.Header; h != nil {
@@ -94,6 +96,19 @@ func pointer(s string) *string {
 	return &s
 }
 
+// encode converts an outgoing message.
+func (b *broker) encode(m *mq.Message, c *conn) *amqp.Message {
+	out := toAMQP(b.fit(m, c))
+	switch {
+	case c.rabbit != 0: // its consumers may use AMQP 0-9-1
+	case b.cfg.JMSNames:
+		renameAll(out.ApplicationProperties, toJMSName)
+	case !m.Includes(itemcontext.KafkaKey): // the port may limit its headers because of their names
+		rename(out.ApplicationProperties, kafkaKey, jmsKafkaKey)
+	}
+	return out
+}
+
 // fit returns a copy of m that the broker can accept.
 func (b *broker) fit(m *mq.Message, c *conn) *mq.Message {
 	native := ^mq.Features(0)
@@ -112,6 +127,9 @@ func (b *broker) fit(m *mq.Message, c *conn) *mq.Message {
 	out.CarrySourceID(b.cfg.KeepMessageID && (c.rabbit != 0 || !m.IsPart()))
 	if m.Raw == nil { // a dead letter is already valid for this broker
 		fitHeaders(out, c.rabbit)
+	}
+	if out.BodyKind == mq.BodyText {
+		out.BytesToText()
 	}
 	if c.product != notActiveMQ {
 		b.fitActiveMQ(out, c.product, m.ID)

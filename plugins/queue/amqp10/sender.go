@@ -73,7 +73,10 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 	}
 	if err != nil {
 		c.close()
-		if to.Reply && refusesAddress(err) {
+		if to.IsPerMessage() && refusesAddress(err) {
+			if to.Reply {
+				err = fmt.Errorf("%w; if the requester has disconnected, discard this reply", err)
+			}
 			err = to.Refused(err)
 		}
 		return nil, err
@@ -169,7 +172,7 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 		return err
 	}
 	defer s.done()
-	receipt, err := s.write(ctx, toAMQP(s.b.fit(m, s.c)))
+	receipt, err := s.write(ctx, s.b.encode(m, s.c))
 	if err != nil {
 		return err
 	}

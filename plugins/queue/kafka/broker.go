@@ -163,11 +163,7 @@ func (b *broker) tryLogin(ctx context.Context, m *monitor, topic string, opts []
 	if err != nil {
 		return nil, err
 	}
-	_, err = partitions(ctx, c, topic)
-	if err == nil && !b.cfg.AllowLoss {
-		err = checkTopic(ctx, c, topic)
-	}
-	if err == nil {
+	if err = b.verify(ctx, c, topic); err == nil {
 		return c, nil
 	}
 	if refused, ok := errors.AsType[*loginError](context.Cause(ctx)); ok {
@@ -177,6 +173,17 @@ func (b *broker) tryLogin(ctx context.Context, m *monitor, topic string, opts []
 	}
 	c.Close()
 	return nil, err
+}
+
+// verify checks a topic, or only the connection if topic is empty.
+func (b *broker) verify(ctx context.Context, c *kgo.Client, topic string) error {
+	if topic == "" {
+		return c.Ping(ctx)
+	}
+	if _, err := partitions(ctx, c, topic); err != nil || b.cfg.AllowLoss {
+		return err
+	}
+	return checkTopic(ctx, c, topic)
 }
 
 // partitions returns the topic's partition count.
@@ -207,7 +214,7 @@ func describe(ctx context.Context, c *kgo.Client, topic string) (found kmsg.Meta
 // Look implements mq.Broker. An empty target means the location's topic.
 func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 	topic := at.Queue
-	if topic == "" {
+	if topic == "" && !at.Templated {
 		topic = b.cfg.Topic
 	}
 	c, err := b.client(ctx, topic)
@@ -215,6 +222,9 @@ func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 		return "", err
 	}
 	defer c.Close()
+	if topic == "" {
+		return "connected", nil
+	}
 	n, err := partitions(ctx, c, topic)
 	if err == nil && topic == b.cfg.Topic {
 		err = checkPartitions(topic, b.cfg.Partitions, n)

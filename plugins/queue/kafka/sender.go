@@ -51,8 +51,7 @@ type sender struct {
 	// deadLetters is true for a location's sender. A dead letter gets the current time, so that it
 	// outlives the original.
 	deadLetters bool
-	// reply is as in mq.Target.
-	reply bool
+	to          mq.Target
 	// leaderEpochs holds each partition's leader epoch at the time of connecting.
 	leaderEpochs map[int32]int32
 	// life is canceled when the client is replaced. Messages not sent by then are never sent.
@@ -75,17 +74,24 @@ var _ mq.AsyncSender = (*sender)(nil)
 
 // Send implements mq.Broker.
 func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
-	s := &sender{topic: to.Queue, reply: to.Reply, timeout: b.cfg.Servers.Timeout, monitor: b.newMonitor(), leaderEpochs: map[int32]int32{}}
+	s := &sender{topic: to.Queue, to: to, timeout: b.cfg.Servers.Timeout, monitor: b.newMonitor(), leaderEpochs: map[int32]int32{}}
 	s.deadLetters = b.cfg.Group != ""
 	if err := s.inspect(ctx, b); err != nil {
-		if to.Reply && refusesTopic(err) {
+		if to.IsPerMessage() && refusesTopic(err) || to.Templated && errors.As(err, new(lossyTopicError)) {
 			err = to.Refused(err)
 		}
 		return nil, err
 	}
+	options := b.producerOptions(s.largest)
+	if to.HasPartition {
+		if _, ok := s.leaderEpochs[to.Partition]; !ok {
+			return nil, to.Refused(fmt.Errorf("topic %q has no partition %d; correct the requester's kafka_replyPartition", s.topic, to.Partition))
+		}
+		options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	}
 	s.life, s.end = context.WithCancel(context.WithoutCancel(ctx))
 	var err error
-	if s.c, err = b.connect(ctx, s.life, s.monitor, to.Queue, b.producerOptions(s.largest)...); err != nil {
+	if s.c, err = b.connect(ctx, s.life, s.monitor, to.Queue, options...); err != nil {
 		s.end()
 		return nil, err
 	}
@@ -243,7 +249,7 @@ func (s *sender) resend(m *mq.Message, r *kgo.Record) error {
 	s.singleMu.Lock()
 	defer s.singleMu.Unlock()
 	doneCh := make(chan error, 1)
-	again := &kgo.Record{Topic: r.Topic, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp}
+	again := &kgo.Record{Topic: r.Topic, Partition: s.to.Partition, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp}
 	s.single.Produce(s.life, again, func(_ *kgo.Record, err error) { doneCh <- err })
 	select {
 	case err := <-doneCh:
@@ -296,8 +302,10 @@ func (s *sender) result(a attempt, err error) error {
 		return s.rejected(a.m, err)
 	}
 	wrapped := withRemedy(fmt.Errorf("message to topic %q: %w", s.topic, s.monitor.explain(err)))
-	if certain && s.reply && refusesTopic(err) {
-		return mq.Target{Reply: true}.Refused(wrapped)
+	if certain && s.to.IsPerMessage() && refusesTopic(err) {
+		refusal := s.to.Refused(wrapped)
+		s.refusal.Store(&refusal) // only a new client finds a topic that is created again
+		return refusal
 	}
 	if certain && isRefusal(err) {
 		refusal := sdk.Throttled(wrapped, time.Until(s.monitor.throttledUntil()))
@@ -338,5 +346,7 @@ func (s *sender) record(m *mq.Message) *kgo.Record {
 			features |= mq.HasTimestamp
 		}
 	}
-	return toRecord(m, s.topic, features)
+	r := toRecord(m, s.topic, features)
+	r.Partition = s.to.Partition
+	return r
 }

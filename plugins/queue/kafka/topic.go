@@ -59,15 +59,18 @@ func isUnsupported(ctx context.Context, c *kgo.Client, r kmsg.Request) bool {
 	return !slices.ContainsFunc(answer.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == r.Key() })
 }
 
+// lossyTopicError is the error for a topic that needs allow_loss.
+type lossyTopicError struct{ error }
+
 // checkTopic returns an error if the topic's settings allow the loss of confirmed, unread messages.
 // It returns nil if the user may not read the settings.
 func checkTopic(ctx context.Context, c *kgo.Client, topic string) error {
 	settings, err := settingsOf(ctx, c, topic)
 	switch {
 	case strings.Contains(settings[cleanupPolicy], "compact"):
-		return fmt.Errorf("topic %q is compacted (%s=%s), which can delete unread messages; set the policy to delete, or set allow_loss: true", topic, cleanupPolicy, settings[cleanupPolicy])
+		return lossyTopicError{fmt.Errorf("topic %q is compacted (%s=%s), which can delete unread messages; set the policy to delete, or set allow_loss: true", topic, cleanupPolicy, settings[cleanupPolicy])}
 	case settings[uncleanLeaders] == "true":
-		return fmt.Errorf("topic %q allows unclean leader election (%s=true), which can lose confirmed messages; set it to false, or set allow_loss: true", topic, uncleanLeaders)
+		return lossyTopicError{fmt.Errorf("topic %q allows unclean leader election (%s=true), which can lose confirmed messages; set it to false, or set allow_loss: true", topic, uncleanLeaders)}
 	}
 	return err
 }

@@ -21,7 +21,11 @@ var _ sdk.AsyncSink = (*Sink)(nil)
 func (s *Sink) Start(_ context.Context, m *sdk.Message, done func(error)) (started bool) {
 	now, _ := s.out.current()
 	to, ok := now.(AsyncSender)
-	if !ok || s.IsReply(m) {
+	if !ok {
+		return false
+	}
+	r, err := s.routeOf(m)
+	if err != nil || r.to != s.cfg.To {
 		return false
 	}
 	out, err := s.withoutBody(m)
@@ -31,9 +35,10 @@ func (s *Sink) Start(_ context.Context, m *sdk.Message, done func(error)) (start
 	if err != nil {
 		return false // the fallback to Send reports the error
 	}
+	out.Destination = r.destination
 	return to.Start(out, func(err error) {
 		if err == nil {
-			s.Report(m, out.Answer)
+			m.ReportAnswer(r.address, out.Answer)
 		}
 		done(err)
 	})

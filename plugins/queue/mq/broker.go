@@ -2,6 +2,7 @@ package mq
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -31,7 +32,29 @@ type Target struct {
 	// Topic means that an AMQP 1.0 address is a topic.
 	Topic bool
 	// Reply means that a request has named the target, which may be temporary; see [Target.Refused].
+	// If its address can also mean EXCHANGE/KEY, then Queue, Exchange and RoutingKey are all set.
 	Reply bool
+	// Templated means that each message chooses the topic, subject or routing key; see [Destinations].
+	// For Broker.Look, such a target without a queue or an exchange stands for the broker itself.
+	Templated bool
+	// Partition is the Kafka partition that a requester reads, if HasPartition is set.
+	Partition    int32
+	HasPartition bool
+}
+
+// IsPerMessage reports whether a message has chosen the target, so that a refusal concerns only that message.
+func (t Target) IsPerMessage() bool { return t.Reply || t.Templated }
+
+// Refused classifies the error for a target that the broker does not have, or denies to the user. A
+// port waits for its own target. Any other concerns one message, and may be gone for good.
+func (t Target) Refused(err error) error {
+	switch {
+	case t.Reply:
+		return sdk.Permanent(fmt.Errorf("the broker refused the reply-to address: %w", err))
+	case t.Templated:
+		return sdk.Permanent(err)
+	}
+	return sdk.Disconnected(err)
 }
 
 // Receiver is a connection to a queue. Its messages are held until they are accepted, rejected or
@@ -105,7 +128,8 @@ type Message struct {
 	Place string
 
 	CorrelationID, ReplyTo, ContentType string
-	// Destination is the queue, topic or routing key that the message was published to.
+	// Destination is the queue, topic or routing key that the message was published to. An outgoing
+	// message has it if its target is templated.
 	Destination string
 	// Priority is nil if the sender did not set one.
 	Priority *uint8

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -76,7 +77,13 @@ func (d *draft) compose(c Composition) error {
 			}
 			continue
 		case propReplyTo:
-			d.remove(propReplyKind)
+			d.remove(itemcontext.JMSReplyKind)
+		case propCorrelationID:
+			d.remove(itemcontext.KafkaCorrelation)
+		case itemcontext.SpringReplyTopic:
+			if !c.sets(itemcontext.SpringReplyPartition) {
+				d.remove(itemcontext.SpringReplyPartition) // it belongs to the other topic
+			}
 		case propTimeToLive:
 			d.remove(propExpiresAt) // it would take precedence
 		}

@@ -18,6 +18,12 @@ var _ sdk.ConnectionChecker = (*Sink)(nil)
 
 // CheckConnection implements sdk.ConnectionChecker.
 func (s *Sink) CheckConnection(ctx context.Context) error {
+	if s.choosesTopics() {
+		ctx, cancel := context.WithTimeout(ctx, s.cfg.Timeout)
+		defer cancel()
+		_, err := s.broker.Look(ctx, Target{Templated: true})
+		return err
+	}
 	to, err := s.out.sender(ctx)
 	if err != nil {
 		return err

@@ -62,3 +62,17 @@ func typeProperty(property string) string {
 	}
 	return ""
 }
+
+// valueProperty reverses typeProperty. It returns any other property unchanged.
+func valueProperty(property string) string {
+	if header, ok := strings.CutPrefix(property, propHeaderType); ok {
+		return propHeader + header
+	}
+	if annotation, ok := strings.CutPrefix(property, propAnnotationType); ok {
+		return propAnnotation + annotation
+	}
+	if property == propCorrelationID+"_type" {
+		return propCorrelationID
+	}
+	return property
+}

@@ -182,7 +182,7 @@ func (m *Message) Fit(native Features) *Message {
 			continue
 		}
 		if text := f.get(&out); text != "" {
-			if m.Includes(propPrefix + f.name) {
+			if property := propPrefix + f.name; m.Includes(property) || IsAlwaysSent(property) {
 				out.Headers[headerProperty+f.name] = text
 			}
 			_ = f.set(&out, "") // clearing cannot fail

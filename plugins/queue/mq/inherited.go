@@ -136,6 +136,19 @@ func (d *draft) reviseInherited() {
 	}
 }
 
+// classProperties name the Java class into which Spring's converters read the body.
+var classProperties = []string{propHeader + "_type", propHeader + "__TypeId__", propHeader + "__ContentTypeId__", propHeader + "__KeyTypeId__"}
+
+// dropClass removes the class that a part has inherited, unless the port replaces it.
+func (d *draft) dropClass(c Composition) {
+	for _, property := range classProperties {
+		if _, ok := d.message.Context[property]; ok && !c.sets(property) {
+			d.remove(property)
+			reportDropped(d.origin, property, "it names the class of the whole message; set a part's class with set_headers")
+		}
+	}
+}
+
 // signatures are the first bytes of content with these encodings.
 var signatures = map[string]string{"gzip": "\x1f\x8b", "x-gzip": "\x1f\x8b", "zstd": "\x28\xb5\x2f\xfd", "zip": "PK", "bzip2": "BZh"}
 

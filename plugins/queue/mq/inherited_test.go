@@ -54,3 +54,26 @@ func TestStatementsStayWithTheirMessage(t *testing.T) {
 		}
 	}
 }
+
+func TestPartsDoNotInheritTheClass(t *testing.T) {
+	for name, c := range map[string]struct {
+		cfg  SinkConfig
+		part string
+		want any
+	}{
+		"part":              {cfg: SinkConfig{UntypedParts: true}, part: "1"},
+		"split by the port": {cfg: SinkConfig{UntypedParts: true, Most: 1}},
+		"whole":             {cfg: SinkConfig{UntypedParts: true}, want: "List"},
+		"older defaults":    {part: "1", want: "List"},
+	} {
+		context := map[string]string{"queue.header.__TypeId__": "List", "fairlead.part": c.part}
+		c.cfg.Takes = func(string) bool { return true }
+		out, err := NewSink(nil, c.cfg).withoutBody(&sdk.Message{Context: context, Parts: []sdk.MessagePart{sdk.InlinePart("", "", nil)}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := out.Headers["__TypeId__"]; got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

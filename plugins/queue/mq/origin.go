@@ -16,7 +16,7 @@ const (
 
 // receivedAs maps the reserved properties that travel through queues to their names on receipt.
 var receivedAs = func() map[string]string {
-	names := map[string]string{itemcontext.Filename: itemcontext.Filename}
+	names := map[string]string{itemcontext.Filename: itemcontext.Filename, propOriginalText: propOriginalText}
 	for _, name := range itemcontext.StepProperties {
 		if name == itemcontext.Filename {
 			continue
@@ -29,7 +29,9 @@ var receivedAs = func() map[string]string {
 
 // IsAlwaysSent reports whether a property is sent regardless of the port's headers setting. Without
 // the name from a step, all parts of an item would have the item's name.
-func IsAlwaysSent(property string) bool { return property == itemcontext.Filename }
+func IsAlwaysSent(property string) bool {
+	return property == itemcontext.Filename || itemcontext.IsAddress(valueProperty(property))
+}
 
 // RestoreOrigin adds a reserved property from a header to the context of a received message. It
 // returns false unless the property describes the message's steps.

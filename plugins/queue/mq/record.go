@@ -25,7 +25,7 @@ func recordOf(m *Message, context map[string]string) string {
 }
 
 // keyProperties name the records of Kafka, AMQP 1.0, http, http-poll and sql locations.
-var keyProperties = []string{propHeader + "Kafka-Key", propPrefix + "group_id", "http.record", "http.key", "sql.record"}
+var keyProperties = []string{itemcontext.KafkaKey, propPrefix + "group_id", "http.record", "http.key", "sql.record"}
 
 func originalRecord(context map[string]string) string {
 	for _, property := range keyProperties {

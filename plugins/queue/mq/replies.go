@@ -2,52 +2,14 @@ package mq
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
-	"regexp"
-	"slices"
+	"strconv"
 	"strings"
-	"sync"
-	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
-
-const (
-	// propReplyKind is 1 or 3 if a JMS request's reply-to address is a topic or a temporary topic.
-	propReplyKind = propAnnotation + "x-opt-jms-reply-to"
-	// propSpringReplyTo is the reply-to address of Spring for Apache Kafka.
-	propSpringReplyTo = propHeader + "kafka_replyTopic"
-	// maxIdleReplies limits the connections that stay open for further replies.
-	maxIdleReplies = 8
-)
-
-// compoundAddress matches the syntax with which one address names further destinations on ActiveMQ.
-var compoundAddress = regexp.MustCompile(`[,?*>#]|::`)
-
-// replies sends messages to the reply-to addresses of their requests.
-type replies struct {
-	broker   Broker
-	timeout  time.Duration
-	patterns []string
-	matcher  *regexp.Regexp
-
-	mu   sync.Mutex
-	open []*replyPublisher // least recently used first
-}
-
-type replyPublisher struct {
-	*publisher
-	users int
-}
-
-func newReplies(b Broker, patterns []string, timeout time.Duration) *replies {
-	var alternatives []string
-	for _, pattern := range patterns {
-		alternatives = append(alternatives, strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, ".*"))
-	}
-	matcher := regexp.MustCompile("^(?:" + strings.Join(alternatives, "|") + ")$")
-	return &replies{broker: b, timeout: timeout, patterns: patterns, matcher: matcher}
-}
 
 // IsReply reports whether a message goes to its reply-to address instead of the sink's target.
 func (s *Sink) IsReply(m *sdk.Message) bool {
@@ -55,71 +17,46 @@ func (s *Sink) IsReply(m *sdk.Message) bool {
 }
 
 func replyAddress(m *sdk.Message) string {
-	return cmp.Or(m.Context[propReplyTo], m.Context[propSpringReplyTo])
+	return cmp.Or(m.Context[propReplyTo], m.Context[itemcontext.SpringReplyTopic])
 }
 
-// target returns where a reply goes. The requester chooses that, so it must be on the user's list.
-func (r *replies) target(m *sdk.Message) (Target, error) {
+// replyTarget returns where a reply goes. The requester chooses that, so it must be on the user's list.
+func replyTarget(m *sdk.Message, allowed patterns) (to Target, err error) {
 	address := replyAddress(m)
-	if !r.allows(address) && !r.allows(strings.TrimPrefix(address, "queue://")) {
-		return Target{}, sdk.Permanent(fmt.Errorf("the reply-to address %.200q matches none of the port's reply_addresses; add it there if the requester may use it", address))
+	if !allowed.allow(address) && !allowed.allow(strings.TrimPrefix(address, "queue://")) {
+		return to, fmt.Errorf("the reply-to address %.200q matches none of the port's reply_addresses; add it there if the requester may use it", address)
 	}
-	kind := m.Context[propReplyKind]
-	return Target{Queue: address, Topic: kind == "1" || kind == "3", Reply: true}, nil
+	kind := m.Context[itemcontext.JMSReplyKind]
+	to = Target{Queue: address, Topic: kind == "1" || kind == "3", Reply: true}
+	if exchange, key, ok := strings.Cut(address, "/"); ok && allowed.allowExchange(exchange, key) {
+		to.Exchange, to.RoutingKey = exchange, key
+	}
+	if text := m.Context[itemcontext.SpringReplyPartition]; text != "" && address == m.Context[itemcontext.SpringReplyTopic] {
+		to.HasPartition = true
+		to.Partition, err = parsePartition(text, m.Context[typeProperty(itemcontext.SpringReplyPartition)])
+	}
+	return to, err
 }
 
-func (r *replies) allows(address string) bool {
-	if compoundAddress.MatchString(address) {
-		return slices.Contains(r.patterns, address) && !strings.Contains(address, "*")
+// parsePartition reads Spring's four bytes, or decimal digits.
+func parsePartition(text, valueType string) (int32, error) {
+	if raw, ok := Typed(text, valueType).([]byte); ok {
+		text = string(raw)
 	}
-	return r.matcher.MatchString(address)
+	if n, err := strconv.ParseInt(text, 10, 32); err == nil {
+		return int32(n), nil
+	}
+	if len(text) != 4 {
+		return 0, fmt.Errorf("the header kafka_replyPartition is %.20q; the requester must send a partition number", text)
+	}
+	return int32(binary.BigEndian.Uint32([]byte(text))), nil
 }
 
-// acquire returns the publisher for a target. The caller must release it.
-func (r *replies) acquire(to Target) *replyPublisher {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	var p *replyPublisher
-	if i := slices.IndexFunc(r.open, func(other *replyPublisher) bool { return other.to == to }); i >= 0 {
-		p = r.open[i]
-		r.open = slices.Delete(r.open, i, i+1)
-	} else {
-		p = &replyPublisher{publisher: newPublisher(r.broker, to, r.timeout)}
-	}
-	p.users++
-	r.open = append(r.open, p)
-	return p
-}
-
-func (r *replies) release(p *replyPublisher) {
-	var surplus *replyPublisher
-	r.mu.Lock()
-	p.users--
-	oldestIdle := slices.IndexFunc(r.open, func(other *replyPublisher) bool { return other.users == 0 })
-	if len(r.open) > maxIdleReplies && oldestIdle >= 0 {
-		surplus = r.open[oldestIdle]
-		r.open = slices.Delete(r.open, oldestIdle, oldestIdle+1)
-	}
-	r.mu.Unlock()
-	if surplus != nil {
-		surplus.close()
-	}
-}
-
-// close is called after the last send.
-func (r *replies) close() {
-	var wg sync.WaitGroup
-	for _, p := range r.open {
-		wg.Go(p.close)
-	}
-	wg.Wait()
-}
-
-// requestProperties are not true of a reply. Spring's converters choose a class by the last two.
-var requestProperties = []string{
-	propReplyTo, propReplyKind, propReplyToGroupID, propSpringReplyTo, propPrefix + "to", propExpiresAt,
-	propPrefix + "type", propPrefix + "subject", propHeader + "_type", propHeader + "__TypeId__",
-}
+// requestProperties are not true of a reply.
+var requestProperties = append([]string{
+	propReplyTo, propReplyToGroupID, itemcontext.JMSReplyKind, itemcontext.SpringReplyTopic, itemcontext.SpringReplyPartition,
+	propPrefix + "to", propExpiresAt, propPrefix + "type", propPrefix + "subject",
+}, classProperties...)
 
 // answerRequest turns a request's properties into those of its reply. Requesters match a reply by
 // their correlation ID or, if they set none, by their message ID.
@@ -134,13 +71,4 @@ func (d *draft) answerRequest() {
 	for _, property := range requestProperties {
 		d.remove(property)
 	}
-}
-
-// Refused classifies the error for a target that the broker does not have, or denies to the user. A
-// port waits for its own target. A reply-to address concerns one message, and may be gone for good.
-func (t Target) Refused(err error) error {
-	if t.Reply {
-		return sdk.Permanent(fmt.Errorf("the broker refused the reply-to address; if the requester has disconnected, discard this reply: %w", err))
-	}
-	return sdk.Disconnected(err)
 }

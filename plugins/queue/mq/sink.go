@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -30,6 +31,10 @@ type SinkConfig struct {
 	// broker, for the history.
 	ReplyAddresses []string
 	Broker         string
+	// Destinations is set if To is templated.
+	Destinations *Destinations
+	// UntypedParts keeps parts from inheriting the Java class of their message.
+	UntypedParts bool
 	// Timeout limits each connection attempt.
 	Timeout time.Duration
 	// Most is the maximum size of a message that the driver splits in memory, or 0 if it does
@@ -37,13 +42,13 @@ type SinkConfig struct {
 	Most int64
 }
 
-// Sink sends to one target. It does not implement sdk.Prober, because only some brokers can tell
+// Sink sends to a broker. It does not implement sdk.Prober, because only some brokers can tell
 // whether they have received a message.
 type Sink struct {
-	cfg     SinkConfig
-	broker  Broker
-	out     *publisher
-	replies *replies
+	cfg    SinkConfig
+	broker Broker
+	out    *publisher
+	others *pool
 }
 
 var (
@@ -53,35 +58,29 @@ var (
 
 // NewSink returns a sink that connects on the first send.
 func NewSink(b Broker, cfg SinkConfig) *Sink {
-	return &Sink{cfg: cfg, broker: b, out: newPublisher(b, cfg.To, cfg.Timeout), replies: newReplies(b, cfg.ReplyAddresses, cfg.Timeout)}
+	return &Sink{cfg: cfg, broker: b, out: newPublisher(b, cfg.To, cfg.Timeout), others: &pool{broker: b, timeout: cfg.Timeout}}
 }
 
 // Close implements sdk.Sink.
 func (s *Sink) Close() error {
 	s.out.close()
-	s.replies.close()
+	s.others.close()
 	return closeBroker(s.broker)
 }
 
 // Send implements sdk.Sink.
 func (s *Sink) Send(ctx context.Context, m *sdk.Message) error {
-	if !s.IsReply(m) {
-		return s.send(ctx, m, s.out, s.cfg.Address)
-	}
-	to, err := s.replies.target(m)
+	r, err := s.routeOf(m)
 	if err != nil {
 		return err
 	}
-	p := s.replies.acquire(to)
-	defer s.replies.release(p)
-	return s.send(ctx, m, p.publisher, s.cfg.Broker+", reply-to address "+to.Queue)
-}
-
-func (s *Sink) send(ctx context.Context, m *sdk.Message, p *publisher, address string) error {
 	out, err := s.withoutBody(m)
 	if err != nil {
 		return err
 	}
+	out.Destination = r.destination
+	p, release := s.publisherFor(r.to)
+	defer release()
 	to, err := p.sender(ctx)
 	if err != nil {
 		return err
@@ -90,13 +89,19 @@ func (s *Sink) send(ctx context.Context, m *sdk.Message, p *publisher, address s
 		return err
 	}
 	if err = p.publish(ctx, out); err == nil {
-		m.ReportAnswer(address, out.Answer)
+		m.ReportAnswer(r.address, out.Answer)
 	}
 	return err
 }
 
-// Report records the sink's address and the broker's answer for a message that has arrived.
-func (s *Sink) Report(m *sdk.Message, answer string) { m.ReportAnswer(s.cfg.Address, answer) }
+// Report records the address and the broker's answer for a message that has arrived.
+func (s *Sink) Report(m *sdk.Message, answer string) {
+	r, err := s.routeOf(m)
+	if err != nil { // the port has changed since the send
+		r.address = s.cfg.Address
+	}
+	m.ReportAnswer(r.address, answer)
+}
 
 // withoutBody builds the outgoing message's properties and headers.
 func (s *Sink) withoutBody(m *sdk.Message) (*Message, error) {
@@ -107,6 +112,10 @@ func (s *Sink) withoutBody(m *sdk.Message) (*Message, error) {
 	d.reviseInherited()
 	if len(s.cfg.ReplyAddresses) > 0 {
 		d.answerRequest()
+	}
+	isSplit := m.Context[itemcontext.Part] != "" || s.cfg.Most > 0
+	if isSplit && s.cfg.UntypedParts {
+		d.dropClass(s.cfg.Composition)
 	}
 	if err := d.compose(s.cfg.Composition); err != nil {
 		return nil, sdk.Permanent(err)
@@ -194,14 +203,29 @@ func (s *Sink) Connect(ctx context.Context) error {
 
 // Examine implements sdk.Examiner.
 func (s *Sink) Examine(ctx context.Context, x *sdk.Examination) error {
+	if s.choosesTopics() {
+		if err := s.CheckConnection(ctx); err != nil {
+			return err
+		}
+		x.Step("connect", "topics that match a pattern with * are checked at their first message")
+	}
+	for _, to := range s.KnownTargets() {
+		if err := s.examine(ctx, x, to); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Sink) examine(ctx context.Context, x *sdk.Examination, to Target) error {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.Timeout)
 	defer cancel()
 	if c, ok := s.broker.(Checker); ok {
 		return c.ExamineSink(ctx, x)
 	}
-	found, err := s.broker.Look(ctx, s.cfg.To)
+	found, err := s.broker.Look(ctx, to)
 	if d, ok := s.broker.(DryRunner); ok && err == nil {
-		err = d.DryRunSend(ctx, s.cfg.To)
+		err = d.DryRunSend(ctx, to)
 	}
 	if err == nil {
 		x.Step("target", found)
@@ -257,7 +281,7 @@ func (o *publisher) sender(ctx context.Context) (Sender, error) {
 	}
 	o.replace(nil)
 	now, err := o.broker.Send(ctx, o.to)
-	if sdk.IsDisconnected(err) || o.to.Reply && sdk.IsPermanent(err) { // keep the driver's mark, such as sdk.Unreached
+	if sdk.IsDisconnected(err) || o.to.IsPerMessage() && sdk.IsPermanent(err) { // keep the driver's mark, such as sdk.Unreached
 		return nil, err
 	}
 	if err != nil {

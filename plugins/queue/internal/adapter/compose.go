@@ -19,7 +19,8 @@ type composing struct {
 	HeaderTypes    map[string]headerType   `json:"header_types,omitempty" jsonschema_description:"Types of the values in set_headers, by name: string, bool, int32, int64 or float64. Only AMQP headers have types. Default: string, or the type of the header that a lone placeholder names."`
 	Properties     *standardProperties     `json:"properties,omitempty" jsonschema_description:"Standard message properties to set. Each value is a template."`
 	Body           string                  `json:"body,omitempty" jsonschema:"enum=text,enum=bytes" jsonschema_description:"Send every body as text (a JMS TextMessage) or as bytes (a BytesMessage). With text, content that is not UTF-8 is suspended. Default: the kind that the message came with, or else bytes."`
-	ReplyAddresses []string                `json:"reply_addresses,omitempty" jsonschema_description:"Send each message to its request's reply-to address, which must match one of these patterns; * matches any text. A message without that address goes to the port's queue or topic. AMQP and Kafka only."`
+	UntypedParts   bool                    `json:"untyped_parts,omitempty" defaults:"0.8=true,legacy" jsonschema_description:"Send the parts of a split message without the headers in which Spring names the class of the whole message."`
+	ReplyAddresses []string                `json:"reply_addresses,omitempty" jsonschema_description:"Send each message to its request's reply-to address, which must match one of these patterns; * matches any text, and EXCHANGE/KEY allows a RabbitMQ exchange. A message without that address goes to the port's queue or topic. AMQP and Kafka only."`
 }
 
 type standardProperties struct {
@@ -68,9 +69,15 @@ var ownSettings = map[string]string{
 
 // sinkConfig returns the settings that all drivers share.
 func (p *sendProperties) sinkConfig(to mq.Target) mq.SinkConfig {
+	destinations, _ := p.destinations() // validated
+	to.Templated = destinations != nil
+	if to.Templated && destinations.Topics {
+		to.Queue = ""
+	}
 	return mq.SinkConfig{
 		To: to, Address: p.address(), Takes: p.selected().includes, Timeout: p.Timeout.D(),
 		Composition: p.composition(), ReplyAddresses: p.ReplyAddresses, Broker: p.Broker,
+		Destinations: destinations, UntypedParts: p.UntypedParts,
 	}
 }
 

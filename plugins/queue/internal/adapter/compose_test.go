@@ -17,6 +17,7 @@ func TestCompositionsAndTopicsAreValidated(t *testing.T) {
 		_, err := sdk.DecodeProperties[receiveProperties]([]byte(`{"broker": "amqp1://b:1", "dead_letter_queue": "d", ` + properties + "}"))
 		return err
 	}
+	const topics = `"queue": "", "topic": "{{custom.a}}", "destinations": `
 	for _, c := range []struct {
 		err  error
 		want string
@@ -31,6 +32,14 @@ func TestCompositionsAndTopicsAreValidated(t *testing.T) {
 		{port(`"key": "a", "group_id": "b"`), "same field"},
 		{port(`"broker": "embedded:", "reply_addresses": ["a"]`), "reply_addresses: is not supported"},
 		{port(`"topic": "t"`), "cannot be combined with queue"},
+		{port(`"destinations": ["a"]`), "requires a placeholder"},
+		{port(`"broker": "embedded:", "subject": "{{custom.a}}", "destinations": ["*"]`), "subject: is not supported"},
+		{port(topics + `["a"]`), "<nil>"},
+		{port(topics + `["a"], "topic": "{{custom.a"`), "topic: "},
+		{port(topics + `["a.#"]`), "does not support the wildcards"},
+		{port(topics + `["a.*"]`), "list each topic"},
+		{port(topics + `["a.*"], "allow_loss": true`), "<nil>"},
+		{port(topics + `["a"], "broker": "kafka://b:1", "split": {}`), "cannot be combined with split"},
 		{location(`"topic": "t"`), "consumer: is required"},
 		{location(`"topic": "t", "allow_loss": true`), "<nil>"},
 		{location(`"queue": "topic://t"`), "<nil>"},

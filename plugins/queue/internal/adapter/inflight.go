@@ -22,8 +22,9 @@ func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
 	inflight.Rule{Defaults: "0.7", If: singleRecords, Messages: kafkaInFlight, Widens: true}.Declare(s)
 }
 
-// JSONSchemaExtend declares the default of max_in_flight, and the hazard of deduplicate.
+// JSONSchemaExtend declares the default of max_in_flight, the hazard of deduplicate, and the optional templates.
 func (sendProperties) JSONSchemaExtend(s *jsonschema.Schema) {
 	inflight.Rule{Defaults: "0.7", If: singleRecords, Messages: kafkaInFlight, Sends: kafkaInFlight}.Declare(s)
 	defaults.DeclareHazards(s, copiedDuplicateID)
+	declareTemplates(s)
 }

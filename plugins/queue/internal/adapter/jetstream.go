@@ -52,6 +52,7 @@ func (jetStream) openSink(ctx context.Context, p sendProperties, env sdk.Env) (s
 	cfg := p.streamConfig()
 	cfg.Subject, cfg.Create, cfg.DuplicateWindow = p.Subject, p.Create, p.DuplicateWindow.D()
 	cfg.Warn = func(text string) { env.WarnAbout("stream", text) }
+	cfg.Templated = len(p.Destinations) > 0
 	b := natsjs.New(ctx, cfg, env)
 	b.MonitorLosses()
 	sink := p.sinkConfig(mq.Target{Queue: p.Subject})
@@ -88,7 +89,7 @@ func (jetStream) checkSend(p *sendProperties) []error {
 	errs := append(p.streamProblems(), unsupported(p.Broker, map[string]string{"exchange": p.Exchange, "routing_key": p.RoutingKey})...)
 	if p.Subject == "" {
 		errs = append(errs, sdk.PropertyErrorf("subject", "is required"))
-	} else {
+	} else if len(p.Destinations) == 0 {
 		errs = append(errs, checkSubject("subject", p.Subject, false))
 	}
 	if p.DuplicateWindow.D() < minDuplicateWindow {

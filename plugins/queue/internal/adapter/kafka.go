@@ -2,6 +2,8 @@ package adapter
 
 import (
 	"context"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/kafka"
@@ -94,20 +96,40 @@ func (k kafkaDriver) openSink(ctx context.Context, p sendProperties, env sdk.Env
 	if p.Split != nil {
 		cfg.Split, cfg.Transactions, sink.Most = p.Split.Separator, transactionalID(env), kafka.MaxSplit
 	}
-	return &topicSink{mq.NewSink(kafka.New(cfg), sink), kafka.NewSearch(cfg, env.Epoch > 0), p.Split == nil}, nil
+	return &topicSink{Sink: mq.NewSink(kafka.New(cfg), sink), cfg: cfg, clustered: env.Epoch > 0, searches: map[string]*kafka.Search{}}, nil
 }
 
 // topicSink sends to a Kafka topic.
 type topicSink struct {
 	*mq.Sink
-	search          *kafka.Search
-	keepsTimestamps bool
+	cfg       kafka.Config
+	clustered bool
+
+	mu       sync.Mutex
+	searches map[string]*kafka.Search // by topic
 }
 
 var (
 	_ sdk.Prober    = (*topicSink)(nil)
 	_ sdk.AsyncSink = (*topicSink)(nil)
 )
+
+const maxSearches = 1024
+
+// searchOf returns the search that the probes of a topic share.
+func (s *topicSink) searchOf(topic string) *kafka.Search {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.searches) >= maxSearches {
+		clear(s.searches)
+	}
+	if s.searches[topic] == nil {
+		cfg := s.cfg
+		cfg.Topic = topic
+		s.searches[topic] = kafka.NewSearch(cfg, s.clustered)
+	}
+	return s.searches[topic]
+}
 
 // Probe implements sdk.Prober. It connects first, which ends any transaction left open by a
 // previous process.
@@ -116,14 +138,19 @@ func (s *topicSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, err
 	if !ok || s.IsReply(m) {
 		return sdk.Unknown, nil
 	}
-	if err := s.Connect(ctx); err != nil {
+	to, err := s.ConnectFor(ctx, m)
+	if sdk.IsPermanent(err) { // the topic may have existed at the time of the send
+		return sdk.Unknown, nil
+	}
+	if err != nil {
 		return 0, err
 	}
-	arrival, place, err := s.search.Locate(ctx, m.DeliveryID(), made)
+	search := s.searchOf(to.Queue)
+	arrival, place, err := search.Locate(ctx, m.DeliveryID(), made)
 	// The search goes by timestamp, and a forwarded record may have kept an earlier one.
 	kept, _ := time.Parse(time.RFC3339Nano, m.Context["queue.timestamp"])
-	if err == nil && arrival != sdk.Arrived && s.keepsTimestamps && kept.Before(made) && kept.UnixMilli() >= 0 {
-		arrival, place, err = s.search.Locate(ctx, m.DeliveryID(), kept)
+	if err == nil && arrival != sdk.Arrived && s.cfg.Split == "" && kept.Before(made) && kept.UnixMilli() >= 0 {
+		arrival, place, err = search.Locate(ctx, m.DeliveryID(), kept)
 	}
 	s.Report(m, place)
 	return arrival, err
@@ -134,7 +161,8 @@ func (s *topicSink) Examine(ctx context.Context, x *sdk.Examination) error {
 	if err := s.Sink.Examine(ctx, x); err != nil {
 		return err
 	}
-	if s.search.IsForbidden(ctx) {
+	isForbidden := func(to mq.Target) bool { return s.searchOf(to.Queue).IsForbidden(ctx) }
+	if slices.ContainsFunc(s.KnownTargets(), isForbidden) {
 		x.Warn("the user may not read the topic, so a crash can duplicate every message in flight; grant Read on the topic, or lower max_in_flight")
 	}
 	return nil

@@ -18,7 +18,7 @@ type connection struct {
 	Broker          string       `json:"broker" reach:"4222" jsonschema:"required,minLength=1" jsonschema_description:"Comma-separated server URLs of one broker, without credentials. The scheme selects the protocol: nats://host:4222 or tls://host:4222 (NATS JetStream), amqp://host:5672 or amqps://host:5671 (AMQP 0-9-1, RabbitMQ), amqp1://host:5672 or amqps1://host:5671 (AMQP 1.0), kafka://host:9092 or kafkas://host:9093 (Kafka, without and with TLS). The value embedded: selects the node's built-in queue server."`
 	Stream          string       `json:"stream,omitempty" in_flight:"384" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Name of the JetStream stream that stores the messages. Required for JetStream."`
 	Queue           string       `json:"queue,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Queue to receive from or send to. Required for AMQP (unless exchange or topic is set) and for embedded:. An AMQP queue must already exist, and AMQP 1.0 also accepts a broker-specific address. An embedded queue is created on first use."`
-	Topic           string       `json:"topic,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Topic to receive from or send to. Required for Kafka, where it must already exist. With AMQP 1.0, an alternative to queue."`
+	Topic           string       `json:"topic,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Topic to receive from or send to. Required for Kafka, where it must already exist. With AMQP 1.0, an alternative to queue. On a port with destinations, a template."`
 	VirtualHost     string       `json:"virtual_host,omitempty" destination:"true" source:"true" jsonschema_description:"RabbitMQ virtual host. Default: /."`
 	User            string       `json:"user,omitempty" jsonschema_description:"User name for the broker. For Kafka, see also sasl_mechanism."`
 	Password        sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password for the broker. Requires user."`
@@ -27,6 +27,7 @@ type connection struct {
 	TLS             string       `json:"tls,omitempty" jsonschema:"enum=auto,enum=required" jsonschema_description:"Encryption: required, or auto (TLS if the scheme in broker asks for it, or if ca_file or another TLS property is set). Default: auto."`
 	Timeout         sdk.Duration `json:"timeout" jsonschema:"default=10s" jsonschema_description:"Timeout for connecting, publishing and acknowledging."`
 	AllowLoss       bool         `json:"allow_loss,omitempty" jsonschema_description:"Accept broker configurations that can lose messages silently, such as a non-durable queue, an in-memory stream or a compacted topic. Without it, they are rejected or raise an alert."`
+	JMSNames        bool         `json:"jms_names,omitempty" defaults:"0.8=true,legacy" jsonschema_description:"Send Fairlead's own properties under names that JMS clients can copy and select by, such as Fairlead_Context_file_name. Applies to AMQP 1.0 brokers other than RabbitMQ."`
 	netconf.Client
 	kafkaLogin
 }
@@ -47,9 +48,10 @@ func (c connection) servers(ctx context.Context) (mq.Servers, error) {
 type sendProperties struct {
 	connection
 	composing
-	Subject         string       `json:"subject,omitempty" destination:"true" jsonschema:"minLength=1" jsonschema_description:"Subject to publish to. It must match one of the stream's subjects. Required for JetStream."`
+	Subject         string       `json:"subject,omitempty" destination:"true" jsonschema:"minLength=1" jsonschema_description:"Subject to publish to. It must match one of the stream's subjects. Required for JetStream. With destinations, a template."`
 	Exchange        string       `json:"exchange,omitempty" destination:"true" jsonschema_description:"RabbitMQ exchange to publish to, as an alternative to queue. The exchange must already exist. AMQP 0-9-1 only."`
-	RoutingKey      string       `json:"routing_key,omitempty" destination:"true" jsonschema_description:"Routing key for messages published to exchange. AMQP 0-9-1 only."`
+	RoutingKey      string       `json:"routing_key,omitempty" destination:"true" jsonschema_description:"Routing key for messages published to exchange. With destinations, a template. AMQP 0-9-1 only."`
+	Destinations    []string     `json:"destinations,omitempty" jsonschema:"minItems=1" jsonschema_description:"Makes routing_key, subject or topic a template, whose result must match one of these patterns; * matches any text. A message with any other result, or one that the broker cannot route, is suspended."`
 	GroupID         sdk.Template `json:"group_id,omitzero" jsonschema_description:"Template for the session ID of each message, such as {{fairlead.location}}, for queues that use sessions. If unset, the message's queue.group_id property is used. AMQP 1.0 only."`
 	KeepMessageID   bool         `json:"keep_message_id,omitempty" jsonschema_description:"Send a message that came from a broker with its original message ID instead of Fairlead's, for example for request and reply. A broker that detects duplicates drops messages that share an ID. AMQP only."`
 	Deduplicate     bool         `json:"deduplicate" defaults:"0.7=true,0.8=false" jsonschema:"default=false" jsonschema_description:"Send the delivery ID as _AMQ_DUPL_ID, so that ActiveMQ Artemis drops a message that is sent again after a failure. Consumers must not copy that property to the messages that they send, or Artemis drops those as repeats too. It has no effect on other brokers."`
@@ -57,7 +59,7 @@ type sendProperties struct {
 	DuplicateWindow sdk.Duration `json:"duplicate_window" jsonschema:"default=2m" jsonschema_description:"How long the stream remembers message IDs in order to drop duplicates. Applies only to a stream created by create: true. JetStream only."`
 	Split           *split       `json:"split,omitempty" jsonschema_description:"Split each message into several records, which are sent in one transaction. Use {} for one record per line. Kafka only."`
 	Compression     string       `json:"compression,omitempty" jsonschema:"enum=none,enum=gzip,enum=snappy,enum=lz4,enum=zstd" jsonschema_description:"Compression of record batches. Use none for Azure Event Hubs. Kafka only. Default: snappy."`
-	Headers         *[]string    `json:"headers,omitempty" jsonschema_description:"Context properties to send as headers, given by name (mail.subject) or by prefix (ftp.*). An empty list sends none. Default: all."`
+	Headers         *[]string    `json:"headers,omitempty" jsonschema_description:"Context properties to send as headers, given by name (mail.subject) or by prefix (ftp.*). A message's key, reply address and correlation are sent even if the list is empty. Default: all."`
 }
 
 // Writes declares where a port writes its messages.
@@ -136,6 +138,7 @@ func (p sendProperties) Validate() error {
 	if d := driverOf(p.Broker); d != nil {
 		errs = append(errs, d.checkSend(&p)...)
 		errs = append(errs, p.compositionProblems()...)
+		errs = append(errs, p.checkDestinations())
 		if d != driver(amqp10Driver) {
 			errs = append(errs, unsupported(p.Broker, map[string]string{"group_id": p.GroupID.String()})...)
 		}

@@ -41,6 +41,8 @@ type Config struct {
 
 	// DuplicateWindow applies to send ports.
 	DuplicateWindow time.Duration
+	// Templated means that Subject is a template, and each message has its own subject.
+	Templated bool
 
 	// The remaining fields apply to receive locations.
 	Consumer, DeadLetterSubject string
@@ -65,6 +67,9 @@ type Broker struct {
 
 	// capacity is the stream's max_bytes at its last check. It is not positive if there is no limit.
 	capacity atomic.Int64
+
+	// accepted is set by each check of the stream, if the subject is templated.
+	accepted atomic.Pointer[acceptedSubjects]
 
 	// checking is a semaphore held while a send checks the stream.
 	checking chan struct{}

@@ -72,10 +72,15 @@ func (b *Broker) ExamineSink(ctx context.Context, x *sdk.Examination) error {
 		return err
 	}
 	cfg := stream.CachedInfo().Config
-	if err := errors.Join(checkDurability(cfg, b.cfg.AllowLoss), checkStreamSubject(cfg, b.cfg.Subject), checkInterest(ctx, stream, b.cfg.Subject)); err != nil {
+	result := "is checked for each message"
+	if !b.cfg.Templated {
+		result = "is accepted"
+		err = checkSubject(ctx, stream, b.cfg.Subject)
+	}
+	if err := errors.Join(checkDurability(cfg, b.cfg.AllowLoss), err); err != nil {
 		return err
 	}
-	x.Step("subject", fmt.Sprintf("%q is accepted; maximum message size is %d bytes", b.cfg.Subject, c.nc.MaxPayload()))
+	x.Step("subject", fmt.Sprintf("%q %s; maximum message size is %d bytes", b.cfg.Subject, result, c.nc.MaxPayload()))
 	b.examineLosses(ctx, c, x)
 	return nil
 }

@@ -36,7 +36,7 @@ func checkInterest(ctx context.Context, stream jetstream.Stream, subject string)
 	case err != nil:
 		return fmt.Errorf("list consumers of stream %q: %w", cfg.Name, err)
 	}
-	return fmt.Errorf("stream %q has interest retention and no consumer for subject %q, so the broker would drop the message; create a consumer for the subject", cfg.Name, subject)
+	return unroutableError{fmt.Errorf("stream %q has interest retention and no consumer for subject %q, so the broker would drop the message; create a consumer for the subject", cfg.Name, subject)}
 }
 
 // consumerMatches reports whether the consumer receives messages stored under the subject.

@@ -132,7 +132,7 @@ func (b *Broker) scan(ctx context.Context, c *conn, info *jetstream.StreamInfo, 
 		InactiveThreshold: scanIdle,
 		MaxResetAttempts:  3,
 	}
-	if info.Config.SubjectTransform == nil {
+	if info.Config.SubjectTransform == nil && !b.cfg.Templated {
 		// With a transform, the stored subject differs from the published one.
 		cfg.FilterSubjects = []string{b.cfg.Subject}
 	}

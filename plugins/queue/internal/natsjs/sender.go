@@ -1,6 +1,7 @@
 package natsjs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,6 +55,7 @@ func (b *Broker) Encode(m *sdk.Message, include func(name string) bool) (*mq.Mes
 type sender struct {
 	b  *Broker
 	c  *conn
+	to mq.Target
 	up context.Context
 }
 
@@ -72,20 +74,23 @@ func (b *Broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 	if err != nil {
 		return nil, b.cfg.markUnreached(err)
 	}
-	return &sender{b: b, c: c, up: c.upContext()}, nil
+	return &sender{b: b, c: c, to: to, up: c.upContext()}, nil
 }
 
 // Publish implements mq.Sender.
 func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, s.b.cfg.Timeout)
 	defer cancel()
-	if s.checkCapacity(m) != nil {
-		s.b.forgetStream() // the limit may have been raised
+	if s.checkCapacity(m) != nil || !s.b.accepted.Load().covers(m.Destination) {
+		s.b.forgetStream() // its settings may have changed
 	}
 	if err := s.b.checkStream(ctx, s.c); err != nil {
 		return s.b.cfg.markUnreached(sdk.Disconnected(s.c.explain(err)))
 	}
 	if err := s.checkCapacity(m); err != nil {
+		return err
+	}
+	if err := s.b.accepted.Load().check(ctx, m.Destination); err != nil {
 		return err
 	}
 	if !s.c.connected() {
@@ -100,6 +105,9 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 // checked recently.
 func (s *sender) Start(m *mq.Message, done func(error)) (started bool) {
 	if !s.c.connected() || !s.b.recentlyChecked(s.c) || s.checkCapacity(m) != nil {
+		return false
+	}
+	if !s.b.accepted.Load().has(m.Destination) {
 		return false
 	}
 	began := time.Now()
@@ -134,15 +142,18 @@ const recordBytes = 34
 // checkCapacity returns an error for a message that is larger than its whole stream. The broker
 // would report a full stream forever, or confirm the message and discard it.
 func (s *sender) checkCapacity(m *mq.Message) error {
-	size := int64(len(s.b.cfg.Subject) + m.Raw.(*outgoing).headerBytes + len(m.Body) + recordBytes)
+	size := int64(len(subjectOf(m)) + m.Raw.(*outgoing).headerBytes + len(m.Body) + recordBytes)
 	if capacity := s.b.capacity.Load(); capacity > 0 && size > capacity {
 		return mq.Full(fmt.Errorf("publish to stream %q: max_bytes exceeded", s.b.cfg.Stream), size, capacity)
 	}
 	return nil
 }
 
+func subjectOf(m *mq.Message) string { return cmp.Or(m.Destination, m.Raw.(*outgoing).msg.Subject) }
+
 func withBody(m *mq.Message) *nats.Msg {
 	msg := &m.Raw.(*outgoing).msg
+	msg.Subject = subjectOf(m)
 	msg.Data = m.Body
 	return msg
 }
@@ -154,8 +165,8 @@ func (s *sender) result(m *mq.Message, answer *nats.Msg, err error, began time.T
 		m.Answer = describeAck(answer.Data)
 		return nil
 	}
-	if subject := s.b.cfg.Subject; errors.Is(err, context.DeadlineExceeded) && s.c.deniedSince(subject, began) {
-		return sdk.Disconnected(fmt.Errorf("publish to %s: permission denied; allow the broker user to publish to this subject", subject))
+	if subject := subjectOf(m); errors.Is(err, context.DeadlineExceeded) && s.c.deniedSince(subject, began) {
+		return s.to.Refused(fmt.Errorf("publish to %s: permission denied; allow the broker user to publish to this subject", subject))
 	}
 	return s.b.cfg.markUnreached(s.b.publishError(err))
 }

@@ -48,13 +48,12 @@ func (b *Broker) checkStream(ctx context.Context, c *conn) error {
 	}
 	cfg := stream.CachedInfo().Config
 	b.capacity.Store(cfg.MaxBytes)
-	if err := checkStreamSubject(cfg, b.cfg.Subject); err != nil {
-		return err
-	}
 	if err := checkDurability(cfg, true); err != nil { // the monitor reports what allow_loss accepts
 		return err
 	}
-	if err := checkInterest(ctx, stream, b.cfg.Subject); err != nil {
+	if b.cfg.Templated {
+		b.accepted.Store(&acceptedSubjects{stream: stream})
+	} else if err := checkSubject(ctx, stream, b.cfg.Subject); err != nil {
 		return err
 	}
 	until := time.Now().Add(streamCheckTTL)
