@@ -23,7 +23,7 @@ type flow struct {
 
 const host = "main"
 
-const preamble = `defaults: "0.7"
+const preamble = `
 hosts:
   main: {clustered: true}
   everywhere: {clustered: false}`
@@ -33,6 +33,11 @@ hosts:
 func startFlow(t *testing.T, nodes int, broker map[string]any, deployment string) flow {
 	t.Helper()
 	c := testcluster.Start(t, nodes, testcluster.Adapters(t, "file", "queue"))
+	return deployFlow(t, c, "0.7", broker, deployment)
+}
+
+func deployFlow(t *testing.T, c *testcluster.Cluster, defaults string, broker map[string]any, deployment string) flow {
+	t.Helper()
 	f := flow{c, t.TempDir()}
 	properties, err := json.Marshal(broker)
 	if err != nil {
@@ -42,7 +47,7 @@ func startFlow(t *testing.T, nodes int, broker map[string]any, deployment string
 		"BROKER", strings.Trim(string(properties), "{}"),
 		"FOLDER", fmt.Sprintf(`directory: %q, name: "{{fairlead.id}}"`, f.folder),
 	)
-	c.MustDeploy(t, preamble+placeholders.Replace(deployment), host)
+	c.MustDeploy(t, fmt.Sprintf("defaults: %q", defaults)+preamble+placeholders.Replace(deployment), host)
 	return f
 }
 

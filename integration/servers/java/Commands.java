@@ -35,7 +35,7 @@ final class Commands {
       try {
         T request = json.fromJson(new InputStreamReader(exchange.getRequestBody(), UTF_8), type);
         respond(exchange, 200, json.toJson(query.run(request)));
-      } catch (Exception e) {
+      } catch (Exception | LinkageError e) {
         e.printStackTrace();
         respond(exchange, 500, e.toString());
       }
