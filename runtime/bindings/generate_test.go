@@ -158,6 +158,9 @@ func TestJSONFollowsRecursiveAndDerivedTypes(t *testing.T) {
 	if got := fmt.Sprint(with["arrays"], with["types"]); got != "[Part] map[Order/@ok:boolean Order/Total:number Part/@ok:boolean Part/Total:number]" {
 		t.Error(got)
 	}
+	if got := with["varying_shapes"]; got != "keep" {
+		t.Errorf("varying_shapes is %v, so a number with an attribute would fail", got)
+	}
 	declare(a.order.Schema, `<element name="Order" type="a:N"/><simpleType name="N"><restriction base="a:N"/></simpleType>`)
 	a.convert(t, parts...).lacks("out", "circular")
 }

@@ -103,6 +103,7 @@ func (s *schemaSet) describeJSON(r *biztalk.Root, with *section) error {
 	maps.DeleteFunc(repeats, func(_ string, repeated bool) bool { return !repeated })
 	with.add("arrays", slices.Sorted(maps.Keys(repeats)), "")
 	with.add("other_repeats", "array", "")
+	with.add("varying_shapes", "keep", "") // BizTalk writes an object wherever an element has attributes
 	typed := mapping()
 	for _, name := range slices.Sorted(maps.Keys(types)) {
 		if types[name] != "" {
