@@ -201,6 +201,10 @@ long:
       - integration/manual TestDocsPathsInSourceExist
       - integration/manual TestIndexListsEveryPage
 
+  - name: slow-lines
+    about: wide windows on a line that slows down, with large messages and a failover
+    tests: [integration/bench TestSlowLine]
+
   - name: cluster
     about: a failover, a partition and an upgrade
     in: [gate]

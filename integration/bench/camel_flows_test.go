@@ -26,6 +26,8 @@ type flow struct {
 	transfer
 	// camel holds settings of start-camel, and tuned those that Camel's manual advises for throughput.
 	camel, tuned []string
+	// other is a second port, which gets the Kafka records whose key ends in an even digit.
+	other string
 	// count returns the number of messages that have arrived, and contents the messages.
 	count    func() int
 	contents func() []string
@@ -53,7 +55,7 @@ func fillFolder(b *testing.B, dir string, n int, header string) {
 
 // intoFolder returns a flow whose consumer takes files away as they appear, so that a repeat cannot
 // hide by overwriting.
-func intoFolder(b *testing.B, dir string) flow {
+func intoFolder(b testing.TB, dir string) flow {
 	away := b.TempDir()
 	var taken []string
 	f := flow{camel: []string{"TO=file:" + dir}}
@@ -156,8 +158,8 @@ type realKafka struct {
 	client  *kgo.Client
 }
 
-func startRealKafka(b *testing.B) realKafka {
-	k := servers.StartKafka(b, 1)
+func startRealKafka(b testing.TB, settings ...string) realKafka {
+	k := servers.StartKafka(b, 1, append(settings, "PRODUCTION=1")...)
 	address := k.Brokers[0].Address(0)
 	client, err := kgo.NewClient(kgo.SeedBrokers(address))
 	mustSucceed(b, err)
@@ -165,18 +167,18 @@ func startRealKafka(b *testing.B) realKafka {
 	return realKafka{k, address, client}
 }
 
-func (k realKafka) newTopic(b *testing.B) string {
+func (k realKafka) newTopic(b testing.TB) string {
 	topic := uniqueName()
 	k.CreateTopic(b, topic, kafkaPartitions, nil)
 	return topic
 }
 
 // source returns a flow from a new topic, with 5,000 keys.
-func (k realKafka) source(b *testing.B, n int) (f flow) {
+func (k realKafka) source(b testing.TB, n int, value func(i int) []byte) (f flow) {
 	topic := k.newTopic(b)
 	var records []*kgo.Record
 	for i := range n {
-		records = append(records, &kgo.Record{Topic: topic, Key: []byte(strconv.Itoa(i % 5000)), Value: numbered(i, queueSize)})
+		records = append(records, &kgo.Record{Topic: topic, Key: []byte(strconv.Itoa(i % 5000)), Value: value(i)})
 	}
 	mustSucceed(b, k.client.ProduceSync(b.Context(), records...).FirstErr())
 	f.receive = fmt.Sprintf(`adapter: queue, endpoint: {broker: "kafka://%s", topic: %s, consumer: %[2]s}`, k.address, topic)
@@ -187,7 +189,7 @@ func (k realKafka) source(b *testing.B, n int) (f flow) {
 	return f
 }
 
-func (k realKafka) count(b *testing.B, topic string) (n int) {
+func (k realKafka) count(b testing.TB, topic string) (n int) {
 	asked := kmsg.ListOffsetsRequestTopic{Topic: topic}
 	for i := range int32(kafkaPartitions) {
 		p := kmsg.NewListOffsetsRequestTopicPartition()
@@ -205,7 +207,7 @@ func (k realKafka) count(b *testing.B, topic string) (n int) {
 	return n
 }
 
-func (k realKafka) values(b *testing.B, topic string) (all []string) {
+func (k realKafka) values(b testing.TB, topic string) (all []string) {
 	reader, err := kgo.NewClient(kgo.SeedBrokers(k.address), kgo.ConsumeTopics(topic))
 	mustSucceed(b, err)
 	defer reader.Close()
@@ -220,34 +222,42 @@ func (k realKafka) values(b *testing.B, topic string) (all []string) {
 	return all
 }
 
+// into sends a flow to a new topic.
+func (k realKafka) into(b testing.TB, f flow) flow {
+	topic := k.newTopic(b)
+	f.send = fmt.Sprintf(`adapter: queue, endpoint: {broker: "kafka://%s", topic: %s}`, k.address, topic)
+	to := fmt.Sprintf("TO=kafka:%s?brokers=%s", topic, k.address)
+	f.camel = append(f.camel, to)
+	f.tuned = append(f.tuned, to+"&lingerMs=0")
+	f.count = func() int { return k.count(b, topic) }
+	f.contents = func() []string { return k.values(b, topic) }
+	return f
+}
+
+func plainRecord(i int) []byte { return numbered(i, queueSize) }
+
 func kafkaToKafka(b *testing.B) flowMaker {
 	k := startRealKafka(b)
-	return func(n int) flow {
-		topic := k.newTopic(b)
-		f := k.source(b, n)
-		f.send = fmt.Sprintf(`adapter: queue, endpoint: {broker: "kafka://%s", topic: %s}`, k.address, topic)
-		to := fmt.Sprintf("TO=kafka:%s?brokers=%s", topic, k.address)
-		f.camel = append(f.camel, to)
-		f.tuned = append(f.tuned, to+"&lingerMs=0")
-		f.count = func() int { return k.count(b, topic) }
-		f.contents = func() []string { return k.values(b, topic) }
-		return f
-	}
+	return func(n int) flow { return k.into(b, k.source(b, n, plainRecord)) }
 }
 
 func kafkaToPostgres(b *testing.B) flowMaker {
 	k := startRealKafka(b)
-	address := testserver.Start(b, "postgres", "FSYNC=1").Address(0)
+	into := intoPostgres(b, testserver.Start(b, "postgres", "FSYNC=1").Address(0))
+	return func(n int) flow { return into(k.source(b, n, plainRecord), n) }
+}
+
+// intoPostgres returns a function that sends a flow of n messages to a new table.
+func intoPostgres(b testing.TB, address string) func(f flow, n int) flow {
 	db, err := pgxpool.New(b.Context(), "postgres://tester:secret@"+address+"/postgres?sslmode=disable")
 	mustSucceed(b, err)
 	b.Cleanup(db.Close)
 	_, err = db.Exec(b.Context(), sqlTables)
 	mustSucceed(b, err)
-	return func(n int) flow {
+	return func(f flow, n int) flow {
 		table := uniqueName()
 		_, err := db.Exec(b.Context(), "CREATE TABLE "+table+" (content text, id serial PRIMARY KEY)")
 		mustSucceed(b, err)
-		f := k.source(b, n)
 		f.send = fmt.Sprintf(`adapter: sql, endpoint: {driver: postgres, address: %q, database: postgres, user: tester, password: secret, `+
 			`statement: "INSERT INTO %s VALUES (:content)", parameters: {content: body}}`, address, table)
 		f.camel = append(f.camel, "POSTGRES="+address, "TO=sql:INSERT INTO "+table+" VALUES (:#${body})")

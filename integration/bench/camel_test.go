@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/testserver"
@@ -24,6 +25,8 @@ const (
 	// quietLimit is how long nothing may arrive before the remaining messages count as lost.
 	quietLimit = 90 * time.Second
 	kills      = 8
+	// threeNodes ends the name of a flow that runs on a cluster.
+	threeNodes = "-3-nodes"
 )
 
 // BenchmarkCamel reports rates that leave out the first quarter of the messages, in which the JVM warms up.
@@ -45,6 +48,10 @@ func BenchmarkCamel(b *testing.B) {
 		{"pop3-40ms", 200, mailToFolder("pop3", partnerRTT), false},
 		{"kafka", 40000, kafkaToKafka, true},
 		{"postgres", 20000, kafkaToPostgres, true},
+		{"mapped", 40000, kafkaMapped, true},
+		{"mapped" + threeNodes, 40000, kafkaMapped, true},
+		{"csv", 40000, csvMapped, true},
+		{"routes", 40000, kafkaRouted, true},
 	} {
 		b.Run(f.name, func(b *testing.B) {
 			newFlow := f.start(b)
@@ -52,12 +59,16 @@ func BenchmarkCamel(b *testing.B) {
 			enter := func(name string, p product) contender {
 				return contender{name, func() float64 { return steadyRate(b, p, newFlow(n), n) }}
 			}
-			all := []contender{enter("fairlead", newNodeProduct(b)), enter("camel", &camelProduct{})}
+			nodes := 1
+			if strings.HasSuffix(f.name, threeNodes) {
+				nodes = 3
+			}
+			all := []contender{enter("fairlead", newNodeProduct(b, nodes, defaults.Latest)), enter("camel", &camelProduct{})}
 			if f.tunable {
 				all = append(all, enter("tuned", &camelProduct{tuned: true}))
 			}
 			if os.Getenv("FAIRLEAD_BASELINE") != "" {
-				all = append(all, enter("baseline", newNodeProduct(b, testcluster.Baseline(b))))
+				all = append(all, enter("baseline", newNodeProduct(b, nodes, "0.7", testcluster.Baseline(b))))
 			}
 			compareRates(b, costs{}, "msgs/s", toolRounds, all)
 		})
@@ -103,7 +114,7 @@ func BenchmarkCamelKills(b *testing.B) {
 		b.Run(f.name, func(b *testing.B) {
 			newFlow := f.start(b)
 			n := scaled(b, f.messages)
-			products := map[string]product{"fairlead": newNodeProduct(b), "camel": &camelProduct{}}
+			products := map[string]product{"fairlead": newNodeProduct(b, 1, defaults.Latest), "camel": &camelProduct{}}
 			for b.Loop() {
 				for name, p := range products {
 					t := surviveKills(b, p, newFlow(n), n)
@@ -190,20 +201,29 @@ type product interface {
 }
 
 type nodeProduct struct {
-	cluster          *testcluster.Cluster
-	locations, ports []string
+	cluster                  *testcluster.Cluster
+	defaults                 string
+	locations, ports, routes []string
 }
 
-func newNodeProduct(b *testing.B, options ...testcluster.Option) *nodeProduct {
-	return &nodeProduct{cluster: testcluster.Start(b, 1, append(options, testcluster.Failover)...)}
+func newNodeProduct(b *testing.B, nodes int, version string, options ...testcluster.Option) *nodeProduct {
+	return &nodeProduct{defaults: version, cluster: testcluster.Start(b, nodes, append(options, testcluster.Failover)...)}
 }
 
 // start keeps the endpoints of earlier rounds, which may still be settling their last messages.
 func (p *nodeProduct) start(b *testing.B, f flow) {
-	round := len(p.ports)
-	p.locations = append(p.locations, fmt.Sprintf("in%d: {%s, to: [out%[1]d]}", round, f.receive))
+	round := len(p.locations)
+	to := fmt.Sprintf(", to: [out%d]", round)
+	if f.other != "" {
+		const route = `{when: 'location == "in%d" && context["queue.header.Kafka-Key"].matches("[%s]$")', to: [%s%[1]d]}`
+		to = ""
+		p.ports = append(p.ports, fmt.Sprintf("other%d: {%s}", round, f.other))
+		p.routes = append(p.routes, fmt.Sprintf(route, round, "13579", "out"), fmt.Sprintf(route, round, "02468", "other"))
+	}
+	p.locations = append(p.locations, fmt.Sprintf("in%d: {%s%s}", round, f.receive, to))
 	p.ports = append(p.ports, fmt.Sprintf("out%d: {%s}", round, f.send))
-	file := fmt.Sprintf("defaults: \"0.7\"\nreceive_locations: {%s}\nsend_ports: {%s}\n", strings.Join(p.locations, ", "), strings.Join(p.ports, ", "))
+	file := fmt.Sprintf("defaults: %q\nreceive_locations: {%s}\nsend_ports: {%s}\nroutes: [%s]\n",
+		p.defaults, strings.Join(p.locations, ", "), strings.Join(p.ports, ", "), strings.Join(p.routes, ", "))
 	mustSucceed(b, p.cluster.Deploy(b.Context(), "camel.yaml", file))
 }
 

@@ -73,7 +73,7 @@ type sqlBench struct {
 	cluster *testcluster.Cluster
 }
 
-func mustSucceed(b *testing.B, err error) {
+func mustSucceed(b testing.TB, err error) {
 	b.Helper()
 	if err != nil {
 		b.Fatal(err)

@@ -98,6 +98,10 @@ var camelRows = []row{
 	{title: "POP3 to a folder, 40 ms away", benchmark: "Camel/pop3-40ms"},
 	{title: "Kafka to Kafka", benchmark: "Camel/kafka"},
 	{title: "Kafka to PostgreSQL", benchmark: "Camel/postgres"},
+	{title: "Kafka, a mapping, Kafka", benchmark: "Camel/mapped"},
+	{title: "The same on three nodes", benchmark: "Camel/mapped-3-nodes"},
+	{title: "One CSV file, split and mapped, to Kafka", benchmark: "Camel/csv"},
+	{title: "Kafka, routed to two topics", benchmark: "Camel/routes"},
 }
 
 var killRows = []row{

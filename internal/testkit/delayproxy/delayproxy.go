@@ -1,5 +1,5 @@
-// Package delayproxy puts a local test server at a distance. Its TCP proxy adds latency, counts
-// round trips and simulates outages. It does not model bandwidth, loss or slow start.
+// Package delayproxy puts a local test server at a distance. Its TCP proxy adds latency, limits
+// bandwidth, counts round trips and simulates outages. It does not model loss or slow start.
 package delayproxy
 
 import (
@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 // Each direction of a connection buffers at most maxChunks reads of chunkSize bytes.
@@ -36,6 +38,8 @@ type Proxy struct {
 	running    sync.WaitGroup
 	roundTrips atomic.Int64
 	rtt        atomic.Int64
+	// upstream and downstream are shared by all connections.
+	upstream, downstream *rate.Limiter
 
 	mu sync.Mutex
 	// up is the lifetime of connections. An outage cancels it.
@@ -53,6 +57,7 @@ func Start(t testing.TB, cfg Config) *Proxy {
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &Proxy{Address: l.Addr().String(), cfg: cfg, ctx: ctx}
 	p.up, p.cancel = context.WithCancel(ctx)
+	p.upstream, p.downstream = rate.NewLimiter(rate.Inf, chunkSize), rate.NewLimiter(rate.Inf, chunkSize)
 	p.SetRTT(cfg.RTT)
 	t.Cleanup(func() {
 		cancel()
@@ -77,6 +82,12 @@ func (p *Proxy) RoundTrips() int64 { return p.roundTrips.Load() }
 
 // SetRTT changes the latency, also for open connections.
 func (p *Proxy) SetRTT(rtt time.Duration) { p.rtt.Store(int64(rtt)) }
+
+// SetBandwidth limits the bytes per second in each direction, also for open connections.
+func (p *Proxy) SetBandwidth(bytes int) {
+	p.upstream.SetLimit(rate.Limit(bytes))
+	p.downstream.SetLimit(rate.Limit(bytes))
+}
 
 func (p *Proxy) oneWay() time.Duration { return time.Duration(p.rtt.Load()) / 2 }
 
@@ -103,7 +114,7 @@ func (p *Proxy) serve(client net.Conn, target string, ftp bool) {
 	// whose request has reached the server.
 	var answered, requested atomic.Int64
 	requests, replies := make(chan chunk, maxChunks), make(chan chunk, maxChunks)
-	p.running.Go(func() { p.read(client, requests, false, func() int64 { return answered.Load() + 1 }) })
+	p.running.Go(func() { p.read(client, p.upstream, requests, false, func() int64 { return answered.Load() + 1 }) })
 
 	time.Sleep(3 * p.oneWay()) // the server accepts after the third segment of the handshake
 	server, err := new(net.Dialer).DialContext(up, "tcp", target)
@@ -117,7 +128,7 @@ func (p *Proxy) serve(client net.Conn, target string, ftp bool) {
 	defer context.AfterFunc(up, func() { server.Close() })()
 
 	var both sync.WaitGroup
-	both.Go(func() { p.read(server, replies, ftp, requested.Load) })
+	both.Go(func() { p.read(server, p.downstream, replies, ftp, requested.Load) })
 	both.Go(func() { deliver(requests, client, server, requested.Store) })
 	deliver(replies, server, client, func(trip int64) { p.roundTrips.Add(trip - answered.Swap(trip)) })
 	both.Wait()
@@ -130,18 +141,19 @@ type chunk struct {
 	trip int64
 }
 
-func (p *Proxy) read(from net.Conn, out chan<- chunk, ftpReplies bool, trip func() int64) {
+func (p *Proxy) read(from net.Conn, line *rate.Limiter, out chan<- chunk, ftpReplies bool, trip func() int64) {
 	defer close(out)
 	r, buffer := bufio.NewReader(from), make([]byte, chunkSize)
 	for {
 		var data []byte
 		if ftpReplies {
-			line, _ := r.ReadSlice('\n')
-			data = p.redirectPassive(line)
+			reply, _ := r.ReadSlice('\n')
+			data = p.redirectPassive(reply)
 		} else {
 			n, _ := r.Read(buffer)
 			data = buffer[:n]
 		}
+		_ = line.WaitN(p.ctx, len(data)) // it fails only when the test ends
 		out <- chunk{bytes.Clone(data), time.Now().Add(p.oneWay()), trip()}
 		if len(data) == 0 {
 			return
