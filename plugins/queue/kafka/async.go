@@ -5,11 +5,14 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
 // asyncSends tracks messages in flight without a goroutine for each.
 type asyncSends struct {
-	wg sync.WaitGroup // for watch and run
+	wg       sync.WaitGroup // for watch and run
+	progress mq.Progress
 
 	mu   sync.Mutex
 	over bool
@@ -19,6 +22,7 @@ type asyncSends struct {
 
 type send struct {
 	since time.Time
+	bytes int
 	done  func(error)
 	// abandoned returns the result if the connection is closed first.
 	abandoned func() error
@@ -32,8 +36,8 @@ func (s *send) end(err error) {
 }
 
 // add registers a send. It returns nil if the connection is closed.
-func (s *asyncSends) add(done func(error), abandoned func() error) *send {
-	one := &send{since: time.Now(), done: done, abandoned: abandoned}
+func (s *asyncSends) add(bytes int, done func(error), abandoned func() error) *send {
+	one := &send{since: time.Now(), bytes: bytes, done: done, abandoned: abandoned}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.over {
@@ -84,14 +88,23 @@ func (s *asyncSends) isOverdue(timeout time.Duration, throttledUntil time.Time) 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	left := s.all[:0]
+	bytes := 0
 	for _, one := range s.all {
 		if !one.ended.Load() {
 			left = append(left, one)
+			bytes += one.bytes
 		}
 	}
 	clear(s.all[len(left):])
 	s.all = left
-	return len(left) > 0 && isOverdue(left[0].since, throttledUntil, timeout)
+	return len(left) > 0 && isOverdue(s.progress.Since(left[0].since), throttledUntil, timeout+transferTime(bytes))
+}
+
+// transferTime is how long the next request may take on a slow line. The broker confirms nothing until
+// it has a whole request.
+func transferTime(bytes int) time.Duration {
+	const slowestRate = 32 << 10 // bytes per second
+	return time.Duration(min(bytes, minRequestBytes)) * time.Second / slowestRate
 }
 
 // maxThrottleWait limits how long a throttle can extend a send's timeout.

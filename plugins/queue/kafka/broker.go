@@ -144,7 +144,7 @@ func (b *broker) options(life context.Context, m *monitor, login []sasl.Mechanis
 			if err != nil {
 				return nil, err
 			}
-			return countingConn{c, m, life.Done()}, nil
+			return countingConn{&slidingConn{Conn: c}, m, life.Done()}, nil
 		}),
 	}
 	for _, mechanism := range login {

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"math"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -21,6 +24,10 @@ const (
 	// clockSlack is the maximum assumed clock skew between the nodes and the broker.
 	clockSlack = time.Minute
 )
+
+// searchDepths make a search start with the newest records, where messages in doubt usually are. It
+// then finds them even if a slow line cannot carry the rest in time.
+var searchDepths = []int64{64, 512}
 
 // Search finds messages in a send port's topic.
 type Search struct {
@@ -107,16 +114,17 @@ func (s *Search) find(ctx context.Context, all []*query) {
 			since = w.since
 		}
 	}
-	whole, err := s.broker.scan(ctx, s.topic, since, func(r *kgo.Record) (more bool) {
+	whole, err := s.broker.scan(ctx, s.topic, since, searchDepths, func(r *kgo.Record) (more bool) {
 		for _, h := range r.Headers {
 			if h.Key == headerID {
 				id, _, _ := strings.Cut(string(h.Value), "/") // strip the record number of a split message
-				if w := byID[id]; w != nil && w.answer != sdk.Arrived {
+				if w := byID[id]; w != nil {
 					w.answer, w.place = sdk.Arrived, describeRecord(r)
+					delete(byID, id)
 				}
 			}
 		}
-		return true
+		return len(byID) > 0
 	})
 	for _, w := range all {
 		switch {
@@ -139,8 +147,9 @@ func unreadable(err error) bool {
 }
 
 // scan calls visit with every record stored since the given time, until it returns false. whole is
-// false if the topic may have deleted some of them.
-func (b *broker) scan(ctx context.Context, topic string, since time.Time, visit func(*kgo.Record) (more bool)) (whole bool, err error) {
+// false if the topic may have deleted some of them. It first reads each of the depths in turn, which
+// count records from the end of a partition.
+func (b *broker) scan(ctx context.Context, topic string, since time.Time, depths []int64, visit func(*kgo.Record) (more bool)) (whole bool, err error) {
 	first, err := b.client(ctx, topic)
 	if err != nil {
 		return false, sdk.ConnectFailed(err)
@@ -149,6 +158,27 @@ func (b *broker) scan(ctx context.Context, topic string, since time.Time, visit 
 	first.Close()
 	if err != nil || len(from) == 0 {
 		return whole, err
+	}
+	unread := maps.Clone(ends)
+	for _, depth := range slices.Concat(depths, []int64{math.MaxInt64}) {
+		starts, stops := map[int32]kgo.Offset{}, map[int32]int64{}
+		for n, stop := range unread {
+			unread[n] = max(from[n], ends[n]-depth)
+			if unread[n] < stop {
+				starts[n], stops[n] = kgo.NewOffset().At(unread[n]), stop
+			}
+		}
+		if more, err := b.readBetween(ctx, topic, starts, stops, visit); !more {
+			return false, err
+		}
+	}
+	return whole, nil
+}
+
+// readBetween visits at least the records between the offsets. It returns false if visit has, or after an error.
+func (b *broker) readBetween(ctx context.Context, topic string, from map[int32]kgo.Offset, ends map[int32]int64, visit func(*kgo.Record) bool) (more bool, _ error) {
+	if len(from) == 0 {
+		return true, nil
 	}
 	isolation := kgo.ReadUncommitted()
 	if b.cfg.Split != "" {
@@ -174,12 +204,12 @@ func (b *broker) scan(ctx context.Context, topic string, since time.Time, visit 
 			}
 		}
 	}
-	return whole, nil
+	return true, nil
 }
 
 // bounds returns the start and end offsets of the partitions that have records since the given
 // time.
-func (b *broker) bounds(ctx context.Context, c *kgo.Client, topic string, since time.Time) (from map[int32]kgo.Offset, ends map[int32]int64, whole bool, err error) {
+func (b *broker) bounds(ctx context.Context, c *kgo.Client, topic string, since time.Time) (from, ends map[int32]int64, whole bool, err error) {
 	t, err := describe(ctx, c, topic)
 	if err != nil {
 		return nil, nil, false, err
@@ -194,7 +224,7 @@ func (b *broker) bounds(ctx context.Context, c *kgo.Client, topic string, since 
 			return nil, nil, false, err
 		}
 	}
-	from, ends, whole = map[int32]kgo.Offset{}, map[int32]int64{}, !b.cfg.AllowLoss // AllowLoss permits compacted topics
+	from, ends, whole = map[int32]int64{}, map[int32]int64{}, !b.cfg.AllowLoss // AllowLoss permits compacted topics
 	for _, n := range numbers {
 		oldest, begin, end := at[0][n], at[1][n], at[2][n]
 		if begin < 0 {
@@ -203,7 +233,7 @@ func (b *broker) bounds(ctx context.Context, c *kgo.Client, topic string, since 
 		// The topic removes its oldest records first.
 		whole = whole && (oldest == 0 || oldest < begin)
 		if begin < end {
-			from[n], ends[n] = kgo.NewOffset().At(begin), end
+			from[n], ends[n] = begin, end
 		}
 	}
 	return from, ends, whole, nil

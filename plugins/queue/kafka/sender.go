@@ -141,6 +141,7 @@ func (b *broker) producerOptions(limit int64) []kgo.Opt {
 		request += requestOverhead // a record at the limit cannot be resent on its own
 		opts = append(opts, transactional(b.cfg.Transactions, timeout)...)
 	} else {
+		opts = append(opts, kgo.RequestTimeoutOverhead(transferTime(minRequestBytes)))
 		pace := min(max(timeout/(produceRetries+4), 10*time.Millisecond), 5*time.Second)
 		opts = append(opts, kgo.RecordRetries(produceRetries), kgo.MetadataMinAge(pace), kgo.RetryBackoffFn(func(int) time.Duration { return pace }))
 	}
@@ -219,7 +220,7 @@ func (s *sender) Start(m *mq.Message, done func(error)) bool {
 func (s *sender) start(m *mq.Message, done func(error)) bool {
 	a := attempt{m: m, produced: s.monitor.produced.Load(), unanswered: s.monitor.unanswered.Load()}
 	s.inFlight.Add(1)
-	one := s.started.add(func(err error) {
+	one := s.started.add(len(m.Body), func(err error) {
 		if s.inFlight.Add(-1) == 0 && s.refusal.Load() != nil {
 			s.end()
 		}
@@ -237,6 +238,7 @@ func (s *sender) start(m *mq.Message, done func(error)) bool {
 		}
 		if err == nil {
 			m.Answer = describeRecord(r)
+			s.started.progress.Confirmed(one.since, s.timeout)
 		}
 		one.end(s.result(failed, err))
 	})

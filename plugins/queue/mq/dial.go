@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -124,10 +125,17 @@ type deadlineConn struct {
 	timeout time.Duration
 }
 
-// Write implements net.Conn.
-func (b deadlineConn) Write(p []byte) (int, error) {
-	if err := b.SetWriteDeadline(time.Now().Add(b.timeout)); err != nil {
-		return 0, err
+// Write implements net.Conn. Each piece has its own deadline, so that a slow line does not count as blocked.
+func (b deadlineConn) Write(p []byte) (written int, _ error) {
+	for piece := range slices.Chunk(p, 64<<10) {
+		if err := b.SetWriteDeadline(time.Now().Add(b.timeout)); err != nil {
+			return written, err
+		}
+		n, err := b.Conn.Write(piece)
+		written += n
+		if err != nil {
+			return written, err
+		}
 	}
-	return b.Conn.Write(p)
+	return written, nil
 }

@@ -87,7 +87,7 @@ func (c *conn) interruptRequests(electedCh <-chan struct{}, timeout time.Duratio
 				return
 			}
 			interrupt()
-			c.mux.Load().failAsync(errLeaderChanged, func(r pendingRequest) bool { return !r.until.After(latest) })
+			c.mux.Load().failAsync(errLeaderChanged, func(r pendingRequest) bool { return !r.started.Add(r.limit).After(latest) })
 		}
 	}
 }

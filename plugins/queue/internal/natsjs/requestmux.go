@@ -9,14 +9,17 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
 // requestMux multiplexes concurrent requests over one reply subscription. It is much cheaper
 // than the nats.go request API, which would need extra contexts to cancel each request when the
 // connection drops. The endpoint's max_in_flight limits the number of pending requests.
 type requestMux struct {
-	nc     *nats.Conn
-	prefix string // prefix of the reply subjects
+	nc       *nats.Conn
+	prefix   string // prefix of the reply subjects
+	progress mq.Progress
 
 	mu      sync.Mutex
 	last    uint64
@@ -28,9 +31,9 @@ type requestMux struct {
 // pendingRequest is a request in flight. done is called once and must not block.
 type pendingRequest struct {
 	done func(*nats.Msg, error)
-	// until is the reply deadline. It is zero for synchronous requests, which handle their own
-	// timeout.
-	until time.Time
+	// These are zero for synchronous requests, which handle their own timeout.
+	started time.Time
+	limit   time.Duration
 }
 
 // newRequestMux subscribes to replies for the lifetime of the connection.
@@ -57,6 +60,9 @@ func (a *requestMux) complete(reply string, answer *nats.Msg, err error) {
 	r, ok := a.waiting[reply]
 	delete(a.waiting, reply)
 	a.mu.Unlock()
+	if r.limit > 0 && err == nil {
+		a.progress.Confirmed(r.started, r.limit)
+	}
 	if ok {
 		r.done(answer, err)
 	}
@@ -69,11 +75,11 @@ func (a *requestMux) registerLocked(m *nats.Msg, r pendingRequest) {
 }
 
 // start sends a request asynchronously. done may be called from any goroutine and must not
-// block. It receives the reply, context.DeadlineExceeded after limit, or errLost if the
-// connection drops.
+// block. It receives the reply, context.DeadlineExceeded after limit without progress, or errLost
+// if the connection drops.
 func (a *requestMux) start(m *nats.Msg, limit time.Duration, done func(*nats.Msg, error)) {
 	a.mu.Lock()
-	a.registerLocked(m, pendingRequest{done, time.Now().Add(limit)})
+	a.registerLocked(m, pendingRequest{done, time.Now(), limit})
 	if a.timer == nil {
 		a.timer = time.AfterFunc(overdueEvery, a.expireOverdue)
 	}
@@ -89,12 +95,12 @@ const overdueEvery = time.Second
 // expireOverdue fails expired asynchronous requests, and reschedules itself while any remain.
 func (a *requestMux) expireOverdue() {
 	now := time.Now()
-	a.failAsync(context.DeadlineExceeded, func(r pendingRequest) bool { return !now.Before(r.until) })
+	a.failAsync(context.DeadlineExceeded, func(r pendingRequest) bool { return now.Sub(a.progress.Since(r.started)) >= r.limit })
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.timer = nil
 	for _, r := range a.waiting { // includes requests started since the check above
-		if !r.until.IsZero() {
+		if !r.started.IsZero() {
 			a.timer = time.AfterFunc(overdueEvery, a.expireOverdue)
 			return
 		}
@@ -109,7 +115,7 @@ func (a *requestMux) failAsync(err error, matches func(pendingRequest) bool) {
 	a.mu.Lock()
 	var ended []pendingRequest
 	for reply, r := range a.waiting {
-		if !r.until.IsZero() && matches(r) {
+		if !r.started.IsZero() && matches(r) {
 			delete(a.waiting, reply)
 			ended = append(ended, r)
 		}
