@@ -3,7 +3,6 @@ package kafka
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -39,7 +38,7 @@ func (b *broker) FetchDeadLetter(ctx context.Context, topic, header, key string)
 	}
 	index.places = map[string]string{}
 	var found *mq.Message
-	_, err := b.scan(ctx, topic, time.UnixMilli(0), nil, func(r *kgo.Record) (more bool) {
+	err := b.scan(ctx, topic, func(r *kgo.Record) (more bool) {
 		for _, h := range r.Headers {
 			if h.Key != header {
 				continue

@@ -4,10 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"math"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -19,15 +15,11 @@ import (
 )
 
 const (
-	// searchTimeout limits a scan of a topic.
+	// searchTimeout limits the search of all but the newest records.
 	searchTimeout = 45 * time.Second
 	// clockSlack is the maximum assumed clock skew between the nodes and the broker.
 	clockSlack = time.Minute
 )
-
-// searchDepths make a search start with the newest records, where messages in doubt usually are. It
-// then finds them even if a slow line cannot carry the rest in time.
-var searchDepths = []int64{64, 512}
 
 // Search finds messages in a send port's topic.
 type Search struct {
@@ -38,7 +30,8 @@ type Search struct {
 	transactions bool
 
 	// token is held by the caller that scans the topic on behalf of all waiters.
-	token chan struct{}
+	token    chan struct{}
+	cutShort findings // guarded by token
 
 	mu      sync.Mutex
 	waiting []*query
@@ -105,8 +98,6 @@ func (s *Search) IsForbidden(ctx context.Context) bool {
 
 // find answers all queries with one scan.
 func (s *Search) find(ctx context.Context, all []*query) {
-	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
-	defer cancel()
 	byID, since := map[string]*query{}, all[0].since
 	for _, w := range all {
 		byID[w.id], w.answer = w, sdk.Unknown
@@ -114,15 +105,10 @@ func (s *Search) find(ctx context.Context, all []*query) {
 			since = w.since
 		}
 	}
-	whole, err := s.broker.scan(ctx, s.topic, since, searchDepths, func(r *kgo.Record) (more bool) {
-		for _, h := range r.Headers {
-			if h.Key == headerID {
-				id, _, _ := strings.Cut(string(h.Value), "/") // strip the record number of a split message
-				if w := byID[id]; w != nil {
-					w.answer, w.place = sdk.Arrived, describeRecord(r)
-					delete(byID, id)
-				}
-			}
+	whole, err := s.read(ctx, since, func(id, place string) (more bool) {
+		if w := byID[id]; w != nil {
+			w.answer, w.place = sdk.Arrived, place
+			delete(byID, id)
 		}
 		return len(byID) > 0
 	})
@@ -146,37 +132,23 @@ func unreadable(err error) bool {
 	return tooLong || errors.Is(err, kerr.TopicAuthorizationFailed)
 }
 
-// scan calls visit with every record stored since the given time, until it returns false. whole is
-// false if the topic may have deleted some of them. It first reads each of the depths in turn, which
-// count records from the end of a partition.
-func (b *broker) scan(ctx context.Context, topic string, since time.Time, depths []int64, visit func(*kgo.Record) (more bool)) (whole bool, err error) {
-	first, err := b.client(ctx, topic)
-	if err != nil {
-		return false, sdk.ConnectFailed(err)
+// scan calls visit with every record of a topic, until it returns false.
+func (b *broker) scan(ctx context.Context, topic string, visit func(*kgo.Record) (more bool)) error {
+	from, ends, _, err := b.bounds(ctx, topic, time.UnixMilli(0))
+	if err == nil {
+		_, err = b.readBetween(ctx, topic, from, ends, visit)
 	}
-	from, ends, whole, err := b.bounds(ctx, first, topic, since)
-	first.Close()
-	if err != nil || len(from) == 0 {
-		return whole, err
-	}
-	unread := maps.Clone(ends)
-	for _, depth := range slices.Concat(depths, []int64{math.MaxInt64}) {
-		starts, stops := map[int32]kgo.Offset{}, map[int32]int64{}
-		for n, stop := range unread {
-			unread[n] = max(from[n], ends[n]-depth)
-			if unread[n] < stop {
-				starts[n], stops[n] = kgo.NewOffset().At(unread[n]), stop
-			}
-		}
-		if more, err := b.readBetween(ctx, topic, starts, stops, visit); !more {
-			return false, err
-		}
-	}
-	return whole, nil
+	return err
 }
 
 // readBetween visits at least the records between the offsets. It returns false if visit has, or after an error.
-func (b *broker) readBetween(ctx context.Context, topic string, from map[int32]kgo.Offset, ends map[int32]int64, visit func(*kgo.Record) bool) (more bool, _ error) {
+func (b *broker) readBetween(ctx context.Context, topic string, starts, stops map[int32]int64, visit func(*kgo.Record) bool) (more bool, _ error) {
+	from, ends := map[int32]kgo.Offset{}, map[int32]int64{}
+	for n, stop := range stops {
+		if starts[n] < stop {
+			from[n], ends[n] = kgo.NewOffset().At(starts[n]), stop
+		}
+	}
 	if len(from) == 0 {
 		return true, nil
 	}
@@ -208,8 +180,13 @@ func (b *broker) readBetween(ctx context.Context, topic string, from map[int32]k
 }
 
 // bounds returns the start and end offsets of the partitions that have records since the given
-// time.
-func (b *broker) bounds(ctx context.Context, c *kgo.Client, topic string, since time.Time) (from, ends map[int32]int64, whole bool, err error) {
+// time. whole is false if the topic may have deleted some of them.
+func (b *broker) bounds(ctx context.Context, topic string, since time.Time) (from, ends map[int32]int64, whole bool, err error) {
+	c, err := b.client(ctx, topic)
+	if err != nil {
+		return nil, nil, false, sdk.ConnectFailed(err)
+	}
+	defer c.Close()
 	t, err := describe(ctx, c, topic)
 	if err != nil {
 		return nil, nil, false, err
