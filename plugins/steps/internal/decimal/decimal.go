@@ -40,12 +40,19 @@ func Parse(text string) (Number, bool) {
 	if err != nil || len(text) > MaxDigits || exponent > MaxDigits || exponent < -MaxDigits || strings.ContainsAny(fraction, "+-") {
 		return Zero, false
 	}
-	units, ok := new(big.Int).SetString(whole+fraction, 10)
+	units, ok := parseInteger(whole + fraction)
 	if !ok {
 		return Zero, false
 	}
 	places := len(fraction) - exponent
 	return Number{shift(units, -places), max(places, 0)}, true
+}
+
+func parseInteger(digits string) (*big.Int, bool) {
+	if n, err := strconv.ParseInt(digits, 10, 64); err == nil {
+		return big.NewInt(n), true
+	}
+	return new(big.Int).SetString(digits, 10)
 }
 
 // shift appends zeros to n, if digits is positive.

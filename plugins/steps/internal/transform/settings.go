@@ -87,7 +87,7 @@ func (s settings) setup(files map[string][]byte) (setup, error) {
 			checkwarning.Prefix))
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Tables)) {
-		if c.Tables[name], err = readTable(files, s.Tables[name]); err == nil {
+		if c.Tables[name], err = readTable(files, s.Tables[name], s.Strict); err == nil {
 			err = program.AddTable(name, c.Tables[name])
 		}
 		if err != nil {

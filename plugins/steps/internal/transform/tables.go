@@ -14,20 +14,20 @@ import (
 )
 
 // readTable returns a lookup table as JSON.
-func readTable(files map[string][]byte, name string) ([]byte, error) {
+func readTable(files map[string][]byte, name string, skipSpaces bool) ([]byte, error) {
 	content, err := listedFile(files, name)
 	switch extension := strings.ToLower(path.Ext(name)); {
 	case err != nil || extension == ".json":
 		return content, err
 	case extension == ".csv" || extension == ".tsv":
-		return csvTable(content)
+		return csvTable(content, skipSpaces)
 	}
 	return nil, fmt.Errorf("%s must be a .json, .csv or .tsv file", name)
 }
 
 // csvTable maps the value in each row's first column to the row.
-func csvTable(content []byte) ([]byte, error) {
-	r, err := csvfile.NewReader(bytes.NewReader(content), csvfile.Settings{Header: true})
+func csvTable(content []byte, skipSpaces bool) ([]byte, error) {
+	r, err := csvfile.NewReader(bytes.NewReader(content), csvfile.Settings{Header: true, SkipDelimiterSpaces: skipSpaces})
 	if err != nil {
 		return nil, err
 	}
