@@ -34,10 +34,10 @@ func TestManualSelectsTheChangesThatApply(t *testing.T) {
 		{fifth, `adapter: queue, endpoint: {broker: "embedded:", queue: a}`, []string{"Versions in a queue", "JetStream locations", "Backlogs", "Suspended broker messages"}},
 		{fifth, `adapter: queue, endpoint: {broker: "kafka://a", topic: a}`, []string{"Replays", "AMQP and Kafka locations", "Backlogs", "Suspended broker messages", versions}},
 		{fifth, csv, []string{versions}},
-		{fifth, edit, []string{"Reading EDI and HL7", versions}},
+		{fifth, edit, []string{"Mappings", "Reading EDI and HL7", versions}},
 		{sixth, folder, nil},
 		{sixth, csv, []string{"Empty CSV files"}},
-		{sixth, edit, []string{"Writing X12 and HL7", "Overwritten EDI and HL7 values"}},
+		{sixth, edit, []string{"Mappings", "Writing X12 and HL7", "Overwritten EDI and HL7 values"}},
 		{sixth, folder + ", steps: [" + read + "]", nil},
 	} {
 		file := fmt.Sprintf("receive_locations: {in: {%s, to: [out]}}\nsend_ports: {out: {adapter: file, endpoint: {directory: /out}}}", c.location)
