@@ -171,6 +171,7 @@ func (p *Program) total(v any, _ []any) any {
 		found = true
 	}
 	if !found {
+		p.reviewKeys(terms)
 		return nil
 	}
 	return fromDecimal(sum, nil)

@@ -116,11 +116,13 @@ func valuesOf(items []keyed) []any {
 }
 
 func (p *Program) sorted(v any, args []any) any {
+	p.reviewKeys(args[0])
 	c := p.newComparison(true)
 	return c.result(valuesOf(c.sort(v, args[0])))
 }
 
-func grouped(v any, args []any) any {
+func (p *Program) grouped(v any, args []any) any {
+	p.reviewKeys(args[0])
 	var c comparison
 	groups := []any{}
 	for items := c.sort(v, args[0]); len(items) > 0; {
@@ -136,6 +138,7 @@ func grouped(v any, args []any) any {
 
 // extreme returns the first smallest item, or the last largest one.
 func (p *Program) extreme(v any, args []any) any {
+	p.reviewKeys(args[0])
 	c := p.newComparison(true)
 	isBetter := comparisons[gojq.OpGe]
 	if args[1] == "min" {

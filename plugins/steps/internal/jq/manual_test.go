@@ -28,7 +28,7 @@ func TestStrictKeepsTheResultsOfJqsManual(t *testing.T) {
 	for _, example := range examples {
 		source, input := example[1], example[2]
 		want := evaluateWith(source, input, Options{})
-		got := evaluateWith(source, input, strict)
+		got := evaluateWith(source, input, Options{Strict: true, Review: true})
 		if difference, ok := intended[source]; got != want && (!ok || !strings.Contains(got, difference)) {
 			t.Errorf("%s on %s:\n got %s\nwant %s", source, input, got, want)
 		}

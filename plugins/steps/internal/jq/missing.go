@@ -24,11 +24,15 @@ func guardValues(query *gojq.Query) {
 			guardMember(n)
 		case *gojq.Query:
 			guardOperands(n)
+		case *gojq.If:
+			guardSelections(n.Cond)
+		case *gojq.IfElif:
+			guardSelections(n.Cond)
 		case *gojq.String:
-			guardMatches(n.Queries...)
+			guardSelections(n.Queries...)
 		case *gojq.Array:
 			if columns := commaItems(n.Query); len(columns) > 1 {
-				guardMatches(columns...)
+				guardSelections(columns...)
 			}
 		}
 	})
@@ -68,22 +72,58 @@ func guardOperands(q *gojq.Query) {
 	case q.Op == gojq.OpAssign || isUpdate:
 		guard(q.Right, "the right side of "+q.Op.String())
 	case q.Op == gojq.OpModify: // |= empty and |= select(…) are jq's ways to delete
-		guardMatches(q.Right)
+		guardSelections(q.Right)
 	case isArithmetic:
-		guardMatches(q.Left, q.Right)
+		guardSelections(q.Left, q.Right)
 	case len(q.Patterns) > 0:
-		guardMatches(q.Left)
+		guardSelections(q.Left)
 	}
 }
 
-// guardMatches guards the expressions that take one value from a regular expression. Others are left
-// alone, because these places may also filter or iterate.
-func guardMatches(queries ...*gojq.Query) {
-	isMatch := func(f *gojq.Func) bool { return f.Name == "capture" || f.Name == "match" }
-	isFilter := func(f *gojq.Func) bool { return slices.Contains(filters, f.Name) }
+// guardSelections guards the expressions that select one match or item. Others are left alone, because
+// these places may also filter or iterate.
+func guardSelections(queries ...*gojq.Query) {
 	for _, q := range queries {
-		if hasCall(q, isMatch) && !hasCall(q, isFilter) && !repeats(q) {
-			guard(q, "an expression with capture or match")
+		var selector string
+		isFilter := false
+		for _, node := range outerNodes(q) {
+			f, ok := node.(*gojq.Func)
+			if ok && (isMatch(f) || takesOne(f)) {
+				selector = f.Name
+			}
+			isFilter = isFilter || ok && slices.Contains(filters, f.Name)
+		}
+		if selector != "" && !isFilter && !repeats(q) {
+			guard(q, "an expression with "+selector)
+		}
+	}
+}
+
+func isMatch(f *gojq.Func) bool { return f.Name == "capture" || f.Name == "match" }
+
+func takesOne(f *gojq.Func) bool {
+	return len(f.Args) == 1 && (f.Name == "first" || f.Name == "last") || len(f.Args) == 2 && f.Name == "nth"
+}
+
+// outerNodes returns the parts of a query, without the arguments from which it takes one result.
+func outerNodes(q *gojq.Query) []any {
+	inner := map[any]bool{}
+	for _, f := range find[*gojq.Func](q) {
+		if takesOne(f) {
+			walk(reflect.ValueOf(f.Args), func(node any) { inner[node] = true })
+		}
+	}
+	return slices.DeleteFunc(find[any](q), func(node any) bool { return inner[node] })
+}
+
+// refuseRepeatedMatches keeps a text with two matches from duplicating its object. A member that
+// iterates by other means, as in {id, sku: .lines[].sku}, asks for several objects.
+func refuseRepeatedMatches(query *gojq.Query) {
+	findsAll := func(f *gojq.Func) bool { return f.Name == "scan" || isGlobalMatch(f) }
+	iterates := func(s *gojq.Suffix) bool { return s.Iter }
+	for _, member := range find[*gojq.ObjectKeyVal](query) {
+		if hasCall(member.Val, findsAll) && !slices.ContainsFunc(find[*gojq.Suffix](member.Val), iterates) {
+			member.Val = call("_single", member.Val)
 		}
 	}
 }
@@ -111,7 +151,7 @@ var (
 
 // repeats reports whether some part of a query may run several times for one input.
 func repeats(q *gojq.Query) (found bool) {
-	walk(reflect.ValueOf(q), func(node any) {
+	for _, node := range outerNodes(q) {
 		switch n := node.(type) {
 		case *gojq.Suffix:
 			found = found || n.Iter
@@ -122,13 +162,12 @@ func repeats(q *gojq.Query) (found bool) {
 		case *gojq.Func:
 			found = found || slices.Contains(iterators, n.Name) || isGlobalMatch(n)
 		}
-	})
+	}
 	return found
 }
 
 func isGlobalMatch(f *gojq.Func) bool {
-	hasFlags := len(f.Args) == 2 && (f.Name == "capture" || f.Name == "match")
-	return hasFlags && strings.Contains(f.Args[1].String(), "g")
+	return isMatch(f) && len(f.Args) == 2 && strings.Contains(f.Args[1].String(), "g")
 }
 
 // mayBeEmpty is false only for a query that certainly has a result or an error.

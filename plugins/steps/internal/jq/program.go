@@ -123,6 +123,12 @@ func (p *Program) rewrite(query *gojq.Query, keys *inference, beforeDefinitions 
 		keepOrderInRoundTrips(query)
 	}
 	guardValues(query)
+	if p.options.Strict {
+		refuseRepeatedMatches(query)
+	}
+	if p.options.Strict && p.options.Review {
+		addReviews(query)
+	}
 	beforeDefinitions()
 	if p.options.Strict {
 		prepend(query, strictSource)

@@ -44,11 +44,13 @@ func functionOf(op gojq.Operator) string { return "_operator " + op.String() }
 func (p *Program) strictFunctions() []gojq.CompilerOption {
 	options := []gojq.CompilerOption{
 		gojq.WithFunction("_tonumber", 0, 0, p.toNumber),
+		gojq.WithFunction("_review_condition", 0, 0, p.reviewCondition),
+		gojq.WithFunction("_review_piece", 0, 0, p.reviewPiece),
 		gojq.WithFunction("_total", 0, 0, p.total),
 		gojq.WithFunction("_whole", 1, 1, roundToWhole),
 		gojq.WithFunction("_power", 2, 2, power),
 		gojq.WithFunction("_sorted", 1, 1, p.sorted),
-		gojq.WithFunction("_grouped", 1, 1, grouped),
+		gojq.WithFunction("_grouped", 1, 1, p.grouped),
 		gojq.WithFunction("_extreme", 2, 2, p.extreme),
 	}
 	for op, operation := range arithmetic {

@@ -1,6 +1,9 @@
 # In a strict program, these replace the functions that use floating point or order any two types.
 # Their operators are rewritten like the program's.
 
+def _single(f): [limit(2; f)] | if length < 2 then .[] else
+  error("a member has several matches, which duplicates its object; collect them with [...], or take one with first(...)") end;
+
 def tonumber: _tonumber;
 def _add_others: add;
 def add: _total as $total | if $total then $total else _add_others end;
