@@ -65,6 +65,12 @@ func TestWorkbenchSavesToTheApplicationsFiles(t *testing.T) {
 	_, after, _ := strings.Cut(app, "routes:")
 	expect("app.yaml", "# Reviewed\n"+before+"with: {program_file: count.jq}\n        files: [\"count.jq\"]\nroutes:"+after)
 
+	u.fill("[data-file='count.jq']", "length *")
+	u.sees("not a valid jq program")
+	u.click("Save to files")
+	u.sees("Nothing was saved")
+	expect("count.jq", "length * 1111")
+
 	u.fill("[data-file='count.jq']", "length * 2222")
 	u.sees("6666")
 	writeFile(t, "length", m.Dir, "count.jq")

@@ -124,6 +124,9 @@ async function showSteps({ location, port }) {
   setSummary("dim", "Paste an input, choose a file, or load a message.");
 }
 
+// findingsOf omits the positions, which are those in the whole file.
+const findingsOf = (failure) => failure.problem?.findings?.map((text) => text.replace(/^.*?:\d+:\d+: /, "")).filter((text) => !text.startsWith("warning: "));
+
 async function runOnce(signal) {
   try {
     await withNewest(async () => {
@@ -137,10 +140,8 @@ async function runOnce(signal) {
     });
   } catch (failure) {
     if (signal.aborted) return;
-    // Positions are those in the whole file, which this page does not show.
-    const findings = failure.problem?.findings?.map((text) => text.replace(/^.*?:\d+:\d+: /, "")).filter((text) => !text.startsWith("warning: "));
     workspace.classList.add("outdated");
-    setSummary("critical", findings?.join("\n") ?? sentence(failure.message));
+    setSummary("critical", findingsOf(failure)?.join("\n") ?? sentence(failure.message));
   }
 }
 
@@ -241,6 +242,8 @@ async function saveToFiles() {
       original_steps: edits.map(({ path, original }) => ({ path, steps: original })),
       original_files: Object.fromEntries(edits.flatMap((stage) => Object.values(stage.files)).map((file) => [file.name, file.original])),
     });
+  }).catch((failure) => {
+    throw failure.problem?.findings ? new Error("Nothing was saved.\n" + findingsOf(failure).join("\n")) : failure;
   });
   await following;
   stages.clear(); // the files have the edits now

@@ -104,14 +104,19 @@ func (b *Bench) checkNode(ctx context.Context, application string) error {
 
 // admit returns the edited application, if the caller could deploy it.
 func (b *Bench) admit(ctx context.Context, application string, d draft) (*config.Deployment, error) {
+	request, err := d.dryRun(application)
+	if err != nil {
+		return nil, err
+	}
+	return b.cfg.Deployer.AdmitDraft(ctx, request)
+}
+
+func (d draft) dryRun(application string) (api.DeployRequest, error) {
 	if d.Source == "" {
-		return nil, api.NotFound("application %s is not deployed", application)
+		return api.DeployRequest{}, api.NotFound("application %s is not deployed", application)
 	}
 	files, err := config.ReadStepFiles(d.Name, []byte(d.Source), d.readFile)
-	if err != nil {
-		return nil, invalid(err)
-	}
-	return b.cfg.Deployer.AdmitDraft(ctx, api.DeployRequest{Application: application, Name: d.Name, Source: d.Source, Files: api.StepFiles(files).OrNil()})
+	return api.DeployRequest{Application: application, Name: d.Name, Source: d.Source, Files: api.StepFiles(files).OrNil(), DryRun: true}, invalid(err)
 }
 
 // OpenWorkbench implements api.Workbench.

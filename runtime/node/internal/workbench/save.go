@@ -45,7 +45,7 @@ func (b *Bench) SaveWorkbench(ctx context.Context, r apitypes.WorkbenchSaveReque
 	if err != nil {
 		return nil, err
 	}
-	d, err := b.admit(ctx, r.Draft.Application, edited)
+	d, err := b.validate(ctx, r.Draft.Application, edited)
 	if err != nil {
 		return nil, err
 	}
@@ -62,6 +62,18 @@ func (b *Bench) SaveWorkbench(ctx context.Context, r apitypes.WorkbenchSaveReque
 		changes = append(changes, fileChange{before.Name, before.Data, after.Data})
 	}
 	return writeAll(changes)
+}
+
+// validate is like admit, but also asks the steps, which compile their programs.
+func (b *Bench) validate(ctx context.Context, application string, d draft) (*config.Deployment, error) {
+	request, err := d.dryRun(application)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := b.cfg.Deployer.Deploy(ctx, request); err != nil {
+		return nil, err
+	}
+	return b.cfg.Deployer.AdmitDraft(ctx, request)
 }
 
 func errChangedElsewhere(subject string) error {
