@@ -90,10 +90,10 @@ type sideCheck struct {
 // formerCheckNames lets scripts select a renamed check by its released name.
 var formerCheckNames = map[string]string{"rejects partial reads": "takes no half for a whole"}
 
-// selectChecks returns the checks whose name contains only.
+// selectChecks returns the checks whose printed name contains only.
 func selectChecks(side string, checks []adaptertest.Check, only string) (all []sideCheck) {
 	for _, check := range checks {
-		if strings.Contains(check.Name, only) || strings.Contains(formerCheckNames[check.Name], only) {
+		if strings.Contains(side+": "+check.Name, only) || strings.Contains(formerCheckNames[check.Name], only) {
 			all = append(all, sideCheck{side, check})
 		}
 	}
@@ -152,6 +152,9 @@ func (c *cli) runChecks(ctx context.Context, plugin string, all []sideCheck, onl
 	}
 	if err := c.print(outcomes, func(p *page) {
 		p.linef(plain, "%s: %s, %d failed, %d skipped, %d partial", plugin, plural(len(outcomes), "check"), failed, skipped, partial)
+		if skipped == len(outcomes) {
+			p.linef(warn, "Nothing was tested: every check was skipped")
+		}
 	}); err != nil {
 		return err
 	}

@@ -49,15 +49,15 @@ type project struct {
 	Name, Does, Language string
 	// Noun is adapter or step, and Check the command that runs its conformance checks.
 	Noun, Check string
-	// Dir is the project's directory. Adapters is the directory of the installed adapters.
-	Dir, Adapters string
-	// SDK is the path of a Fairlead checkout. If it is empty, the published module is used.
+	// Dir is the project's directory.
+	Dir string
+	// SDK is the path of a Fairlead checkout on this machine, or empty.
 	SDK string
+	// SDKDir is the relative path at which the project expects the SDK. It is empty for the published module.
+	SDKDir string
 	// Module is this program's published module version, if it has one. Tag is its release's Git tag.
 	Module, Tag string
-	// Program is the fairlead command for the Makefile.
-	Program string
-	Go      string
+	Go          string
 }
 
 func newAdapterCreateCommand(c *cli) *cobra.Command {
@@ -102,10 +102,8 @@ func (c *cli) createProject(p project, kind string) error {
 	case !slices.Contains(starterLanguages, p.Language):
 		return &usageError{fmt.Errorf("invalid --language %q: must be one of %s", p.Language, strings.Join(starterLanguages, ", "))}
 	}
-	p.Go, p.Dir, p.Adapters = goVersion(), cmp.Or(p.Dir, "fairlead-adapter-"+p.Name), "/usr/lib/fairlead/adapters"
-	if dirs := c.adapterDirs(nil); len(dirs) > 0 {
-		p.Adapters = dirs[0]
-	}
+	p.Go = goVersion()
+	p.Dir = cmp.Or(p.Dir, "fairlead-adapter-"+p.Name)
 	p.locateSDK(c.env.executable)
 	files, err := p.write(kind)
 	if err != nil {
@@ -122,6 +120,8 @@ func (c *cli) createProject(p project, kind string) error {
 		first := ""
 		if p.Language == "go" {
 			first = "go mod tidy && "
+		} else if p.SDK == "" {
+			first = "make sdk && "
 		}
 		out.linef(plain, "Next: cd %s && %smake test", p.Dir, first)
 	})
@@ -132,16 +132,11 @@ func (c *cli) createProject(p project, kind string) error {
 func (p *project) locateSDK(executable string) {
 	p.Module = moduleVersion()
 	p.Tag = "v" + product.Version
-	p.Program = "fairlead"
 	if resolved, err := filepath.EvalSymlinks(executable); err == nil {
 		executable = resolved
 	}
-	own := enclosingCheckout(executable)
-	if own != "" {
-		p.Program = executable // a checkout's bin directory is rarely in $PATH
-	}
 	current, _ := os.Getwd() // without it, only the other places count
-	p.SDK = cmp.Or(p.SDK, own, enclosingCheckout(current))
+	p.SDK = cmp.Or(p.SDK, enclosingCheckout(executable), enclosingCheckout(current))
 }
 
 var fairleadModuleLine = regexp.MustCompile(`(?m)^module github\.com/fairlead-io/fairlead\s*$`)
@@ -178,6 +173,9 @@ func (p project) write(kind string) (names []string, err error) {
 	if err := os.Mkdir(p.Dir, 0o755); err != nil {
 		return nil, &usageError{fmt.Errorf("%w; choose another directory with --dir", err)}
 	}
+	if err := p.linkSDK(); err != nil {
+		return nil, err
+	}
 	for _, dir := range []string{"in", "out"} {
 		if err := os.Mkdir(filepath.Join(p.Dir, dir), 0o755); err != nil {
 			return nil, err
@@ -198,6 +196,31 @@ func (p project) write(kind string) (names []string, err error) {
 	}
 	slices.Sort(names)
 	return names, nil
+}
+
+// sdkLink is ignored by Git. It is a link for the project's author, and a clone for everyone else.
+const sdkLink = "./.sdk"
+
+// linkSDK sets SDKDir, so that no file of the project names a path on this machine.
+func (p *project) linkSDK() error {
+	if p.SDK != "" || p.Language != "go" {
+		p.SDKDir = sdkLink
+	}
+	if p.SDK == "" {
+		return nil
+	}
+	dir, err := filepath.EvalSymlinks(p.Dir)
+	if err != nil {
+		return err
+	}
+	target, err := filepath.Rel(dir, p.SDK)
+	if err != nil { // on another drive
+		target = p.SDK
+	}
+	if os.Symlink(target, filepath.Join(dir, sdkLink)) != nil { // Windows requires a privilege
+		p.SDKDir = filepath.ToSlash(target)
+	}
+	return nil
 }
 
 func (p project) writeFile(from string) (name string, err error) {

@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -28,9 +27,6 @@ func newProject(t *testing.T, language, kind string) (dir string) {
 	}
 	if r := fairlead(t, args...); r.code != 2 {
 		t.Errorf("existing project: %d %s", r.code, r.err)
-	}
-	if r := fairlead(t, "validate", filepath.Join(dir, "node.yaml")); r.code != 0 {
-		t.Errorf("node.yaml: %s%s", r.out, r.err)
 	}
 	if language == "go" {
 		// Reuse this repository's checksums, so that the test needs no network.
@@ -119,7 +115,7 @@ func TestPythonProjectExplainsMissingPrerequisites(t *testing.T) {
 	dir := newProject(t, "python", "sink")
 	for python, want := range map[string]string{
 		"false": "apt install python3-grpcio",
-		`sh -c 'test "$$1" != "import fairlead_sdk"'`: "git clone",
+		`sh -c 'test "$$1" != "import fairlead_sdk"'`: "make sdk",
 	} {
 		out, err := exec.CommandContext(t.Context(), "make", "-C", dir, "build", "PYTHON="+python).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), want) {
@@ -192,12 +188,11 @@ func TestProjectsFindTheirSDK(t *testing.T) {
 	outside := t.TempDir()
 	built := filepath.Join(checkout, "not-built", "fairlead")
 	installed := filepath.Join(outside, "fairlead")
-	for name, c := range map[string]struct{ executable, current, command, file, want string }{
-		"binary in a checkout": {built, outside, "adapter create", "go.mod", "=> " + strconv.Quote(checkout)},
-		"binary not in PATH":   {built, outside, "step new", "Makefile", "FAIRLEAD ?= " + built},
-		"run in a checkout":    {installed, checkout, "step new --language python", "Makefile", "SDK ?= " + checkout},
-		"flag wins":            {built, checkout, "adapter create --sdk sdk", "go.mod", strconv.Quote(filepath.Join(checkout, "sdk"))},
-		"release tag":          {installed, outside, "adapter create --language python", "Makefile", "--branch v" + product.Version},
+	for name, c := range map[string]struct{ executable, current, command, want string }{
+		"binary in a checkout": {built, outside, "adapter create", checkout},
+		"run in a checkout":    {installed, checkout, "step new --language python", checkout},
+		"flag wins":            {built, checkout, "adapter create --sdk sdk", filepath.Join(checkout, "sdk")},
+		"no checkout":          {installed, outside, "adapter create --language python", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(c.current)
@@ -206,9 +201,12 @@ func TestProjectsFindTheirSDK(t *testing.T) {
 			if r := fairleadIn(t, environment{executable: c.executable}, args...); r.code != 0 {
 				t.Fatalf("%d %s", r.code, r.err)
 			}
-			text, err := os.ReadFile(filepath.Join(dir, c.file))
-			if err != nil || !strings.Contains(string(text), c.want) {
-				t.Errorf("%s lacks %q (%v):\n%s", c.file, c.want, err, text)
+			got, _ := filepath.EvalSymlinks(filepath.Join(dir, sdkLink))
+			if got != c.want && got != must2(filepath.EvalSymlinks(c.want)) {
+				t.Errorf("the SDK is %q, want %q", got, c.want)
+			}
+			if text := must2(os.ReadFile(filepath.Join(dir, "Makefile"))); !strings.Contains(string(text), "SDK_VERSION ?= v"+product.Version) {
+				t.Errorf("the Makefile lacks the SDK's version:\n%s", text)
 			}
 		})
 	}

@@ -36,7 +36,7 @@ func (a *localApp) flags(cmd *cobra.Command) {
 	a.over.applicationFlag(cmd)
 	f := cmd.Flags()
 	f.StringArrayVar(&a.secrets, "secret", nil, "read the value of ${secret:NAME} from a file, as `NAME=FILE`; repeatable")
-	f.StringSliceVar(&a.adapters, "adapters", nil, "directories to search before ./adapters and the bundled adapters")
+	f.StringSliceVar(&a.adapters, "adapters", nil, adapterSearchHelp)
 	f.StringVar(&a.commandDir, "command-dir", "", "`directory` with the programs that steps may run (default: commands in the application's directory)")
 }
 
@@ -76,26 +76,37 @@ func (a *localApp) locate(c *cli, args []string) (err error) {
 	return err
 }
 
-// adapterDirs returns the directories to search, in order: those of --adapters, the project's, and
-// the bundled ones.
+// adapterSearchPath returns the directories that validate, test and dev search, in order: those of
+// --adapters, the project's, and the bundled ones.
+func (c *cli) adapterSearchPath(given []string) []string {
+	var project []string
+	if hasAdapters([]string{projectAdapters}) {
+		project = []string{projectAdapters}
+	}
+	var dirs []string
+	for _, dir := range slices.Concat(given, project, c.adapterDirs(nil)) {
+		if abs, err := filepath.Abs(dir); err == nil {
+			dir = abs
+		}
+		if !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
+}
+
+const adapterSearchHelp = "directories to search before ./adapters and the bundled adapters"
+
+// adapterDirs returns the search path, or an error if it has no adapters.
 func (a *localApp) adapterDirs(c *cli) ([]string, error) {
 	if len(a.adapters) > 0 && !hasAdapters(a.adapters) {
 		return nil, &usageError{fmt.Errorf("no adapters in %s: build one there, or omit --adapters", strings.Join(a.adapters, ", "))}
 	}
-	project := []string{projectAdapters}
-	if !a.reloads && !hasAdapters(project) {
-		project = nil
+	given := a.adapters
+	if a.reloads { // the first build may come later
+		given = append(slices.Clone(given), projectAdapters)
 	}
-	var dirs []string
-	for _, dir := range slices.Concat(a.adapters, project, c.adapterDirs(nil)) {
-		abs, err := filepath.Abs(dir)
-		if err != nil {
-			return nil, err
-		}
-		if !slices.Contains(dirs, abs) {
-			dirs = append(dirs, abs)
-		}
-	}
+	dirs := c.adapterSearchPath(given)
 	if !hasAdapters(dirs) {
 		return nil, &usageError{errors.New("no adapters are installed: run `" + installHint() + "`, or set --adapters")}
 	}

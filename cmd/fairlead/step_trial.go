@@ -64,7 +64,7 @@ would take it. It is 2 if the deployment is invalid or a step cannot start.`,
 	f.StringVar(&t.name, "name", "", "file name of the message (default: that of INPUT)")
 	f.StringArrayVar(&t.settings, "property", nil, "message property, as `NAME=VALUE`; repeatable")
 	f.StringArrayVar(&t.secrets, "secret", nil, "read the value of ${secret:NAME} from a file, as `NAME=FILE`; repeatable")
-	f.StringSliceVar(&t.dirs, "adapters", nil, "directories that contain the plugins")
+	f.StringSliceVar(&t.dirs, "adapters", nil, adapterSearchHelp)
 	f.StringVar(&t.commandDir, "command-dir", "", "`directory` with the programs that steps may run")
 	f.StringVar(&t.out, "out-dir", "", "write all outputs to this new or empty `directory`")
 	f.IntVar(&t.show, "show", 5, "maximum number of outputs to show of each kind: ok, dropped and failed")
@@ -173,7 +173,7 @@ func (t *stepTrial) configure(c *cli, cmd *cobra.Command) (cfg steptrial.Config,
 	if cfg.Resolver.Secret, err = c.secretsFromFiles(t.secrets); err != nil {
 		return cfg, err
 	}
-	installed := c.findAdapters(cmd, c.adapterDirs(dirs))
+	installed := c.findAdapters(cmd, c.adapterSearchPath(dirs))
 	defer installed.close()
 	cfg.Deployment, err = t.deployment(c, installed)
 	cfg.Binaries = installed.Binaries()

@@ -108,7 +108,7 @@ role or the node's socket, and is recorded as an event.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringSliceVar(&dirs, "adapters", nil, "directories that contain the adapters")
+	cmd.Flags().StringSliceVar(&dirs, "adapters", nil, adapterSearchHelp)
 	cmd.Flags().BoolVar(&together, "together", false, "merge the files into one deployment, as deploy does; implied by a directory, --values and --set")
 	over.flags(cmd)
 	over.applicationFlag(cmd)
@@ -146,14 +146,14 @@ type input struct {
 // configure selects the adapter directories and the node that secrets come from. Both default to
 // the node file of --config, or else to the first valid node file in paths.
 func (v *validator) configure(paths, dirs []string) error {
-	v.dirs, v.resolver.Secret = v.c.adapterDirs(dirs), v.c.clusterSecrets(v.cmd.Context())
+	v.dirs, v.resolver.Secret = v.c.adapterSearchPath(dirs), v.c.clusterSecrets(v.cmd.Context())
 	node, err := v.findNodeFile(paths)
 	if node == nil {
 		return err
 	}
 	v.commandDir = node.Secrets.CommandDir
-	if len(dirs) == 0 {
-		v.dirs = v.c.adapterDirs(existingAdapterDirs(node))
+	if own := existingAdapterDirs(node); len(dirs) == 0 && len(own) > 0 {
+		v.dirs = own
 	}
 	// Even if the socket is missing: any fallback could supply another cluster's secrets.
 	if f := &v.c.flags; f.Address == "" && f.contextName == "" {
