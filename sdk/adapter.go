@@ -145,6 +145,8 @@ type options struct {
 	listens, responds          bool
 	unlimitedRedelivery        bool
 	suspendedAt                []string
+	// interfaces names the interfaces that the properties implement.
+	interfaces []string
 }
 
 // Exclusive declares that the protocol has no locking, so two handlers reading the same endpoint
@@ -254,6 +256,7 @@ type senderKind struct {
 
 func newReceiverKind[P any](opts []Option) *receiverKind {
 	k := &receiverKind{check: checkProperties[P], unnamedRecords: unnamedRecords[P]}
+	k.interfaces = implemented(new(P), propertyInterfaces)
 	k.schema = sync.OnceValues(func() ([]byte, error) {
 		schema, err := Schema[P]()
 		return withFlag(schema, protocol.ListensKeyword, k.listens), err
@@ -266,6 +269,7 @@ func newReceiverKind[P any](opts []Option) *receiverKind {
 
 func newSenderKind[P any](opts []Option) *senderKind {
 	k := &senderKind{check: checkProperties[P], hasTimeout: hasTimeout[P]()}
+	k.interfaces = implemented(new(P), propertyInterfaces)
 	k.schema = sync.OnceValues(func() ([]byte, error) {
 		schema, err := sendSchema[P](k.onePart)
 		return withFlag(schema, protocol.RespondsKeyword, k.responds), err

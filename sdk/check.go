@@ -64,7 +64,7 @@ func nearest(name string, candidates []string) string {
 // unnamedRecords returns the result of the properties' UnnamedRecords method, or ""; see [Item].Record.
 func unnamedRecords[P any](data []byte) string {
 	var p P
-	explainer, ok := any(&p).(interface{ UnnamedRecords() string })
+	explainer, ok := any(&p).(RecordsExplainer)
 	if !ok {
 		return ""
 	}

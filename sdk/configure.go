@@ -28,7 +28,7 @@ type opening struct {
 	scope    *scope
 	endpoint *endpoint
 	watches  *watchList
-	listens  bool
+	side     options // set if the endpoint has opened
 
 	// Exactly one of these holds the result.
 	location location
@@ -115,8 +115,8 @@ func readyOf(all ...*opening) *adapterpb.Ready {
 				Endpoint: name, Receive: o.config.GetReceive(), State: adapterpb.EndpointState_REJECTED, Error: wireError(o.err),
 			})
 		}
-		r.Interfaces = append(r.Interfaces, o.interfaces()...)
-		if o.location != nil && o.listens {
+		r.Interfaces = slices.Concat(r.Interfaces, o.interfaces(), o.side.interfaces)
+		if o.location != nil && o.side.listens {
 			r.RequestFinishers = append(r.RequestFinishers, name)
 		}
 		if o.port != nil && o.port.streams {
@@ -143,6 +143,11 @@ func readyOf(all ...*opening) *adapterpb.Ready {
 // open opens an endpoint and registers it.
 func (s *session) open(o *opening) {
 	o.location, o.port, o.err = s.callOpen(o)
+	if o.err != nil {
+		s.rejections.Store(o.id(), errorText(o.err))
+	} else {
+		s.rejections.Delete(o.id())
+	}
 	if o.err == nil && !s.register(o) {
 		s.closeEndpoint(o.config.GetName(), o.location, o.port)
 		o.location = nil
@@ -169,12 +174,16 @@ func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	ctx, o.watches = withWatchList(ctx)
 	if ec.GetReceive() {
 		l, err = s.openLocation(ctx, e, ec, env)
-		o.listens = err == nil && s.adapter.Receive.receiver().listens
 	} else {
 		p, err = s.openPort(ctx, e, ec, env)
 	}
 	if err != nil {
 		return nil, nil, err
+	}
+	if ec.GetReceive() {
+		o.side = s.adapter.Receive.receiver().options
+	} else {
+		o.side = s.adapter.Send.sender().options
 	}
 	return l, p, nil
 }
@@ -203,15 +212,16 @@ var errClosed = Disconnected(errors.New("the endpoint is closing"))
 // closeOne drains and closes an endpoint in the background, and then sends Closed. If a method of
 // the adapter does not return, Closed is never sent and the runtime restarts the process.
 func (s *session) closeOne(m *adapterpb.Close) {
+	if m.GetReceive() {
+		s.detach(m.GetEndpoint())
+	}
 	sc, l, p := s.unregister(endpointID{m.GetEndpoint(), m.GetReceive()})
 	s.spawn(func() {
 		if sc != nil {
 			finishing, cancel := context.WithTimeout(s.ctx, closeGracePeriod)
 			defer cancel()
 			_ = sc.awaitIdle(finishing)
-			sc.cancel(errClosed)
-			sc.refuseGoroutines()
-			sc.wg.Wait()
+			sc.stop()
 			if sc.awaitIdle(s.ctx) != nil {
 				return
 			}
@@ -266,7 +276,9 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 	env.Cron = env.PollEvery == 0 && ec.GetPaused()
 	err = e.recoverPanic("open", func() error {
 		if k.isPushed(ec.GetProperties()) {
-			src, err := k.openPushed(ctx, ec.GetProperties(), env)
+			src, err := s.openSuccessor(ctx, e, func(ctx context.Context) (PushedSource, error) {
+				return k.openPushed(ctx, ec.GetProperties(), env)
+			})
 			l = newPushed(e, src, ec)
 			return checkOpened(err, src == nil)
 		}

@@ -57,9 +57,8 @@ type endpoint struct {
 	grantedDirectories, confinedPaths []string
 
 	// pausing is used by locations only; ports are never paused.
-	pausing *pauseState
-	// begun is used by listeners only.
-	begun begunRequests
+	pausing    *pauseState
+	generation *generation
 	// stalls is nil except for a port without a timeout of its own.
 	stalls *stallWatch
 
@@ -102,6 +101,7 @@ func newEndpoint(s *scope, log *slog.Logger, c *adapterpb.Endpoint) *endpoint {
 		grantedDirectories: c.GetGrantedDirectories(), confinedPaths: c.GetConfinedPaths(),
 
 		loggedDrops: map[string]bool{},
+		generation:  newGeneration(s.root.ctx),
 	}
 }
 
@@ -198,6 +198,9 @@ func (e *endpoint) noticeLocked(warning string) error {
 }
 
 func (e *endpoint) sendStateLocked(state adapterpb.EndpointState_State, err error) {
+	if e.generation.detached.Load() { // the name belongs to its successor
+		return
+	}
 	text := ""
 	if err != nil {
 		text = errorText(err)

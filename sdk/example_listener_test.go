@@ -3,7 +3,6 @@ package sdk_test
 import (
 	"bufio"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"io"
 	"log/slog"
@@ -80,11 +79,11 @@ func (u *uploads) serve(ctx context.Context, conn net.Conn) {
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	_ = conn.SetReadDeadline(time.Now().Add(transferTimeout))
 	r := bufio.NewReader(conn)
-	if _, err := r.Peek(1); err != nil { // an idle connection must not delay a deployment
+	if _, err := r.Peek(1); err != nil { // an idle connection must not delay a drain
 		return
 	}
 
-	end, ok := u.Begin() // a deployment now waits for this request
+	end, ok := u.Begin() // the source now stays open for this request
 	defer end()
 	outcome := sdk.Unavailable
 	if ok {
@@ -107,21 +106,15 @@ func (u *uploads) receive(ctx context.Context, r *bufio.Reader) sdk.Outcome {
 
 	var content sdk.Buffer
 	defer content.Close()
-	hash := sha256.New()
-	if _, err := io.CopyN(io.MultiWriter(&content, hash), r, size); err != nil {
+	if _, err := io.CopyN(&content, r, size); err != nil {
 		u.log.Warn("cannot receive an upload", "sender", sender, "error", err)
 		return sdk.Unavailable
 	}
 	answer := u.Submit(ctx, sdk.Request{
-		Key:         sender + " " + id, // a repeat gets the first answer
-		Remember:    time.Hour,
-		Fingerprint: hash.Sum(nil),
-		Feed:        sender, // stored requests keep their order
-		Context:     map[string]string{"upload.sender": sender},
-		Size:        size,
-		Open: func(context.Context) (*sdk.Content, error) {
-			return sdk.Body(io.NopCloser(content.Reader())), nil
-		},
+		Key:     sender + " " + id, // a repeat gets the first answer
+		Content: &content,
+		Feed:    sender, // stored requests keep their order
+		Context: map[string]string{"upload.sender": sender},
 	})
 	return answer.Outcome
 }

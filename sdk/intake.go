@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
+	"io"
 	"math/rand/v2"
 	"strconv"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/internal/contract/answers"
+	"github.com/fairlead-io/fairlead/sdk/internal/inproc"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -22,34 +24,31 @@ import (
 // Run as the source's Run method, and call Begin and Submit for each request. The zero value is
 // ready to use, and safe for concurrent use.
 type Intake struct {
-	run atomic.Pointer[intakeRun] // nil outside Run
+	run atomic.Pointer[generation] // nil outside Run
 
 	mu        sync.Mutex
 	startedCh chan struct{} // closed by the first Run
 	starting  sync.Once
 }
 
-// intakeRun is one call to Intake.Run.
-type intakeRun struct {
-	deliver Deliver
-	begun   *begunRequests
-}
-
 // Listens declares that a pushed source is a listener; see [Intake] and [Listen]. Name the property
-// with its address "listen". Locations can share an address if they have different values of a
-// property "path", and if all or none of them set "tls". Deployments are validated against that.
+// with its address "listen". Validation lets locations share an address if they have different values
+// of a property "path", and if all or none of them set "tls". An adapter with that property must
+// itself serve them from one socket, because [Listen] does not share addresses between locations.
 // To use other names, tag the properties with their role (address, path or tls), as in
 // jsonschema_extras:"x-fairlead-listener=address".
 func Listens() Option { return func(o *options) { o.listens = true } }
 
 // Run accepts requests until ctx is done. It is called again after a pause.
 func (i *Intake) Run(ctx context.Context, deliver Deliver) error {
-	run := &intakeRun{deliver: deliver, begun: &begunRequests{}}
+	g := newGeneration(context.Background())
 	if r, ok := ctx.Value(runKey{}).(*pushRun); ok { // a test may call Run without a session
-		run.begun = &r.l.begun
+		g = r.l.generation
 	}
-	i.run.Store(run)
-	defer i.run.CompareAndSwap(run, nil)
+	g.deliver.Store(&deliver)
+	i.run.Store(g)
+	defer i.run.CompareAndSwap(g, nil)
+	g.replacePrevious()
 	i.starting.Do(func() { close(i.started()) })
 	<-ctx.Done()
 	return nil
@@ -78,10 +77,16 @@ type Request struct {
 	// Key identifies the request across repeats, and must include the sender's identity. For
 	// Remember, a repeat gets the first answer and is not delivered again, even after a failover.
 	// Without a key, every request is a new message.
-	Key      string
+	Key string
+	// Content is the complete message. It provides Size, Open and the default Fingerprint. The caller
+	// closes it after Submit has returned.
+	Content *Buffer
+	// Remember defaults to 24 hours, or to about a minute with neither Content nor Fingerprint.
 	Remember time.Duration
-	// Fingerprint is a hash of the request's content. A request with a known key and another
-	// fingerprint gets [Conflict].
+	// Fingerprint identifies the content. A request with a known key and another fingerprint gets
+	// [Conflict]. Set it if repeats differ in their bytes, such as by a timestamp, or to an empty
+	// slice if Key includes a hash of the content. With neither Content nor Fingerprint, the key alone
+	// decides, and a repeat that may have other content raises an alert.
 	Fingerprint []byte
 	// Ambiguous means that a request with a known key may be a new, identical message. It still
 	// counts as a repeat, and the runtime records a delivery-inferred notice for the earlier message.
@@ -175,7 +180,18 @@ func (e Env) ReportAcknowledged(messageID, receipt string) {
 	}
 }
 
+// ReportRefused adds a message that a listener has refused without submitting it to the history. key
+// names the sender and its ID for the message. Call it only for known senders, because the node limits
+// the rate of these entries. The runtime itself records the requests that it rejects, and conflicts.
+func (e Env) ReportRefused(key, reason string) {
+	if e.emit != nil {
+		m := &adapterpb.Refused{Location: e.Endpoint, Key: answers.Limit(sanitize(key)), Reason: answers.Limit(sanitize(reason))}
+		e.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Refused{Refused: m}})
+	}
+}
+
 const (
+	defaultRemember       = 24 * time.Hour
 	defaultRequestTimeout = time.Minute
 	// answerGrace is how long the runtime's answer may take after a request's timeout.
 	answerGrace = 2 * time.Second
@@ -203,12 +219,12 @@ var errInFlight = errors.New("is already being delivered")
 // Submit passes a request to the runtime and waits for the answer. If ctx ends first, the message
 // may still be delivered.
 func (i *Intake) Submit(ctx context.Context, r Request) Answer {
-	run := i.run.Load()
-	if run == nil {
+	g := i.run.Load()
+	if g == nil {
 		return Answer{Outcome: Unavailable, Reason: "the receive location is not accepting requests"}
 	}
-	if r.Timeout <= 0 {
-		r.Timeout = defaultRequestTimeout
+	if err := r.applyDefaults(); err != nil {
+		return Answer{Outcome: Unavailable, Reason: "cannot read the request's content: " + err.Error()}
 	}
 	state := &request{wire: &adapterpb.Request{Serial: rand.Uint64() | 1}, deadline: time.Now().Add(r.Timeout), sender: r.Sender}
 	state.wire.LargeResponse = r.LargeResponse
@@ -219,21 +235,48 @@ func (i *Intake) Submit(ctx context.Context, r Request) Answer {
 	} else {
 		key = "key:" + r.Key
 		state.wire.Ambiguous = r.Ambiguous
+		state.wire.KeyOnly = r.Fingerprint == nil
 		sum := sha256.Sum256(r.Fingerprint)
 		state.wire.Fingerprint = binary.BigEndian.Uint64(sum[:])
 		state.wire.RememberMs = max(r.Remember.Milliseconds(), 1)
 	}
 	ctx, cancel := context.WithDeadline(ctx, state.deadline.Add(answerGrace))
 	defer cancel()
-	_, err := run.deliver(ctx, Delivery{
+	err := g.submit(ctx, Delivery{
 		Item: Item{Key: key, Record: r.Record, Context: r.Context, Size: r.Size, Dropped: r.Dropped}, Open: r.Open,
 		Settle: func(context.Context, Verdict) error { return nil }, request: state,
 	})
 	a := state.result(err)
+	inproc.Answering(g.session, &a)
 	if a.Response == nil {
 		state.response.close()
 	}
 	return a
+}
+
+func (r *Request) applyDefaults() error {
+	if r.Timeout <= 0 {
+		r.Timeout = defaultRequestTimeout
+	}
+	// Without a fingerprint, a longer memory would drop more messages that reuse a key.
+	if r.Remember == 0 && (r.Content != nil || r.Fingerprint != nil) {
+		r.Remember = defaultRemember
+	}
+	if r.Content == nil {
+		return nil
+	}
+	body := r.Content.Reader()
+	r.Size = body.Size()
+	if r.Open == nil {
+		r.Open = func(context.Context) (*Content, error) { return Body(io.NopCloser(body)), nil }
+	}
+	if r.Key == "" || r.Fingerprint != nil {
+		return nil
+	}
+	hash := sha256.New()
+	_, err := io.Copy(hash, r.Content.Reader())
+	r.Fingerprint = hash.Sum(nil)
+	return err
 }
 
 // result returns the answer for the sender. err is the error from the Deliver function.

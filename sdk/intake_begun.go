@@ -6,18 +6,18 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Begin announces a request that has started to arrive. A deployment or drain then waits, within
-// the host's drain_timeout, until end is called. Call end after the sender has its answer.
-// Call Begin after the request's first byte, or an idle connection keeps the location from reopening.
+// Begin announces a request that has started to arrive. The source then stays open until end is
+// called, although a drain waits only for the host's drain_timeout. Call end after the sender has its answer.
+// Call Begin after the request's first byte, or an idle connection delays every drain.
 //
 // ok is false if the location is paused or about to stop. Tell the sender to try again later,
-// without reading the content. end is never nil, and may be called more than once.
+// without reading the content, and close the connection. end is never nil, and may be called more than once.
 func (i *Intake) Begin() (end func(), ok bool) {
-	run := i.run.Load()
-	if run == nil || !run.begun.add() {
+	g := i.run.Load()
+	if g == nil || !g.begun.add() {
 		return func() {}, false
 	}
-	return sync.OnceFunc(run.begun.remove), true
+	return sync.OnceFunc(g.begun.remove), true
 }
 
 // begunRequests counts the requests of a location between Intake.Begin and their end.
@@ -56,13 +56,14 @@ func (b *begunRequests) finish(finished func()) {
 	}
 }
 
-func (s *session) finishRequests(location string) {
+func (s *session) finishRequests(m *adapterpb.FinishRequests) {
+	location := m.GetLocation()
 	reply := func() {
 		finished := &adapterpb.RequestsFinished{Location: location}
 		s.out.putUrgent(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_RequestsFinished{RequestsFinished: finished}})
 	}
 	if l, ok := s.location(location).(*pushed); ok {
-		l.begun.finish(reply)
+		l.generation.finishRequests(m.GetReopens(), reply)
 	} else {
 		reply()
 	}

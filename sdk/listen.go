@@ -2,11 +2,8 @@ package sdk
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net"
 	"sync"
-	"syscall"
 )
 
 // Listen opens a TCP listener whose connections are fenced with the lease; see [Guard]. On Linux,
@@ -15,43 +12,94 @@ import (
 // Call it in the open function, unless [Env].Examining is set, so that the port is ready when the
 // location reports that it is running. Return its error, which is [Unreached]: the runtime then
 // calls the open function again until the port is free. The listener outlives ctx.
+//
+// When a deployment changes the location, the address stays open: the new source opens beside the
+// old one, and gets the same socket. The old source is closed after its last request; see
+// [Intake.Begin]. This requires the open function's ctx.
 func Listen(ctx context.Context, address string) (net.Listener, error) {
-	l, err := (&net.ListenConfig{Control: allowForeignAddress}).Listen(ctx, "tcp", address)
-	if errors.Is(err, syscall.EACCES) {
-		err = fmt.Errorf("%w; a port below 1024 needs CAP_NET_BIND_SERVICE, which systemd grants through CapabilityBoundingSet and AmbientCapabilities", err)
+	g, ok := ctx.Value(generationKey{}).(*generation)
+	if !ok {
+		g = newGeneration(context.Background())
 	}
-	if err != nil {
-		return nil, Unreached(err)
+	l := &guardedListener{ctx: ctx, inherited: newLatch(), closed: newLatch()}
+	if !l.inherit(g.previous.Load(), address) {
+		var err error
+		if l.socket, err = openSocket(ctx, address); err != nil {
+			return nil, Unreached(err)
+		}
 	}
-	return &guardedListener{Listener: l, ctx: ctx, closedCh: make(chan struct{})}, nil
+	g.sockets.Store(address, l)
+	g.supported.Store(true)
+	return l, nil
 }
 
+// guardedListener is one source's use of a socket.
 type guardedListener struct {
-	net.Listener
-	ctx context.Context // only for its lease
-
-	closedCh chan struct{}
-	closing  sync.Once
+	socket *socket
+	ctx    context.Context // only for its lease
+	// turn is closed when the previous source is replaced. It is nil for a new socket.
+	turn <-chan struct{}
+	// inherited stops this listener from accepting.
+	inherited, closed *latch
+	closing           sync.Once
 }
+
+// inherit takes over the previous source's socket, if that has one for the address.
+func (l *guardedListener) inherit(previous *pushed, address string) bool {
+	if previous == nil {
+		return false
+	}
+	found, _ := previous.generation.sockets.LoadAndDelete(address)
+	old, ok := found.(*guardedListener)
+	if !ok || !old.socket.retain() {
+		return false
+	}
+	old.inherited.set()
+	l.socket = old.socket
+	l.turn = previous.generation.replaced.done
+	return true
+}
+
+// Addr implements net.Listener.
+func (l *guardedListener) Addr() net.Addr { return l.socket.listener.Addr() }
 
 // Close implements net.Listener.
 func (l *guardedListener) Close() error {
-	l.closing.Do(func() { close(l.closedCh) })
-	return l.Listener.Close()
+	err := net.ErrClosed
+	l.closing.Do(func() {
+		l.closed.set()
+		err = l.socket.release()
+	})
+	return err
 }
 
 // Accept implements net.Listener. Clients wait in the backlog until the lease is first granted,
-// because nothing could be written to them.
+// because nothing could be written to them, and during a handover.
 func (l *guardedListener) Accept() (net.Conn, error) {
 	if lease := leaseOf(l.ctx); lease != nil {
+		l.await(lease.granted)
+	}
+	if l.turn != nil {
+		l.await(l.turn)
+	}
+	if !l.inherited.isSet() && !l.closed.isSet() {
+		l.socket.start()
 		select {
-		case <-lease.granted:
-		case <-l.closedCh:
+		case c := <-l.socket.conns:
+			return c, nil
+		case err := <-l.socket.errs:
+			return nil, err
+		case <-l.inherited.done:
+		case <-l.closed.done:
 		}
 	}
-	c, err := l.Listener.Accept()
-	if err != nil {
-		return nil, err
+	<-l.closed.done // an earlier error would look like a failure to the source
+	return nil, &net.OpError{Op: "accept", Net: "tcp", Addr: l.Addr(), Err: net.ErrClosed}
+}
+
+func (l *guardedListener) await(event <-chan struct{}) {
+	select {
+	case <-event:
+	case <-l.closed.done:
 	}
-	return Guard(l.ctx, c), nil
 }

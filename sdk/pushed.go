@@ -83,6 +83,9 @@ func newPushed(e *endpoint, src PushedSource, c *adapterpb.Endpoint) *pushed {
 func (l *pushed) poll() {}
 
 func (l *pushed) pause(on bool) {
+	if l.generation.announced.Load() { // it offers nothing anyway, and must not refuse its senders
+		return
+	}
 	if l.pausing.set(on) {
 		l.s.spawn(l.reportPause)
 	}
@@ -100,7 +103,11 @@ func (l *pushed) reportPause() {
 	}
 }
 
-func (l *pushed) close() error { return l.recoverPanic("close", l.src.Close) }
+func (l *pushed) close() error {
+	l.generation.replaced.set()
+	l.generation.closePrevious()
+	return l.recoverPanic("close", l.src.Close)
+}
 
 // errNotHeld is the error for an item that its broker has reclaimed. The broker will redeliver
 // it, so the runtime must keep the item's fate.

@@ -81,7 +81,7 @@ type Reads struct {
 
 // markReads adds the result of t's Reads method, if it has one, to its schema.
 func markReads(s *jsonschema.Schema, t reflect.Type) error {
-	declares, ok := reflect.New(t).Interface().(interface{ Reads() Reads })
+	declares, ok := reflect.New(t).Interface().(ReadsDeclarer)
 	if !ok {
 		return nil
 	}

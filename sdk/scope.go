@@ -87,6 +87,13 @@ func (s *scope) refuseGoroutines() {
 	s.closing = true
 }
 
+// stop cancels the scope and waits for its goroutines.
+func (s *scope) stop() {
+	s.cancel(errClosed)
+	s.refuseGoroutines()
+	s.wg.Wait()
+}
+
 // op runs an operation in a goroutine. Unlike with spawn, a drain waits for the operation.
 func (s *scope) op(f func()) {
 	s.begin()

@@ -68,6 +68,10 @@ type session struct {
 	config *adapterpb.Configure
 	// listeners is the runtime's latest list of deployed listeners.
 	listeners atomic.Pointer[[]DeployedListener]
+	// detached maps names to the listeners that wait for their successors; see handover.go.
+	detached sync.Map
+	// rejections maps an endpointID to the reason why its last attempt to open has failed.
+	rejections sync.Map
 
 	mu        sync.Mutex
 	scopes    map[endpointID]*scope // for endpoints that are open or opening
@@ -145,7 +149,7 @@ func (s *session) handle(m *adapterpb.ToAdapter) error {
 	case *adapterpb.ToAdapter_Drain:
 		s.drain()
 	case *adapterpb.ToAdapter_FinishRequests:
-		s.finishRequests(k.FinishRequests.GetLocation())
+		s.finishRequests(k.FinishRequests)
 	case *adapterpb.ToAdapter_Poll:
 		if l := s.location(k.Poll.GetLocation()); l != nil {
 			l.poll()
@@ -201,16 +205,22 @@ func (s *session) port(name string) *port {
 }
 
 // errNoEndpoint is the error for requests to an endpoint that is not open.
-func errNoEndpoint(name string) error {
-	return Disconnected(fmt.Errorf("endpoint %q is not open in this handler", name))
+func (s *session) errNoEndpoint(id endpointID) error {
+	if reason, ok := s.rejections.Load(id); ok {
+		return Disconnected(fmt.Errorf("endpoint %q is not open: %s", id.name, reason))
+	}
+	return Disconnected(fmt.Errorf("endpoint %q is not open in this handler", id.name))
 }
+
+func (s *session) errNoLocation(name string) error { return s.errNoEndpoint(endpointID{name, true}) }
+func (s *session) errNoPort(name string) error     { return s.errNoEndpoint(endpointID{name, false}) }
 
 func (s *session) take(t *adapterpb.Take) {
 	if l := s.location(t.GetLocation()); l != nil {
 		l.take(t)
 		return
 	}
-	s.op(func() { _ = s.out.put(s.ctx, readFailed(t, errNoEndpoint(t.GetLocation()))) })
+	s.op(func() { _ = s.out.put(s.ctx, readFailed(t, s.errNoLocation(t.GetLocation()))) })
 }
 
 func (s *session) recall(m *adapterpb.Recall) {
@@ -218,7 +228,7 @@ func (s *session) recall(m *adapterpb.Recall) {
 		l.recall(m)
 		return
 	}
-	s.op(func() { _ = s.out.put(s.ctx, recalled(m.GetLocation(), m.GetKey(), errNoEndpoint(m.GetLocation()))) })
+	s.op(func() { _ = s.out.put(s.ctx, recalled(m.GetLocation(), m.GetKey(), s.errNoLocation(m.GetLocation()))) })
 }
 
 func (s *session) settle(m *adapterpb.Settle) {
@@ -226,7 +236,7 @@ func (s *session) settle(m *adapterpb.Settle) {
 		l.settle(m)
 		return
 	}
-	s.op(func() { _ = s.out.put(s.ctx, settled(m.GetLocation(), m.GetKey(), errNoEndpoint(m.GetLocation()))) })
+	s.op(func() { _ = s.out.put(s.ctx, settled(m.GetLocation(), m.GetKey(), s.errNoLocation(m.GetLocation()))) })
 }
 
 func (s *session) send(m *adapterpb.Send) {
@@ -234,7 +244,7 @@ func (s *session) send(m *adapterpb.Send) {
 		p.send(m)
 		return
 	}
-	s.op(func() { _ = s.out.put(s.ctx, sent(m.GetCall(), errNoEndpoint(m.GetPort()))) })
+	s.op(func() { _ = s.out.put(s.ctx, sent(m.GetCall(), s.errNoPort(m.GetPort()))) })
 }
 
 func (s *session) probe(m *adapterpb.Probe) {
@@ -242,7 +252,7 @@ func (s *session) probe(m *adapterpb.Probe) {
 		p.probe(m)
 		return
 	}
-	s.op(func() { _ = s.out.put(s.ctx, probed(m.GetCall(), Unknown, errNoEndpoint(m.GetPort()))) })
+	s.op(func() { _ = s.out.put(s.ctx, probed(m.GetCall(), Unknown, s.errNoPort(m.GetPort()))) })
 }
 
 // drain stops accepting new work and sends Drained once no operation is in flight. Settles are

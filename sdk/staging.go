@@ -96,7 +96,7 @@ func (s *session) resolve(m receiptCall, what string, limit time.Duration, f fun
 		var err error
 		switch {
 		case p == nil:
-			err = errNoEndpoint(m.GetPort())
+			err = s.errNoPort(m.GetPort())
 		case p.stager == nil:
 			err = errNoStaging(p.name)
 		default:

@@ -35,13 +35,14 @@ func widenerOf(src PushedSource) func(extra int) {
 
 // limitsRedelivery reports whether a Widener declares that redeliveries count toward a limit.
 func limitsRedelivery(src PushedSource) bool {
-	s, ok := implementation(src).(interface{ LimitsRedelivery() bool })
+	s, ok := implementation(src).(RedeliveryLimiter)
 	return ok && s.LimitsRedelivery()
 }
 
 // newOffer returns an offer without content.
 func (l *pushed) newOffer(key string, item Item) *adapterpb.Offer {
 	offer := &adapterpb.Offer{Location: l.name, Item: wireItem(key, item)}
+	offer.Item.ExactSize = item.SizeIs == Exact
 	if l.widener != nil {
 		offer.WidensWithLimit = limitsRedelivery(l.src)
 		offer.Widens = !offer.WidensWithLimit

@@ -30,7 +30,7 @@ type Writes struct {
 
 // markWrites adds the result of t's Writes method, if it has one, to its schema.
 func markWrites(s *jsonschema.Schema, t reflect.Type) error {
-	declares, ok := reflect.New(t).Interface().(interface{ Writes() Writes })
+	declares, ok := reflect.New(t).Interface().(WritesDeclarer)
 	if !ok {
 		return nil
 	}

@@ -90,7 +90,7 @@ var excluded = map[string][]string{
 	"it limits what a peer may send; the test's peers stay within the defaults": {
 		`(http|mllp)\.\w+\.(max_\w+|read_timeout|idle_timeout)`,
 	},
-	"it only names a feed, as mllp does": {`http\.receive\.caller_order`},
+	"it only names a feed, as mllp does": {`http\.receive\.caller_order`, `http\.receive\.upload_order`},
 	"it adapts to a peer's dialect of HTTP or HL7; the test's peers use the defaults": {
 		`http\.receive\.(methods|idempotency\.header|accepted_status|reply_headers)`,
 		`http\.send\.(headers|idempotency_header|on_status(\..*)?|soap|soap_action|retry_faults|relay_pages)`,

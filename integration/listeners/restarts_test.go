@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -49,13 +50,18 @@ func TestListenerWaitsForItsPortAndFinishesUploads(t *testing.T) {
 		upload, replies := awaitUploadStatus(t, address, http.StatusContinue)
 		command := cli.Command(args...)
 		check(t, command.Start())
-		awaitUploadStatus(t, address, http.StatusServiceUnavailable)
+		wait := sync.OnceValue(command.Wait)
+		if args[0] == "deploy" {
+			check(t, wait())
+		} else {
+			awaitUploadStatus(t, address, http.StatusServiceUnavailable)
+		}
 		_, err := io.WriteString(upload, "order")
 		check(t, err)
 		if got := readStatus(replies); got != http.StatusAccepted || len(delivered(t, out)) != i+1 {
 			t.Errorf("%v: the upload got status %d, and the port has %v", args, got, delivered(t, out))
 		}
-		check(t, command.Wait())
+		check(t, wait())
 	}
 }
 
@@ -91,14 +97,12 @@ func TestUploadKeepsNoOtherListenerClosed(t *testing.T) {
 	changed := filepath.Join(t.TempDir(), "app.yaml")
 	check(t, os.WriteFile(changed, fmt.Appendf(nil, threeListeners, slow, quick, redirected, 11, out, after), 0o600))
 	deploy := c.CLI(t, c.Nodes[0]).Command("deploy", changed)
-	check(t, deploy.Start())
+	check(t, deploy.Run())
 	for _, address := range []string{quick, redirected, slow} {
-		awaitUploadStatus(t, address, http.StatusServiceUnavailable)
-		finish[address]()
 		begin(address)()
+		finish[address]()
 	}
-	check(t, deploy.Wait())
-	for dir, want := range map[string]int{out: 4, before: 1, after: 1} {
+	for dir, want := range map[string]int{out: 4, before: 0, after: 2} {
 		if got := delivered(t, dir); len(got) != want {
 			t.Errorf("%s has %v, want %d files", dir, got, want)
 		}

@@ -15,6 +15,7 @@ import (
 const (
 	alertLifetime  = 24 * time.Hour
 	maxAlertsShown = 5
+	maxRefusals    = 100 // for each partner
 	logBurst       = 20
 )
 
@@ -40,6 +41,11 @@ type alert struct {
 	Expires time.Time
 }
 
+type refusedAlert struct {
+	alert
+	messageID string
+}
+
 // alerts holds the latest problems of each partner. Anyone who can reach the port can cause some of
 // them, so the log is throttled and the SDK polls the text.
 type alerts struct {
@@ -48,10 +54,12 @@ type alerts struct {
 
 	mu     sync.Mutex
 	active map[alertKey]alert
+	// refusals are the refused messages of known partners, oldest first.
+	refusals map[string][]refusedAlert
 }
 
 func newAlerts(log *slog.Logger) *alerts {
-	return &alerts{log: log, logLimit: rate.NewLimiter(rate.Every(time.Second), logBurst), active: map[alertKey]alert{}}
+	return &alerts{log: log, logLimit: rate.NewLimiter(rate.Every(time.Second), logBurst), active: map[alertKey]alert{}, refusals: map[string][]refusedAlert{}}
 }
 
 func (a *alerts) raise(key alertKey, lifetime time.Duration, text string) {
@@ -67,6 +75,33 @@ func (a *alerts) clear(key alertKey) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.active, key)
+}
+
+// refused raises a partner's alert until all of its refused messages have been accepted, or have expired.
+func (a *alerts) refused(partner, messageID, text string) {
+	a.raise(alertKey{refusedMessage, partner}, alertLifetime, text)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	others := a.otherRefusalsLocked(partner, messageID)
+	others = others[:min(len(others), maxRefusals-1)]
+	a.refusals[partner] = append(others, refusedAlert{alert{text, time.Now().Add(alertLifetime)}, messageID})
+}
+
+// accepted removes one message from its partner's alert.
+func (a *alerts) accepted(partner, messageID string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	key := alertKey{refusedMessage, partner}
+	others := a.otherRefusalsLocked(partner, messageID)
+	a.refusals[partner] = others
+	delete(a.active, key)
+	if len(others) > 0 {
+		a.active[key] = others[len(others)-1].alert
+	}
+}
+
+func (a *alerts) otherRefusalsLocked(partner, messageID string) []refusedAlert {
+	return slices.DeleteFunc(a.refusals[partner], func(r refusedAlert) bool { return r.messageID == messageID || time.Now().After(r.Expires) })
 }
 
 // lasting returns the alerts that neither a restart nor a deployment resolves.

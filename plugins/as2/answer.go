@@ -94,14 +94,16 @@ func (s *source) fail(w http.ResponseWriter, in *incoming, err error) {
 }
 
 func (s *source) reportRefusal(in *incoming, err error) {
-	key := alertKey{Kind: refusedMessage}
-	lifetime := time.Hour
-	if _, known := s.partners[in.from]; known { // strangers share one alert
-		key.Partner = in.from
-		lifetime = alertLifetime
-	}
 	host, _, _ := net.SplitHostPort(in.request.RemoteAddr)
-	s.alerts.raise(key, lifetime, fmt.Sprintf("message %.100q from %.128q at %s was refused: %v", in.id, in.from, host, err))
+	text := fmt.Sprintf("message %.100q from %.128q at %s was refused: %v", in.id, in.from, host, err)
+	if _, known := s.partners[in.from]; !known { // strangers share one alert
+		s.alerts.raise(alertKey{Kind: refusedMessage}, time.Hour, text)
+		return
+	}
+	s.alerts.refused(in.from, bareID(in.id), text)
+	if !in.submitted {
+		s.Env.ReportRefused(in.key(), fmt.Sprintf("%v (sent from %s)", err, host))
+	}
 }
 
 // writeStatus closes the connection, because the body may be unread and a new connection may reach

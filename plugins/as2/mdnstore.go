@@ -32,6 +32,7 @@ type mdnStore struct {
 	saving  *semaphore.Weighted
 	pace    *rate.Limiter
 	changed atomic.Bool
+	loaded  atomic.Bool
 
 	mu   sync.Mutex
 	mdns []*outgoingMDN

@@ -55,6 +55,8 @@ type poster struct {
 
 	mu    sync.Mutex // orders enqueue and close
 	tasks sync.WaitGroup
+	// unposted has the MDNs that close has interrupted.
+	unposted []*outgoingMDN
 }
 
 func newPoster(c mdnClient, store *mdnStore, a *alerts, sent func(*outgoingMDN)) *poster {
@@ -109,6 +111,9 @@ func (p *poster) deliver(m *outgoingMDN) {
 		}
 	}
 	p.alerts.log.Warn("location closed before an MDN was posted", "partner", m.Partner, "message_id", m.OriginalID)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.unposted = append(p.unposted, m)
 }
 
 func (p *poster) post(m *outgoingMDN) error {

@@ -36,6 +36,12 @@ type incoming struct {
 	end func()
 	// mayBeDelivered means that some port has the message, or may still get it.
 	mayBeDelivered bool
+	// submitted means that the runtime records the outcome.
+	submitted bool
+}
+
+func (in *incoming) key() string {
+	return strings.Join([]string{quoteName(in.from), quoteName(in.to), bareID(in.id)}, " ")
 }
 
 func (in *incoming) close() {
@@ -90,7 +96,7 @@ func (s *source) receive(w http.ResponseWriter, in *incoming) error {
 	if err != nil {
 		return err
 	}
-	s.alerts.clear(alertKey{refusedMessage, in.from})
+	s.alerts.accepted(in.from, bareID(in.id))
 	s.answer(w, in, receipt)
 	return nil
 }
@@ -155,6 +161,7 @@ func (s *source) accept(in *incoming) (receipt packedMDN, err error) {
 	defer proof.close()
 	// The delivery continues if the partner disconnects, so it keeps its content.
 	result := s.Submit(context.WithoutCancel(in.request.Context()), request)
+	in.submitted = true
 	in.messageID = result.MessageID
 	in.mayBeDelivered = result.Outcome != sdk.Unavailable || result.Partial
 	// After a timeout the message's ID is unknown. The hash gives all repeats one name.
@@ -177,8 +184,8 @@ func (s *source) newRequest(in *incoming) (sdk.Request, error) {
 	// A repeat may be signed and encrypted again, so only the document identifies it.
 	fingerprint, err := cms.Digest(crypto.SHA256, smime.Open(payload.Body))
 	request := sdk.Request{
-		Key:         strings.Join([]string{quoteName(in.from), quoteName(in.to), bareID(in.id)}, " "),
-		Remember:    s.props.Remember.D(),
+		Key:         in.key(),
+		Remember:    max(s.props.Remember.D(), time.Millisecond),
 		Fingerprint: fingerprint,
 		Timeout:     s.props.Timeout.D(),
 		Sender:      in.request.Context(),

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -33,7 +34,7 @@ type source struct {
 	unpacking    *semaphore.Weighted
 	alerts       *alerts
 	store        *mdnStore
-	resumed      bool // Run has loaded the store
+	successor    atomic.Pointer[source] // nil until a deployment replaces the source
 }
 
 // partner is a partner that may send.
@@ -57,6 +58,9 @@ func newReceiver() sdk.Receiver {
 		if err := s.Open(ctx, ports); err != nil {
 			return nil, err
 		}
+		if previous, ok := sdk.Predecessor(ctx).(*source); ok {
+			previous.successor.Store(s)
+		}
 		return s, nil
 	}, sdk.Listens())
 }
@@ -64,6 +68,11 @@ func newReceiver() sdk.Receiver {
 func newSource(ctx context.Context, p receiveProperties, env sdk.Env) (_ *source, err error) {
 	s := &source{props: p, partners: map[string]*partner{}, unpacking: semaphore.NewWeighted(maxUnpacking), alerts: newAlerts(env.Log)}
 	s.store = newMDNStore(env.SaveCheckpoint, s.alerts)
+	if previous, ok := sdk.Predecessor(ctx).(*source); ok { // the two have one checkpoint
+		s.store = previous.store
+		s.alerts = previous.alerts
+		s.alerts.clear(alertKey{Kind: refusedMessage}) // the stranger may be a partner now
+	}
 	s.Location = &httpserver.Location{Listen: p.Listen, Path: p.Path, MaxConnections: p.MaxConnections, Env: env, Serve: s.serve}
 	if s.TLS, err = netconf.OpenServer(ctx, p.ServerTLS); err != nil {
 		return nil, err
@@ -104,21 +113,27 @@ func (s *source) newPartner(ctx context.Context, settings sendingPartner) (*part
 
 // Run implements [sdk.PushedSource].
 func (s *source) Run(ctx context.Context, deliver sdk.Deliver) error {
-	if !s.resumed && s.Env.Epoch != 0 { // a host that runs on every node has no checkpoints
+	if !s.store.loaded.Load() && s.Env.Epoch != 0 { // a host that runs on every node has no checkpoints
 		data, err := s.Env.LoadCheckpoint(ctx)
 		if err != nil {
 			return fmt.Errorf("load the pending MDNs: %w", err)
 		}
-		s.resumed = true
-		for _, m := range s.store.restore(data) {
-			if p := s.partners[m.Partner]; p == nil || p.poster == nil || !p.poster.enqueue(m, func() {}) {
-				m.abandon(s.alerts, errors.New("a deployment removed the partner or its mdn_url"))
-				s.store.remove(m)
-			}
+		if !s.store.loaded.Swap(true) {
+			s.resume(ctx, s.store.restore(data))
 		}
-		s.store.save(ctx)
 	}
 	return s.Location.Run(ctx, deliver)
+}
+
+// resume posts the MDNs that an earlier source has left.
+func (s *source) resume(ctx context.Context, mdns []*outgoingMDN) {
+	for _, m := range mdns {
+		if p := s.partners[m.Partner]; p == nil || p.poster == nil || !p.poster.enqueue(m, func() {}) {
+			m.abandon(s.alerts, errors.New("a deployment removed the partner or its mdn_url"))
+			s.store.remove(m)
+		}
+	}
+	s.store.save(ctx)
 }
 
 // Examine implements [sdk.Examiner].
@@ -141,10 +156,15 @@ func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 // Close implements [sdk.PushedSource].
 func (s *source) Close() error {
 	err := s.Location.Close()
+	var unposted []*outgoingMDN
 	for _, p := range s.partners {
 		if p.poster != nil {
 			p.poster.close()
+			unposted = append(unposted, p.poster.unposted...)
 		}
+	}
+	if next := s.successor.Load(); next != nil {
+		next.resume(context.Background(), unposted)
 	}
 	return err
 }

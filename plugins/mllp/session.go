@@ -39,7 +39,7 @@ func (s *source) serve(conn net.Conn) error {
 	}
 	defer context.AfterFunc(s.ctx, func() { _ = conn.SetReadDeadline(time.Now()) })()
 	r := bufio.NewReader(c.conn)
-	for c.readWithin(s.props.IdleTimeout.D()) {
+	for c.readWithin(c.props.IdleTimeout.D()) {
 		if err := readStart(r); errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded) {
 			return nil
 		} else if err != nil {
@@ -58,6 +58,9 @@ func (s *source) serve(conn net.Conn) error {
 
 // receive reads and handles a message whose frame has started. An error closes the connection.
 func (c *session) receive(r *bufio.Reader) error {
+	if err := c.refresh(); err != nil {
+		return err
+	}
 	end, _ := c.intake.Begin() // even a refusal needs the message's header, so Submit decides
 	defer end()
 	if !c.readWithin(c.props.Timeout.D()) {
@@ -110,10 +113,19 @@ func (c *session) linger() {
 
 func (c *session) refuseOversized(start []byte) error {
 	h := headerForRefusal(start)
+	c.reportRefused(h, fmt.Sprintf("the message exceeds max_size (%d bytes)", c.props.MaxSize))
 	if c.acknowledge(h, failed, fmt.Sprintf("Message exceeds %d bytes", c.props.MaxSize), nil) == nil {
 		c.linger()
 	}
 	return fmt.Errorf("message %q exceeds max_size (%d bytes)", printable(h.field(mshControlID)), c.props.MaxSize)
+}
+
+func (c *session) reportRefused(h header, reason string) {
+	c.env.ReportRefused(messageName(h), fmt.Sprintf("%s (sent from %s)", reason, remoteAddress(c.conn)))
+}
+
+func messageName(h header) string {
+	return printable(h.field(mshSendingApplication)) + "|" + printable(h.field(mshSendingFacility)) + "|" + printable(h.field(mshControlID))
 }
 
 // handle delivers and acknowledges a message. An error closes the connection. The ACK's text is
@@ -125,6 +137,7 @@ func (c *session) handle(message []byte) error {
 	h, err := checkMessage(message)
 	if err != nil {
 		c.warn("message refused", "from", c.conn.RemoteAddr().String(), "control_id", printable(h.field(mshControlID)), "error", err)
+		c.reportRefused(h, err.Error())
 		return c.acknowledge(h, failed, refusalText(err), nil)
 	}
 	answer := c.deliver(h, message)
@@ -174,8 +187,8 @@ func (c *session) request(h header, message []byte) sdk.Request {
 		sum := sha256.New()
 		fmt.Fprintf(sum, "%q", c.client)
 		sum.Write(message)
-		r.Key = fmt.Sprintf("%s|%s|%s#%x", printable(h.field(mshSendingApplication)), printable(h.field(mshSendingFacility)),
-			printable(h.field(mshControlID)), sum.Sum(nil)[:16])
+		r.Fingerprint = []byte{}
+		r.Key = fmt.Sprintf("%s#%x", messageName(h), sum.Sum(nil)[:16])
 	}
 	return r
 }
@@ -195,6 +208,7 @@ func (c *session) acknowledge(h header, r result, text string, response *sdk.Res
 	case level == "":
 		err := fmt.Errorf("message %q was not delivered (%s), and its sender asks for no negative ACK; have the sender resend it", printable(h.field(mshControlID)), text)
 		c.env.ReportError(err)
+		c.lost.Store(&alert{err.Error(), time.Now()})
 		return err
 	case reply == nil:
 		reply = h.newACK(level+string(r), text, time.Now())

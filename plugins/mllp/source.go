@@ -31,10 +31,10 @@ type source struct {
 	// warnings keeps peers from flooding the log.
 	warnings *rate.Limiter
 
-	// ctx ends at Close, so that connections survive a pause.
-	ctx    context.Context
-	cancel context.CancelFunc
-	tasks  sync.WaitGroup
+	server *netconf.Server // nil without TLS
+	*connections
+	// stopAccepting closes the listener, and waits for its goroutine.
+	stopAccepting func()
 }
 
 var _ sdk.Examiner = (*source)(nil)
@@ -46,21 +46,32 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Push
 		return nil, err
 	}
 	if server != nil {
+		s.server = server
 		s.tls = server.Config()
 	}
 	if s.allowed, err = parseNetworks(p.Allow); err != nil {
 		return nil, err
 	}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.connections = newConnections()
+	s.stopAccepting = func() {}
 	if env.Examining {
 		return s, nil
 	}
 	l, err := sdk.Listen(ctx, p.Listen)
 	if err != nil {
-		s.cancel()
 		return nil, fmt.Errorf("%w; check that the address belongs to this node and that the port is free", err)
 	}
-	s.tasks.Go(func() { s.accept(l) })
+	if previous, ok := sdk.Predecessor(ctx).(*source); ok {
+		s.connections = previous.connections
+	}
+	s.latest.Store(s)
+	sdk.Watch(ctx, "lost-message", s.lostText)
+	var accepting sync.WaitGroup
+	accepting.Go(func() { s.accept(l) })
+	s.stopAccepting = func() {
+		l.Close()
+		accepting.Wait()
+	}
 	return s, nil
 }
 
@@ -71,8 +82,11 @@ func (s *source) Run(ctx context.Context, deliver sdk.Deliver) error {
 
 // Close implements sdk.PushedSource. It waits for ACKs that are being written.
 func (s *source) Close() error {
-	s.cancel()
-	s.tasks.Wait()
+	s.stopAccepting()
+	if s.latest.Load() == s {
+		s.cancel()
+		s.tasks.Wait()
+	}
 	return nil
 }
 
@@ -91,20 +105,18 @@ func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 }
 
 func (s *source) accept(l net.Listener) {
-	s.tasks.Go(func() {
-		<-s.ctx.Done()
-		l.Close()
-	})
-	slots := make(chan struct{}, s.props.MaxConnections)
-	for s.ctx.Err() == nil {
+	for {
 		conn, err := l.Accept()
+		if errors.Is(err, net.ErrClosed) {
+			return
+		}
 		if err != nil {
 			if s.sleep() {
 				s.warn("cannot accept a connection", "error", err)
 			}
 			continue
 		}
-		if err := s.admit(conn, slots); err != nil {
+		if err := s.admit(conn); err != nil {
 			s.warn("connection refused", "from", conn.RemoteAddr().String(), "error", err)
 			reset(conn)
 			continue
@@ -112,7 +124,7 @@ func (s *source) accept(l net.Listener) {
 		s.tasks.Go(func() {
 			defer conn.Close()
 			err := s.serve(conn)
-			<-slots
+			s.open.Add(-1)
 			if err != nil {
 				s.warn("connection closed", "from", conn.RemoteAddr().String(), "error", err)
 				reset(conn)
@@ -122,17 +134,22 @@ func (s *source) accept(l net.Listener) {
 }
 
 // admit takes a slot for a connection from an allowed address.
-func (s *source) admit(conn net.Conn, slots chan<- struct{}) error {
+func (s *source) admit(conn net.Conn) error {
+	if err := s.checkAddress(conn); err != nil {
+		return err
+	}
+	if s.open.Add(1) > int64(s.props.MaxConnections) {
+		return fmt.Errorf("%d connections are open; raise max_connections or lower idle_timeout", s.open.Add(-1))
+	}
+	return nil
+}
+
+func (s *source) checkAddress(conn net.Conn) error {
 	from := remoteAddress(conn)
 	if len(s.allowed) > 0 && !slices.ContainsFunc(s.allowed, func(p netip.Prefix) bool { return p.Contains(from) }) {
 		return errors.New("the address is not listed in allow")
 	}
-	select {
-	case slots <- struct{}{}:
-		return nil
-	default:
-		return fmt.Errorf("%d connections are open; raise max_connections or lower idle_timeout", cap(slots))
-	}
+	return nil
 }
 
 // sleep waits for retryInterval. It returns false if the source is closed.

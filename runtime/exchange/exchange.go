@@ -111,6 +111,8 @@ func locationOf(m *adapterpb.FromAdapter) string {
 		return k.SenderLeft.GetLocation()
 	case *adapterpb.FromAdapter_Acknowledged:
 		return k.Acknowledged.GetLocation()
+	case *adapterpb.FromAdapter_Refused:
+		return k.Refused.GetLocation()
 	case *adapterpb.FromAdapter_SourceFull:
 		return k.SourceFull.GetLocation()
 	case *adapterpb.FromAdapter_Backlog:

@@ -56,6 +56,10 @@ func (r *receiver) handle(link Link, msg *adapterpb.FromAdapter) {
 		r.delivery.Observers.RecordAcknowledged(a)
 		return
 	}
+	if refused := msg.GetRefused(); refused != nil {
+		r.delivery.Observers.RecordRefused(refused)
+		return
+	}
 	m := r.intake.lock()
 	defer r.intake.unlock()
 	switch {
@@ -95,6 +99,8 @@ func (r *receiver) perform(effect intake.Effect) {
 		})
 	case intake.ReportAmbiguous:
 		r.reportAmbiguous(e)
+	case intake.RecordConflict:
+		r.tasks.start(func(context.Context) { r.delivery.Observers.RecordConflict(e.Key, e.MessageID) })
 	case intake.SenderLeft:
 		r.running[e.Key].SenderLeft()
 	case intake.Reclaim:

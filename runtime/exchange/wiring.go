@@ -124,6 +124,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 		},
 		Claims: delivery.Claims{Location: l.Claims, Files: func() *sources.ClaimFiles { return others.claimFiles(l.Claims) }},
 		Observers: delivery.Observers{
+			Refusals: delivery.NewRefusalLimit(),
 			Location: l.Name, Record: l.record(), Node: cfg.Node, Quiet: l.Quiet, Log: log, Status: in, Traffic: cfg.Traffic, Tracer: cfg.Tracer,
 			NewID: cfg.NewID, AddHistory: cfg.Tell, Untracked: cfg.Untracked, Arrived: cfg.Arrived, Archive: cfg.Keep, HideCredentials: cfg.HideCredentials, Failpoint: cfg.Steps,
 			ArchiveOutput: archiveOutput,

@@ -39,6 +39,9 @@ func maskMessage(m *adapterpb.FromAdapter) {
 		k.Checkpoint.Position = mask.Data(k.Checkpoint.GetPosition())
 	case *adapterpb.FromAdapter_Acknowledged:
 		k.Acknowledged.Receipt = maskAnswer(k.Acknowledged.GetReceipt())
+	case *adapterpb.FromAdapter_Refused:
+		k.Refused.Key = maskAnswer(k.Refused.GetKey())
+		k.Refused.Reason = maskAnswer(k.Refused.GetReason())
 	case *adapterpb.FromAdapter_Probed:
 		maskError(k.Probed.GetError())
 		k.Probed.Written = mask.Text(k.Probed.GetWritten())

@@ -41,11 +41,13 @@ func (e Endpoint) id() endpointID { return endpointID{e.Name, e.Receive} }
 type openEndpoint struct {
 	Endpoint
 	// stopOpening cancels the attempts to open the endpoint and waits for their goroutine.
-	stopOpening  func()
-	answered     chan *adapterpb.Error // receives the adapter's answer to Open; capacity 1
-	closed       chan struct{}         // receives the adapter's Closed; capacity 1
-	finished     chan struct{}         // closed by markFinished, at the adapter's RequestsFinished
-	markFinished func()
+	stopOpening   func()
+	answered      chan *adapterpb.Error // receives the adapter's answer to Open; capacity 1
+	closed        chan struct{}         // receives the adapter's Closed; capacity 1
+	finished      chan struct{}         // closed by markFinished, at the adapter's RequestsFinished
+	markFinished  func()
+	attempted     chan struct{} // closed by markAttempted, once the first attempt to open has a result
+	markAttempted func()
 
 	// openEndpoints.mu guards the fields below.
 	opening, closing bool
@@ -58,9 +60,11 @@ type openEndpoint struct {
 
 func newOpenEndpoint(spec Endpoint) *openEndpoint {
 	finished := make(chan struct{})
+	attempted := make(chan struct{})
 	return &openEndpoint{
 		Endpoint: spec, stopOpening: func() {}, answered: make(chan *adapterpb.Error, 1), closed: make(chan struct{}, 1),
 		finished: finished, markFinished: sync.OnceFunc(func() { close(finished) }),
+		attempted: attempted, markAttempted: sync.OnceFunc(func() { close(attempted) }),
 	}
 }
 

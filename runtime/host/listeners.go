@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"time"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -22,6 +23,27 @@ func (h *Host) IsAccepting(location string) bool {
 // requests that have begun are answered, the process exits, or ctx is done. wait is nil if the
 // location is not an open listener, or its adapter lacks this feature. The call may be repeated.
 func (h *Host) FinishRequests(ctx context.Context, location string) (wait func()) {
+	return h.finishRequests(ctx, &adapterpb.FinishRequests{Location: location})
+}
+
+// openingPatience is how long a handover waits for the previous one to end.
+const openingPatience = 5 * time.Second
+
+// HandOver is like FinishRequests, for a listener that is about to reopen at the same address. If its
+// adapter supports that, it refuses nobody, and wait covers only the requests that it has offered.
+func (h *Host) HandOver(ctx context.Context, location string) (wait func()) {
+	if _, e := h.location(location); e != nil {
+		select {
+		case <-e.attempted:
+		case <-ctx.Done():
+		case <-time.After(openingPatience):
+		}
+	}
+	return h.finishRequests(ctx, &adapterpb.FinishRequests{Location: location, Reopens: true})
+}
+
+func (h *Host) finishRequests(ctx context.Context, m *adapterpb.FinishRequests) (wait func()) {
+	location := m.GetLocation()
 	o, e := h.location(location)
 	if e == nil {
 		return nil
@@ -30,7 +52,7 @@ func (h *Host) FinishRequests(ctx context.Context, location string) (wait func()
 	supported := e.finishes
 	e.finishing = supported
 	o.mu.Unlock()
-	finish := &adapterpb.ToAdapter_FinishRequests{FinishRequests: &adapterpb.FinishRequests{Location: location}}
+	finish := &adapterpb.ToAdapter_FinishRequests{FinishRequests: m}
 	if !supported || o.p.Send(ctx, &adapterpb.ToAdapter{Kind: finish}) != nil {
 		return nil
 	}

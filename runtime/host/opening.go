@@ -111,6 +111,7 @@ func (o *openEndpoints) notOpened(ctx context.Context, e *openEndpoint, err erro
 		return
 	}
 	e.err = err
+	e.markAttempted()
 	o.attach(nil, e.Endpoint)
 	o.r.log.Error("endpoint rejected", "endpoint", e.Name, "error", err)
 	o.forwardState(e, adapterpb.EndpointState_REJECTED, &adapterpb.Error{Text: err.Error()})
@@ -139,6 +140,7 @@ func (o *openEndpoints) applyAnswerLocked(e *openEndpoint, ready *adapterpb.Read
 	previous := e.rejection
 	hadFailed := e.err != nil || previous != nil
 	e.err = nil
+	e.markAttempted()
 	e.rejection = rejectionOf(e.id(), ready)
 	e.opening = o.retries(e.rejection)
 	e.finishes = e.Receive && slices.Contains(ready.GetRequestFinishers(), e.Name)

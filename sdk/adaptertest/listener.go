@@ -21,6 +21,8 @@ type Request struct {
 	// Ambiguous, Feed and Record are as in [sdk.Request].
 	Ambiguous    bool
 	Feed, Record string
+
+	keyOnly bool
 }
 
 // NextRequest waits for the oldest request of a location that it has not returned yet.
@@ -38,6 +40,7 @@ func (h *Handler) NextRequest(location string) Request {
 	return Request{
 		Item: item(o.GetItem()), Location: location, Fingerprint: r.GetFingerprint(), Ambiguous: r.GetAmbiguous(), Feed: r.GetFeed(), Record: o.GetItem().GetRecord(),
 		Remember: time.Duration(r.GetRememberMs()) * time.Millisecond, Timeout: time.Duration(o.GetTimeoutMs()) * time.Millisecond,
+		keyOnly: r.GetKeyOnly(),
 	}
 }
 
@@ -77,6 +80,17 @@ func (h *Handler) Open(e Endpoint) error {
 		return errors.New(rejected[0].GetError().GetText())
 	}
 	return nil
+}
+
+// Replace gives a listener new properties while its address stays open, as a deployment does. Answer
+// its submitted requests first. It returns the reason if the adapter rejects the endpoint.
+func (h *Handler) Replace(e Endpoint) error {
+	h.t.Helper()
+	h.change(func() { h.finished = false })
+	h.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_FinishRequests{FinishRequests: &adapterpb.FinishRequests{Location: e.Name, Reopens: true}}})
+	h.wait("RequestsFinished", func() bool { return h.finished })
+	h.Close(e)
+	return h.Open(e)
 }
 
 // Close removes an endpoint from the running handler, and waits until it is closed.

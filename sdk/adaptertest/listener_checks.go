@@ -31,7 +31,8 @@ type ListenerFixture struct {
 	// Properties are the endpoint's properties, as in [SourceFixture].
 	Properties any
 	// Send makes a new request, as a client would. It must send the content as it reads it, return
-	// nil only if the listener answers with success, and return when ctx is done.
+	// nil only if the listener answers with success, and return when ctx is done. If reading
+	// fails, it must close the connection without completing the request.
 	Send func(ctx context.Context, content io.Reader, size int64) error
 }
 
@@ -59,10 +60,15 @@ func ListenerChecks(c ListenerCase) (checks []Check) {
 		}))
 	}
 	add("describes itself", "Give every property a description, and reject unknown properties.", (*listenerCheck).describes)
+	add(interfacesCheck, interfacesDuty, func(c *listenerCheck) { c.start(c.endpoint()).logInterfaces() })
 	add("delivers every size whole", "Submit each request's content intact, and answer with success when it is accepted.", (*listenerCheck).deliversSizes)
 	add("confirms only accepted requests", "A sender that is told of success drops its copy. Answer with success only for sdk.Accepted.", (*listenerCheck).reportsFailures)
 	add("finishes requests that have begun", "Declare sdk.Listens, and call Intake.Begin before you read a request's content. "+
 		"Otherwise every deployment cuts the uploads in progress.", (*listenerCheck).finishesRequests)
+	add("submits no cut upload", "Submit only complete content. Otherwise half a message is delivered, and its repeat is refused.", (*listenerCheck).dropsCutUpload)
+	add("keeps requests apart", "Give each request its own buffer. Different requests need different keys, or none.", (*listenerCheck).separatesRequests)
+	add("confirms no request in progress", "The first request may still fail, so do not answer sdk.InProgress with success.", (*listenerCheck).reportsInProgress)
+	add(fenceCheck, "Use sdk.Listen, so that a process that resumes after a failover confirms nothing.", (*listenerCheck).fencesAnswers)
 	add("opens once its address is free", "Call sdk.Listen in the open function and return its error, so that the runtime retries. "+
 		"Release the address in Close.", (*listenerCheck).reopens)
 	add(leakCheck, "Closing an endpoint must stop every goroutine that it started.", (*listenerCheck).leavesNothing)
@@ -136,7 +142,10 @@ func (c *listenerCheck) submit(h *Handler, content []byte) *sending {
 
 // answer verifies the content of the next request, and what its sender learns of an outcome.
 func (c *listenerCheck) answer(h *Handler, s *sending, want []byte, outcome sdk.Outcome) {
-	r := h.NextRequest(location)
+	c.answerRequest(h, h.NextRequest(location), s, want, outcome)
+}
+
+func (c *listenerCheck) answerRequest(h *Handler, r Request, s *sending, want []byte, outcome sdk.Outcome) {
 	content, err := h.Take(location, r.Key)
 	if err != nil {
 		c.t.Fatalf("read the request: %v", err)

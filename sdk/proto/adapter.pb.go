@@ -301,7 +301,7 @@ func (x Mark_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Mark_Action.Descriptor instead.
 func (Mark_Action) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{66, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{67, 0}
 }
 
 type EndpointState_State int32
@@ -359,7 +359,7 @@ func (x EndpointState_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EndpointState_State.Descriptor instead.
 func (EndpointState_State) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{72, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{73, 0}
 }
 
 type Error_Kind int32
@@ -421,7 +421,7 @@ func (x Error_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Kind.Descriptor instead.
 func (Error_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{78, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{79, 0}
 }
 
 type Error_Check int32
@@ -470,7 +470,7 @@ func (x Error_Check) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Check.Descriptor instead.
 func (Error_Check) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{78, 1}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{79, 1}
 }
 
 type DescribeRequest struct {
@@ -2175,6 +2175,7 @@ type FromAdapter struct {
 	//	*FromAdapter_Backlog
 	//	*FromAdapter_RequestsFinished
 	//	*FromAdapter_Acknowledged
+	//	*FromAdapter_Refused
 	Kind          isFromAdapter_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2433,6 +2434,15 @@ func (x *FromAdapter) GetAcknowledged() *Acknowledged {
 	return nil
 }
 
+func (x *FromAdapter) GetRefused() *Refused {
+	if x != nil {
+		if x, ok := x.Kind.(*FromAdapter_Refused); ok {
+			return x.Refused
+		}
+	}
+	return nil
+}
+
 type isFromAdapter_Kind interface {
 	isFromAdapter_Kind()
 }
@@ -2533,6 +2543,10 @@ type FromAdapter_Acknowledged struct {
 	Acknowledged *Acknowledged `protobuf:"bytes,33,opt,name=acknowledged,proto3,oneof"`
 }
 
+type FromAdapter_Refused struct {
+	Refused *Refused `protobuf:"bytes,34,opt,name=refused,proto3,oneof"`
+}
+
 func (*FromAdapter_Ready) isFromAdapter_Kind() {}
 
 func (*FromAdapter_Listing) isFromAdapter_Kind() {}
@@ -2580,6 +2594,8 @@ func (*FromAdapter_Backlog) isFromAdapter_Kind() {}
 func (*FromAdapter_RequestsFinished) isFromAdapter_Kind() {}
 
 func (*FromAdapter_Acknowledged) isFromAdapter_Kind() {}
+
+func (*FromAdapter_Refused) isFromAdapter_Kind() {}
 
 // Configure lists the endpoints that this handler starts with. It is sent first, once.
 type Configure struct {
@@ -3191,18 +3207,83 @@ func (x *Opened) GetReady() *Ready {
 	return nil
 }
 
+// Refused adds a message to the history that a listener has refused without offering it.
+type Refused struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	// The sender's name and its ID for the message. Like reason, it is cut off at 512 bytes.
+	Key           string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Refused) Reset() {
+	*x = Refused{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Refused) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Refused) ProtoMessage() {}
+
+func (x *Refused) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Refused.ProtoReflect.Descriptor instead.
+func (*Refused) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *Refused) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *Refused) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *Refused) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // FinishRequests precedes the drain of a listener. The location refuses new requests, and still
 // offers those that have begun to arrive.
 type FinishRequests struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	// Close and Open will follow, with the same address. The adapter may then keep accepting requests,
+	// and offer them after Opened. It sends RequestsFinished once its earlier offers are answered.
+	Reopens       bool `protobuf:"varint,2,opt,name=reopens,proto3" json:"reopens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FinishRequests) Reset() {
 	*x = FinishRequests{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3214,7 +3295,7 @@ func (x *FinishRequests) String() string {
 func (*FinishRequests) ProtoMessage() {}
 
 func (x *FinishRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3227,7 +3308,7 @@ func (x *FinishRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishRequests.ProtoReflect.Descriptor instead.
 func (*FinishRequests) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{28}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *FinishRequests) GetLocation() string {
@@ -3235,6 +3316,13 @@ func (x *FinishRequests) GetLocation() string {
 		return x.Location
 	}
 	return ""
+}
+
+func (x *FinishRequests) GetReopens() bool {
+	if x != nil {
+		return x.Reopens
+	}
+	return false
 }
 
 // RequestsFinished answers FinishRequests once those requests have their answers.
@@ -3247,7 +3335,7 @@ type RequestsFinished struct {
 
 func (x *RequestsFinished) Reset() {
 	*x = RequestsFinished{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3259,7 +3347,7 @@ func (x *RequestsFinished) String() string {
 func (*RequestsFinished) ProtoMessage() {}
 
 func (x *RequestsFinished) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3272,7 +3360,7 @@ func (x *RequestsFinished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestsFinished.ProtoReflect.Descriptor instead.
 func (*RequestsFinished) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{29}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RequestsFinished) GetLocation() string {
@@ -3294,7 +3382,7 @@ type Close struct {
 
 func (x *Close) Reset() {
 	*x = Close{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3306,7 +3394,7 @@ func (x *Close) String() string {
 func (*Close) ProtoMessage() {}
 
 func (x *Close) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3319,7 +3407,7 @@ func (x *Close) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Close.ProtoReflect.Descriptor instead.
 func (*Close) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{30}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Close) GetEndpoint() string {
@@ -3348,7 +3436,7 @@ type Closed struct {
 
 func (x *Closed) Reset() {
 	*x = Closed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3360,7 +3448,7 @@ func (x *Closed) String() string {
 func (*Closed) ProtoMessage() {}
 
 func (x *Closed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3373,7 +3461,7 @@ func (x *Closed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Closed.ProtoReflect.Descriptor instead.
 func (*Closed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{31}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Closed) GetEndpoint() string {
@@ -3402,7 +3490,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3414,7 +3502,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3427,7 +3515,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Lease) GetDeadlineNs() int64 {
@@ -3447,7 +3535,7 @@ type Poll struct {
 
 func (x *Poll) Reset() {
 	*x = Poll{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3459,7 +3547,7 @@ func (x *Poll) String() string {
 func (*Poll) ProtoMessage() {}
 
 func (x *Poll) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3472,7 +3560,7 @@ func (x *Poll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Poll.ProtoReflect.Descriptor instead.
 func (*Poll) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Poll) GetLocation() string {
@@ -3495,7 +3583,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3507,7 +3595,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3520,7 +3608,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Pause) GetLocation() string {
@@ -3550,7 +3638,7 @@ type Recall struct {
 
 func (x *Recall) Reset() {
 	*x = Recall{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3562,7 +3650,7 @@ func (x *Recall) String() string {
 func (*Recall) ProtoMessage() {}
 
 func (x *Recall) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3575,7 +3663,7 @@ func (x *Recall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recall.ProtoReflect.Descriptor instead.
 func (*Recall) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Recall) GetLocation() string {
@@ -3604,7 +3692,7 @@ type Recalled struct {
 
 func (x *Recalled) Reset() {
 	*x = Recalled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3616,7 +3704,7 @@ func (x *Recalled) String() string {
 func (*Recalled) ProtoMessage() {}
 
 func (x *Recalled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3629,7 +3717,7 @@ func (x *Recalled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recalled.ProtoReflect.Descriptor instead.
 func (*Recalled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Recalled) GetLocation() string {
@@ -3690,14 +3778,16 @@ type Item struct {
 	Restored bool `protobuf:"varint,22,opt,name=restored,proto3" json:"restored,omitempty"`
 	// For an offer: when the consumer's position was last reset at the broker, in Unix milliseconds, or 0.
 	// A settled item that was picked up before then is delivered again, as a new message.
-	RewoundMs     int64 `protobuf:"varint,23,opt,name=rewound_ms,json=rewoundMs,proto3" json:"rewound_ms,omitempty"`
+	RewoundMs int64 `protobuf:"varint,23,opt,name=rewound_ms,json=rewoundMs,proto3" json:"rewound_ms,omitempty"`
+	// For an offer: size is exact, so an offer of another size is not a redelivery of this item.
+	ExactSize     bool `protobuf:"varint,24,opt,name=exact_size,json=exactSize,proto3" json:"exact_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3709,7 +3799,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3722,7 +3812,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Item) GetKey() string {
@@ -3816,6 +3906,13 @@ func (x *Item) GetRewoundMs() int64 {
 	return 0
 }
 
+func (x *Item) GetExactSize() bool {
+	if x != nil {
+		return x.ExactSize
+	}
+	return false
+}
+
 // Request describes an item of a listener. The runtime answers it with a Settle that has an answer.
 type Request struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3832,14 +3929,17 @@ type Request struct {
 	Feed string `protobuf:"bytes,5,opt,name=feed,proto3" json:"feed,omitempty"`
 	// If the key is known, the sender cannot tell a repeat from a new, identical message. The runtime
 	// treats it as a repeat, and records a notice.
-	Ambiguous     bool `protobuf:"varint,6,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`
+	Ambiguous bool `protobuf:"varint,6,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`
+	// Neither the key nor the fingerprint depends on the content. A repeat gets a notice, unless the
+	// runtime can see that its content is the same.
+	KeyOnly       bool `protobuf:"varint,7,opt,name=key_only,json=keyOnly,proto3" json:"key_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3851,7 +3951,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3864,7 +3964,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Request) GetFingerprint() uint64 {
@@ -3909,6 +4009,13 @@ func (x *Request) GetAmbiguous() bool {
 	return false
 }
 
+func (x *Request) GetKeyOnly() bool {
+	if x != nil {
+		return x.KeyOnly
+	}
+	return false
+}
+
 // SenderLeft reports that the sender of an offered request has disconnected. The runtime drops the
 // request if it is only waiting, and answers it in any case. Older runtimes ignore it.
 // For an item with a "once:" key, it reports that the broker has taken the item back.
@@ -3923,7 +4030,7 @@ type SenderLeft struct {
 
 func (x *SenderLeft) Reset() {
 	*x = SenderLeft{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3935,7 +4042,7 @@ func (x *SenderLeft) String() string {
 func (*SenderLeft) ProtoMessage() {}
 
 func (x *SenderLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3948,7 +4055,7 @@ func (x *SenderLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SenderLeft.ProtoReflect.Descriptor instead.
 func (*SenderLeft) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SenderLeft) GetLocation() string {
@@ -3994,7 +4101,7 @@ type Response struct {
 
 func (x *Response) Reset() {
 	*x = Response{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4006,7 +4113,7 @@ func (x *Response) String() string {
 func (*Response) ProtoMessage() {}
 
 func (x *Response) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4019,7 +4126,7 @@ func (x *Response) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Response.ProtoReflect.Descriptor instead.
 func (*Response) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Response) GetContentType() string {
@@ -4097,7 +4204,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4109,7 +4216,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4122,7 +4229,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Listing) GetLocation() string {
@@ -4193,7 +4300,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4205,7 +4312,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4218,7 +4325,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Checkpoint) GetLocation() string {
@@ -4273,7 +4380,7 @@ type Checkpointed struct {
 
 func (x *Checkpointed) Reset() {
 	*x = Checkpointed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4285,7 +4392,7 @@ func (x *Checkpointed) String() string {
 func (*Checkpointed) ProtoMessage() {}
 
 func (x *Checkpointed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4298,7 +4405,7 @@ func (x *Checkpointed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpointed.ProtoReflect.Descriptor instead.
 func (*Checkpointed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Checkpointed) GetLocation() string {
@@ -4349,7 +4456,7 @@ type SetPosition struct {
 
 func (x *SetPosition) Reset() {
 	*x = SetPosition{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4361,7 +4468,7 @@ func (x *SetPosition) String() string {
 func (*SetPosition) ProtoMessage() {}
 
 func (x *SetPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4374,7 +4481,7 @@ func (x *SetPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPosition.ProtoReflect.Descriptor instead.
 func (*SetPosition) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SetPosition) GetLocation() string {
@@ -4410,7 +4517,7 @@ type PositionSet struct {
 
 func (x *PositionSet) Reset() {
 	*x = PositionSet{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4422,7 +4529,7 @@ func (x *PositionSet) String() string {
 func (*PositionSet) ProtoMessage() {}
 
 func (x *PositionSet) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4435,7 +4542,7 @@ func (x *PositionSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PositionSet.ProtoReflect.Descriptor instead.
 func (*PositionSet) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PositionSet) GetLocation() string {
@@ -4474,7 +4581,7 @@ type LeftOut struct {
 
 func (x *LeftOut) Reset() {
 	*x = LeftOut{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4486,7 +4593,7 @@ func (x *LeftOut) String() string {
 func (*LeftOut) ProtoMessage() {}
 
 func (x *LeftOut) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4499,7 +4606,7 @@ func (x *LeftOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut.ProtoReflect.Descriptor instead.
 func (*LeftOut) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *LeftOut) GetLocation() string {
@@ -4540,7 +4647,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4552,7 +4659,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4565,7 +4672,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Backlog) GetLocation() string {
@@ -4622,7 +4729,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4634,7 +4741,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4647,7 +4754,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Offer) GetLocation() string {
@@ -4720,7 +4827,7 @@ type Widen struct {
 
 func (x *Widen) Reset() {
 	*x = Widen{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4732,7 +4839,7 @@ func (x *Widen) String() string {
 func (*Widen) ProtoMessage() {}
 
 func (x *Widen) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4745,7 +4852,7 @@ func (x *Widen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Widen.ProtoReflect.Descriptor instead.
 func (*Widen) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Widen) GetLocation() string {
@@ -4774,7 +4881,7 @@ type SourceFull struct {
 
 func (x *SourceFull) Reset() {
 	*x = SourceFull{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4786,7 +4893,7 @@ func (x *SourceFull) String() string {
 func (*SourceFull) ProtoMessage() {}
 
 func (x *SourceFull) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4799,7 +4906,7 @@ func (x *SourceFull) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceFull.ProtoReflect.Descriptor instead.
 func (*SourceFull) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SourceFull) GetLocation() string {
@@ -4837,7 +4944,7 @@ type Take struct {
 
 func (x *Take) Reset() {
 	*x = Take{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4849,7 +4956,7 @@ func (x *Take) String() string {
 func (*Take) ProtoMessage() {}
 
 func (x *Take) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4862,7 +4969,7 @@ func (x *Take) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Take.ProtoReflect.Descriptor instead.
 func (*Take) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{51}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Take) GetLocation() string {
@@ -4938,7 +5045,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4950,7 +5057,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4963,7 +5070,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{52}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Content) GetLocation() string {
@@ -5034,7 +5141,7 @@ type Dropped struct {
 
 func (x *Dropped) Reset() {
 	*x = Dropped{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5046,7 +5153,7 @@ func (x *Dropped) String() string {
 func (*Dropped) ProtoMessage() {}
 
 func (x *Dropped) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5059,7 +5166,7 @@ func (x *Dropped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dropped.ProtoReflect.Descriptor instead.
 func (*Dropped) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Dropped) GetName() string {
@@ -5095,7 +5202,7 @@ type Reading struct {
 
 func (x *Reading) Reset() {
 	*x = Reading{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5107,7 +5214,7 @@ func (x *Reading) String() string {
 func (*Reading) ProtoMessage() {}
 
 func (x *Reading) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5120,7 +5227,7 @@ func (x *Reading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reading.ProtoReflect.Descriptor instead.
 func (*Reading) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{54}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Reading) GetLocation() string {
@@ -5179,7 +5286,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5191,7 +5298,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5204,7 +5311,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{55}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Part) GetName() string {
@@ -5302,7 +5409,7 @@ type ReadFailed struct {
 
 func (x *ReadFailed) Reset() {
 	*x = ReadFailed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5314,7 +5421,7 @@ func (x *ReadFailed) String() string {
 func (*ReadFailed) ProtoMessage() {}
 
 func (x *ReadFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5327,7 +5434,7 @@ func (x *ReadFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadFailed.ProtoReflect.Descriptor instead.
 func (*ReadFailed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ReadFailed) GetLocation() string {
@@ -5372,7 +5479,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5384,7 +5491,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5397,7 +5504,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{57}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Settle) GetLocation() string {
@@ -5460,7 +5567,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5472,7 +5579,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5485,7 +5592,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Answer) GetMessageId() string {
@@ -5541,7 +5648,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5553,7 +5660,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5566,7 +5673,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{59}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Settled) GetLocation() string {
@@ -5628,7 +5735,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5640,7 +5747,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5653,7 +5760,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{60}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Message) GetId() string {
@@ -5737,7 +5844,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5749,7 +5856,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5762,7 +5869,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{61}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Send) GetCall() uint64 {
@@ -5841,7 +5948,7 @@ type Publish struct {
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5853,7 +5960,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5866,7 +5973,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{62}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Publish) GetCall() uint64 {
@@ -5919,7 +6026,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5931,7 +6038,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5944,7 +6051,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{63}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Abort) GetCall() uint64 {
@@ -5981,7 +6088,7 @@ type Release struct {
 
 func (x *Release) Reset() {
 	*x = Release{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5993,7 +6100,7 @@ func (x *Release) String() string {
 func (*Release) ProtoMessage() {}
 
 func (x *Release) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6006,7 +6113,7 @@ func (x *Release) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Release.ProtoReflect.Descriptor instead.
 func (*Release) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{64}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Release) GetCall() uint64 {
@@ -6046,7 +6153,7 @@ type Staging struct {
 
 func (x *Staging) Reset() {
 	*x = Staging{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6058,7 +6165,7 @@ func (x *Staging) String() string {
 func (*Staging) ProtoMessage() {}
 
 func (x *Staging) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6071,7 +6178,7 @@ func (x *Staging) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Staging.ProtoReflect.Descriptor instead.
 func (*Staging) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{65}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Staging) GetMarker() string {
@@ -6111,7 +6218,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6123,7 +6230,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6136,7 +6243,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{66}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Mark) GetCall() uint64 {
@@ -6196,7 +6303,7 @@ type Resolved struct {
 
 func (x *Resolved) Reset() {
 	*x = Resolved{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6208,7 +6315,7 @@ func (x *Resolved) String() string {
 func (*Resolved) ProtoMessage() {}
 
 func (x *Resolved) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6221,7 +6328,7 @@ func (x *Resolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolved.ProtoReflect.Descriptor instead.
 func (*Resolved) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{67}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Resolved) GetCall() uint64 {
@@ -6304,7 +6411,7 @@ type Growth struct {
 
 func (x *Growth) Reset() {
 	*x = Growth{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6316,7 +6423,7 @@ func (x *Growth) String() string {
 func (*Growth) ProtoMessage() {}
 
 func (x *Growth) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6329,7 +6436,7 @@ func (x *Growth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Growth.ProtoReflect.Descriptor instead.
 func (*Growth) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{68}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Growth) GetCall() uint64 {
@@ -6388,7 +6495,7 @@ type Sent struct {
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6400,7 +6507,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6413,7 +6520,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{69}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Sent) GetCall() uint64 {
@@ -6503,7 +6610,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6515,7 +6622,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6528,7 +6635,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{70}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Probe) GetCall() uint64 {
@@ -6574,7 +6681,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6586,7 +6693,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[71]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6599,7 +6706,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{71}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Probed) GetCall() uint64 {
@@ -6657,7 +6764,7 @@ type EndpointState struct {
 
 func (x *EndpointState) Reset() {
 	*x = EndpointState{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6669,7 +6776,7 @@ func (x *EndpointState) String() string {
 func (*EndpointState) ProtoMessage() {}
 
 func (x *EndpointState) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6682,7 +6789,7 @@ func (x *EndpointState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointState.ProtoReflect.Descriptor instead.
 func (*EndpointState) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{72}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *EndpointState) GetEndpoint() string {
@@ -6722,7 +6829,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6734,7 +6841,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[73]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6747,7 +6854,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{73}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{74}
 }
 
 type Drained struct {
@@ -6758,7 +6865,7 @@ type Drained struct {
 
 func (x *Drained) Reset() {
 	*x = Drained{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6770,7 +6877,7 @@ func (x *Drained) String() string {
 func (*Drained) ProtoMessage() {}
 
 func (x *Drained) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6783,7 +6890,7 @@ func (x *Drained) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drained.ProtoReflect.Descriptor instead.
 func (*Drained) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{74}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{75}
 }
 
 // Ping requests a Pong with the same number from the handler's main loop.
@@ -6796,7 +6903,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6808,7 +6915,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6821,7 +6928,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{75}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -6843,7 +6950,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[76]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6855,7 +6962,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[76]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6868,7 +6975,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{76}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -6902,7 +7009,7 @@ type Metric struct {
 
 func (x *Metric) Reset() {
 	*x = Metric{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[77]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6914,7 +7021,7 @@ func (x *Metric) String() string {
 func (*Metric) ProtoMessage() {}
 
 func (x *Metric) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[77]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6927,7 +7034,7 @@ func (x *Metric) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metric.ProtoReflect.Descriptor instead.
 func (*Metric) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{77}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Metric) GetEndpoint() string {
@@ -6996,7 +7103,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7008,7 +7115,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7021,7 +7128,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{78}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Error) GetKind() Error_Kind {
@@ -7109,7 +7216,7 @@ type Acknowledged struct {
 
 func (x *Acknowledged) Reset() {
 	*x = Acknowledged{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7121,7 +7228,7 @@ func (x *Acknowledged) String() string {
 func (*Acknowledged) ProtoMessage() {}
 
 func (x *Acknowledged) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7134,7 +7241,7 @@ func (x *Acknowledged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acknowledged.ProtoReflect.Descriptor instead.
 func (*Acknowledged) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{79}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Acknowledged) GetLocation() string {
@@ -7169,7 +7276,7 @@ type CheckResponse_Problem struct {
 
 func (x *CheckResponse_Problem) Reset() {
 	*x = CheckResponse_Problem{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7181,7 +7288,7 @@ func (x *CheckResponse_Problem) String() string {
 func (*CheckResponse_Problem) ProtoMessage() {}
 
 func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[82]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7225,7 +7332,7 @@ type Examination_Step struct {
 
 func (x *Examination_Step) Reset() {
 	*x = Examination_Step{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[83]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7237,7 +7344,7 @@ func (x *Examination_Step) String() string {
 func (*Examination_Step) ProtoMessage() {}
 
 func (x *Examination_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[83]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7287,7 +7394,7 @@ type Examination_Item struct {
 
 func (x *Examination_Item) Reset() {
 	*x = Examination_Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7299,7 +7406,7 @@ func (x *Examination_Item) String() string {
 func (*Examination_Item) ProtoMessage() {}
 
 func (x *Examination_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7347,7 +7454,7 @@ type Examination_Rejected struct {
 
 func (x *Examination_Rejected) Reset() {
 	*x = Examination_Rejected{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[85]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7359,7 +7466,7 @@ func (x *Examination_Rejected) String() string {
 func (*Examination_Rejected) ProtoMessage() {}
 
 func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[85]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7418,7 +7525,7 @@ type LeftOut_Group struct {
 
 func (x *LeftOut_Group) Reset() {
 	*x = LeftOut_Group{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[89]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7430,7 +7537,7 @@ func (x *LeftOut_Group) String() string {
 func (*LeftOut_Group) ProtoMessage() {}
 
 func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[89]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7443,7 +7550,7 @@ func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut_Group.ProtoReflect.Descriptor instead.
 func (*LeftOut_Group) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47, 0}
 }
 
 func (x *LeftOut_Group) GetReason() string {
@@ -7655,7 +7762,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x0eToAdapterFrame\x12:\n" +
 	"\bmessages\x18\x01 \x03(\v2\x1e.fairlead.adapter.v1.ToAdapterR\bmessages\"P\n" +
 	"\x10FromAdapterFrame\x12<\n" +
-	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\xd7\v\n" +
+	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\x91\f\n" +
 	"\vFromAdapter\x122\n" +
 	"\x05ready\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ReadyH\x00R\x05ready\x128\n" +
 	"\alisting\x18\x02 \x01(\v2\x1c.fairlead.adapter.v1.ListingH\x00R\alisting\x122\n" +
@@ -7686,7 +7793,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"senderLeft\x128\n" +
 	"\abacklog\x18\x1f \x01(\v2\x1c.fairlead.adapter.v1.BacklogH\x00R\abacklog\x12T\n" +
 	"\x11requests_finished\x18  \x01(\v2%.fairlead.adapter.v1.RequestsFinishedH\x00R\x10requestsFinished\x12G\n" +
-	"\facknowledged\x18! \x01(\v2!.fairlead.adapter.v1.AcknowledgedH\x00R\facknowledgedB\x06\n" +
+	"\facknowledged\x18! \x01(\v2!.fairlead.adapter.v1.AcknowledgedH\x00R\facknowledged\x128\n" +
+	"\arefused\x18\" \x01(\v2\x1c.fairlead.adapter.v1.RefusedH\x00R\arefusedB\x06\n" +
 	"\x04kind\"\xe2\x02\n" +
 	"\tConfigure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
@@ -7739,9 +7847,14 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x06Opened\x12\x1a\n" +
 	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x120\n" +
-	"\x05ready\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ReadyR\x05ready\",\n" +
+	"\x05ready\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ReadyR\x05ready\"O\n" +
+	"\aRefused\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"F\n" +
 	"\x0eFinishRequests\x12\x1a\n" +
-	"\blocation\x18\x01 \x01(\tR\blocation\".\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x18\n" +
+	"\areopens\x18\x02 \x01(\bR\areopens\".\n" +
 	"\x10RequestsFinished\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\"=\n" +
 	"\x05Close\x12\x1a\n" +
@@ -7764,7 +7877,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bRecalled\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x120\n" +
-	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xd9\x03\n" +
+	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xf8\x03\n" +
 	"\x04Item\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12@\n" +
 	"\acontext\x18\x02 \x03(\v2&.fairlead.adapter.v1.Item.ContextEntryR\acontext\x12\x12\n" +
@@ -7780,10 +7893,12 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\tstable_id\x18\x15 \x01(\bR\bstableId\x12\x1a\n" +
 	"\brestored\x18\x16 \x01(\bR\brestored\x12\x1d\n" +
 	"\n" +
-	"rewound_ms\x18\x17 \x01(\x03R\trewoundMs\x1a:\n" +
+	"rewound_ms\x18\x17 \x01(\x03R\trewoundMs\x12\x1d\n" +
+	"\n" +
+	"exact_size\x18\x18 \x01(\bR\texactSize\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbd\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd8\x01\n" +
 	"\aRequest\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\x06R\vfingerprint\x12\x1f\n" +
 	"\vremember_ms\x18\x02 \x01(\x03R\n" +
@@ -7791,7 +7906,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x06serial\x18\x03 \x01(\x04R\x06serial\x12%\n" +
 	"\x0elarge_response\x18\x04 \x01(\bR\rlargeResponse\x12\x12\n" +
 	"\x04feed\x18\x05 \x01(\tR\x04feed\x12\x1c\n" +
-	"\tambiguous\x18\x06 \x01(\bR\tambiguous\"R\n" +
+	"\tambiguous\x18\x06 \x01(\bR\tambiguous\x12\x19\n" +
+	"\bkey_only\x18\a \x01(\bR\akeyOnly\"R\n" +
 	"\n" +
 	"SenderLeft\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
@@ -8137,7 +8253,7 @@ func file_sdk_proto_adapter_proto_rawDescGZIP() []byte {
 }
 
 var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
 var file_sdk_proto_adapter_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: fairlead.adapter.v1.Verdict
 	(Arrival)(0),                  // 1: fairlead.adapter.v1.Arrival
@@ -8174,212 +8290,214 @@ var file_sdk_proto_adapter_proto_goTypes = []any{
 	(*Ready)(nil),                 // 32: fairlead.adapter.v1.Ready
 	(*Open)(nil),                  // 33: fairlead.adapter.v1.Open
 	(*Opened)(nil),                // 34: fairlead.adapter.v1.Opened
-	(*FinishRequests)(nil),        // 35: fairlead.adapter.v1.FinishRequests
-	(*RequestsFinished)(nil),      // 36: fairlead.adapter.v1.RequestsFinished
-	(*Close)(nil),                 // 37: fairlead.adapter.v1.Close
-	(*Closed)(nil),                // 38: fairlead.adapter.v1.Closed
-	(*Lease)(nil),                 // 39: fairlead.adapter.v1.Lease
-	(*Poll)(nil),                  // 40: fairlead.adapter.v1.Poll
-	(*Pause)(nil),                 // 41: fairlead.adapter.v1.Pause
-	(*Recall)(nil),                // 42: fairlead.adapter.v1.Recall
-	(*Recalled)(nil),              // 43: fairlead.adapter.v1.Recalled
-	(*Item)(nil),                  // 44: fairlead.adapter.v1.Item
-	(*Request)(nil),               // 45: fairlead.adapter.v1.Request
-	(*SenderLeft)(nil),            // 46: fairlead.adapter.v1.SenderLeft
-	(*Response)(nil),              // 47: fairlead.adapter.v1.Response
-	(*Listing)(nil),               // 48: fairlead.adapter.v1.Listing
-	(*Checkpoint)(nil),            // 49: fairlead.adapter.v1.Checkpoint
-	(*Checkpointed)(nil),          // 50: fairlead.adapter.v1.Checkpointed
-	(*SetPosition)(nil),           // 51: fairlead.adapter.v1.SetPosition
-	(*PositionSet)(nil),           // 52: fairlead.adapter.v1.PositionSet
-	(*LeftOut)(nil),               // 53: fairlead.adapter.v1.LeftOut
-	(*Backlog)(nil),               // 54: fairlead.adapter.v1.Backlog
-	(*Offer)(nil),                 // 55: fairlead.adapter.v1.Offer
-	(*Widen)(nil),                 // 56: fairlead.adapter.v1.Widen
-	(*SourceFull)(nil),            // 57: fairlead.adapter.v1.SourceFull
-	(*Take)(nil),                  // 58: fairlead.adapter.v1.Take
-	(*Content)(nil),               // 59: fairlead.adapter.v1.Content
-	(*Dropped)(nil),               // 60: fairlead.adapter.v1.Dropped
-	(*Reading)(nil),               // 61: fairlead.adapter.v1.Reading
-	(*Part)(nil),                  // 62: fairlead.adapter.v1.Part
-	(*ReadFailed)(nil),            // 63: fairlead.adapter.v1.ReadFailed
-	(*Settle)(nil),                // 64: fairlead.adapter.v1.Settle
-	(*Answer)(nil),                // 65: fairlead.adapter.v1.Answer
-	(*Settled)(nil),               // 66: fairlead.adapter.v1.Settled
-	(*Message)(nil),               // 67: fairlead.adapter.v1.Message
-	(*Send)(nil),                  // 68: fairlead.adapter.v1.Send
-	(*Publish)(nil),               // 69: fairlead.adapter.v1.Publish
-	(*Abort)(nil),                 // 70: fairlead.adapter.v1.Abort
-	(*Release)(nil),               // 71: fairlead.adapter.v1.Release
-	(*Staging)(nil),               // 72: fairlead.adapter.v1.Staging
-	(*Mark)(nil),                  // 73: fairlead.adapter.v1.Mark
-	(*Resolved)(nil),              // 74: fairlead.adapter.v1.Resolved
-	(*Growth)(nil),                // 75: fairlead.adapter.v1.Growth
-	(*Sent)(nil),                  // 76: fairlead.adapter.v1.Sent
-	(*Probe)(nil),                 // 77: fairlead.adapter.v1.Probe
-	(*Probed)(nil),                // 78: fairlead.adapter.v1.Probed
-	(*EndpointState)(nil),         // 79: fairlead.adapter.v1.EndpointState
-	(*Drain)(nil),                 // 80: fairlead.adapter.v1.Drain
-	(*Drained)(nil),               // 81: fairlead.adapter.v1.Drained
-	(*Ping)(nil),                  // 82: fairlead.adapter.v1.Ping
-	(*Pong)(nil),                  // 83: fairlead.adapter.v1.Pong
-	(*Metric)(nil),                // 84: fairlead.adapter.v1.Metric
-	(*Error)(nil),                 // 85: fairlead.adapter.v1.Error
-	(*Acknowledged)(nil),          // 86: fairlead.adapter.v1.Acknowledged
-	nil,                           // 87: fairlead.adapter.v1.StepConfig.FilesEntry
-	nil,                           // 88: fairlead.adapter.v1.StepResult.ContextEntry
-	(*CheckResponse_Problem)(nil), // 89: fairlead.adapter.v1.CheckResponse.Problem
-	(*Examination_Step)(nil),      // 90: fairlead.adapter.v1.Examination.Step
-	(*Examination_Item)(nil),      // 91: fairlead.adapter.v1.Examination.Item
-	(*Examination_Rejected)(nil),  // 92: fairlead.adapter.v1.Examination.Rejected
-	nil,                           // 93: fairlead.adapter.v1.Item.ContextEntry
-	nil,                           // 94: fairlead.adapter.v1.Response.ContextEntry
-	nil,                           // 95: fairlead.adapter.v1.Response.SummaryEntry
-	(*LeftOut_Group)(nil),         // 96: fairlead.adapter.v1.LeftOut.Group
-	nil,                           // 97: fairlead.adapter.v1.Content.ContextEntry
-	nil,                           // 98: fairlead.adapter.v1.Reading.ContextEntry
-	nil,                           // 99: fairlead.adapter.v1.Message.ContextEntry
+	(*Refused)(nil),               // 35: fairlead.adapter.v1.Refused
+	(*FinishRequests)(nil),        // 36: fairlead.adapter.v1.FinishRequests
+	(*RequestsFinished)(nil),      // 37: fairlead.adapter.v1.RequestsFinished
+	(*Close)(nil),                 // 38: fairlead.adapter.v1.Close
+	(*Closed)(nil),                // 39: fairlead.adapter.v1.Closed
+	(*Lease)(nil),                 // 40: fairlead.adapter.v1.Lease
+	(*Poll)(nil),                  // 41: fairlead.adapter.v1.Poll
+	(*Pause)(nil),                 // 42: fairlead.adapter.v1.Pause
+	(*Recall)(nil),                // 43: fairlead.adapter.v1.Recall
+	(*Recalled)(nil),              // 44: fairlead.adapter.v1.Recalled
+	(*Item)(nil),                  // 45: fairlead.adapter.v1.Item
+	(*Request)(nil),               // 46: fairlead.adapter.v1.Request
+	(*SenderLeft)(nil),            // 47: fairlead.adapter.v1.SenderLeft
+	(*Response)(nil),              // 48: fairlead.adapter.v1.Response
+	(*Listing)(nil),               // 49: fairlead.adapter.v1.Listing
+	(*Checkpoint)(nil),            // 50: fairlead.adapter.v1.Checkpoint
+	(*Checkpointed)(nil),          // 51: fairlead.adapter.v1.Checkpointed
+	(*SetPosition)(nil),           // 52: fairlead.adapter.v1.SetPosition
+	(*PositionSet)(nil),           // 53: fairlead.adapter.v1.PositionSet
+	(*LeftOut)(nil),               // 54: fairlead.adapter.v1.LeftOut
+	(*Backlog)(nil),               // 55: fairlead.adapter.v1.Backlog
+	(*Offer)(nil),                 // 56: fairlead.adapter.v1.Offer
+	(*Widen)(nil),                 // 57: fairlead.adapter.v1.Widen
+	(*SourceFull)(nil),            // 58: fairlead.adapter.v1.SourceFull
+	(*Take)(nil),                  // 59: fairlead.adapter.v1.Take
+	(*Content)(nil),               // 60: fairlead.adapter.v1.Content
+	(*Dropped)(nil),               // 61: fairlead.adapter.v1.Dropped
+	(*Reading)(nil),               // 62: fairlead.adapter.v1.Reading
+	(*Part)(nil),                  // 63: fairlead.adapter.v1.Part
+	(*ReadFailed)(nil),            // 64: fairlead.adapter.v1.ReadFailed
+	(*Settle)(nil),                // 65: fairlead.adapter.v1.Settle
+	(*Answer)(nil),                // 66: fairlead.adapter.v1.Answer
+	(*Settled)(nil),               // 67: fairlead.adapter.v1.Settled
+	(*Message)(nil),               // 68: fairlead.adapter.v1.Message
+	(*Send)(nil),                  // 69: fairlead.adapter.v1.Send
+	(*Publish)(nil),               // 70: fairlead.adapter.v1.Publish
+	(*Abort)(nil),                 // 71: fairlead.adapter.v1.Abort
+	(*Release)(nil),               // 72: fairlead.adapter.v1.Release
+	(*Staging)(nil),               // 73: fairlead.adapter.v1.Staging
+	(*Mark)(nil),                  // 74: fairlead.adapter.v1.Mark
+	(*Resolved)(nil),              // 75: fairlead.adapter.v1.Resolved
+	(*Growth)(nil),                // 76: fairlead.adapter.v1.Growth
+	(*Sent)(nil),                  // 77: fairlead.adapter.v1.Sent
+	(*Probe)(nil),                 // 78: fairlead.adapter.v1.Probe
+	(*Probed)(nil),                // 79: fairlead.adapter.v1.Probed
+	(*EndpointState)(nil),         // 80: fairlead.adapter.v1.EndpointState
+	(*Drain)(nil),                 // 81: fairlead.adapter.v1.Drain
+	(*Drained)(nil),               // 82: fairlead.adapter.v1.Drained
+	(*Ping)(nil),                  // 83: fairlead.adapter.v1.Ping
+	(*Pong)(nil),                  // 84: fairlead.adapter.v1.Pong
+	(*Metric)(nil),                // 85: fairlead.adapter.v1.Metric
+	(*Error)(nil),                 // 86: fairlead.adapter.v1.Error
+	(*Acknowledged)(nil),          // 87: fairlead.adapter.v1.Acknowledged
+	nil,                           // 88: fairlead.adapter.v1.StepConfig.FilesEntry
+	nil,                           // 89: fairlead.adapter.v1.StepResult.ContextEntry
+	(*CheckResponse_Problem)(nil), // 90: fairlead.adapter.v1.CheckResponse.Problem
+	(*Examination_Step)(nil),      // 91: fairlead.adapter.v1.Examination.Step
+	(*Examination_Item)(nil),      // 92: fairlead.adapter.v1.Examination.Item
+	(*Examination_Rejected)(nil),  // 93: fairlead.adapter.v1.Examination.Rejected
+	nil,                           // 94: fairlead.adapter.v1.Item.ContextEntry
+	nil,                           // 95: fairlead.adapter.v1.Response.ContextEntry
+	nil,                           // 96: fairlead.adapter.v1.Response.SummaryEntry
+	(*LeftOut_Group)(nil),         // 97: fairlead.adapter.v1.LeftOut.Group
+	nil,                           // 98: fairlead.adapter.v1.Content.ContextEntry
+	nil,                           // 99: fairlead.adapter.v1.Reading.ContextEntry
+	nil,                           // 100: fairlead.adapter.v1.Message.ContextEntry
 }
 var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	19,  // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
 	19,  // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
 	9,   // 2: fairlead.adapter.v1.Description.steps:type_name -> fairlead.adapter.v1.StepDescription
-	87,  // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
-	85,  // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
-	67,  // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
-	62,  // 6: fairlead.adapter.v1.ProcessRequest.request:type_name -> fairlead.adapter.v1.Part
+	88,  // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
+	86,  // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
+	68,  // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
+	63,  // 6: fairlead.adapter.v1.ProcessRequest.request:type_name -> fairlead.adapter.v1.Part
 	16,  // 7: fairlead.adapter.v1.ProcessResponse.results:type_name -> fairlead.adapter.v1.StepResult
 	2,   // 8: fairlead.adapter.v1.StepResult.kind:type_name -> fairlead.adapter.v1.StepResult.Kind
-	62,  // 9: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
-	88,  // 10: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
+	63,  // 9: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
+	89,  // 10: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
 	17,  // 11: fairlead.adapter.v1.StepResult.format:type_name -> fairlead.adapter.v1.Format
 	18,  // 12: fairlead.adapter.v1.StepResult.records:type_name -> fairlead.adapter.v1.RecordCounts
-	89,  // 13: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
+	90,  // 13: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
 	31,  // 14: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	90,  // 15: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
-	91,  // 16: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
-	92,  // 17: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
+	91,  // 15: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
+	92,  // 16: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
+	93,  // 17: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
 	28,  // 18: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
-	39,  // 19: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
-	40,  // 20: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
-	58,  // 21: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
-	64,  // 22: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
-	68,  // 23: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
-	77,  // 24: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
-	80,  // 25: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
-	82,  // 26: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
-	41,  // 27: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
-	42,  // 28: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
-	75,  // 29: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
-	69,  // 30: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
-	70,  // 31: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
-	71,  // 32: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
+	40,  // 19: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
+	41,  // 20: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
+	59,  // 21: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
+	65,  // 22: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
+	69,  // 23: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
+	78,  // 24: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
+	81,  // 25: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
+	83,  // 26: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
+	42,  // 27: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
+	43,  // 28: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
+	76,  // 29: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
+	70,  // 30: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
+	71,  // 31: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
+	72,  // 32: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
 	33,  // 33: fairlead.adapter.v1.ToAdapter.open:type_name -> fairlead.adapter.v1.Open
-	37,  // 34: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
-	50,  // 35: fairlead.adapter.v1.ToAdapter.checkpointed:type_name -> fairlead.adapter.v1.Checkpointed
-	51,  // 36: fairlead.adapter.v1.ToAdapter.set_position:type_name -> fairlead.adapter.v1.SetPosition
-	56,  // 37: fairlead.adapter.v1.ToAdapter.widen:type_name -> fairlead.adapter.v1.Widen
+	38,  // 34: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
+	51,  // 35: fairlead.adapter.v1.ToAdapter.checkpointed:type_name -> fairlead.adapter.v1.Checkpointed
+	52,  // 36: fairlead.adapter.v1.ToAdapter.set_position:type_name -> fairlead.adapter.v1.SetPosition
+	57,  // 37: fairlead.adapter.v1.ToAdapter.widen:type_name -> fairlead.adapter.v1.Widen
 	29,  // 38: fairlead.adapter.v1.ToAdapter.listeners:type_name -> fairlead.adapter.v1.Listeners
-	73,  // 39: fairlead.adapter.v1.ToAdapter.mark:type_name -> fairlead.adapter.v1.Mark
-	35,  // 40: fairlead.adapter.v1.ToAdapter.finish_requests:type_name -> fairlead.adapter.v1.FinishRequests
+	74,  // 39: fairlead.adapter.v1.ToAdapter.mark:type_name -> fairlead.adapter.v1.Mark
+	36,  // 40: fairlead.adapter.v1.ToAdapter.finish_requests:type_name -> fairlead.adapter.v1.FinishRequests
 	24,  // 41: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
 	27,  // 42: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
 	32,  // 43: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
-	48,  // 44: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
-	55,  // 45: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
-	59,  // 46: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
-	63,  // 47: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
-	66,  // 48: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
-	76,  // 49: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
-	78,  // 50: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
-	79,  // 51: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
-	81,  // 52: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
-	83,  // 53: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
-	43,  // 54: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
-	61,  // 55: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
-	53,  // 56: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
-	74,  // 57: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
+	49,  // 44: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
+	56,  // 45: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
+	60,  // 46: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
+	64,  // 47: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
+	67,  // 48: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
+	77,  // 49: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
+	79,  // 50: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
+	80,  // 51: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
+	82,  // 52: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
+	84,  // 53: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
+	44,  // 54: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
+	62,  // 55: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
+	54,  // 56: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
+	75,  // 57: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
 	34,  // 58: fairlead.adapter.v1.FromAdapter.opened:type_name -> fairlead.adapter.v1.Opened
-	38,  // 59: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
-	49,  // 60: fairlead.adapter.v1.FromAdapter.checkpoint:type_name -> fairlead.adapter.v1.Checkpoint
-	52,  // 61: fairlead.adapter.v1.FromAdapter.position_set:type_name -> fairlead.adapter.v1.PositionSet
-	57,  // 62: fairlead.adapter.v1.FromAdapter.source_full:type_name -> fairlead.adapter.v1.SourceFull
-	46,  // 63: fairlead.adapter.v1.FromAdapter.sender_left:type_name -> fairlead.adapter.v1.SenderLeft
-	54,  // 64: fairlead.adapter.v1.FromAdapter.backlog:type_name -> fairlead.adapter.v1.Backlog
-	36,  // 65: fairlead.adapter.v1.FromAdapter.requests_finished:type_name -> fairlead.adapter.v1.RequestsFinished
-	86,  // 66: fairlead.adapter.v1.FromAdapter.acknowledged:type_name -> fairlead.adapter.v1.Acknowledged
-	31,  // 67: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
-	29,  // 68: fairlead.adapter.v1.Configure.listeners:type_name -> fairlead.adapter.v1.Listeners
-	30,  // 69: fairlead.adapter.v1.Listeners.deployed:type_name -> fairlead.adapter.v1.Listener
-	79,  // 70: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
-	31,  // 71: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	32,  // 72: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
-	85,  // 73: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
-	93,  // 74: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
-	45,  // 75: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
-	94,  // 76: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
-	62,  // 77: fairlead.adapter.v1.Response.spooled:type_name -> fairlead.adapter.v1.Part
-	95,  // 78: fairlead.adapter.v1.Response.summary:type_name -> fairlead.adapter.v1.Response.SummaryEntry
-	44,  // 79: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
-	44,  // 80: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
-	85,  // 81: fairlead.adapter.v1.Checkpointed.error:type_name -> fairlead.adapter.v1.Error
-	85,  // 82: fairlead.adapter.v1.PositionSet.error:type_name -> fairlead.adapter.v1.Error
-	96,  // 83: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
-	44,  // 84: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
-	59,  // 85: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	97,  // 86: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
-	62,  // 87: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
-	60,  // 88: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
-	98,  // 89: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
-	62,  // 90: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
-	17,  // 91: fairlead.adapter.v1.Part.format:type_name -> fairlead.adapter.v1.Format
-	85,  // 92: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
-	0,   // 93: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
-	65,  // 94: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
-	47,  // 95: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
-	85,  // 96: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	99,  // 97: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
-	62,  // 98: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
-	72,  // 99: fairlead.adapter.v1.Message.staging:type_name -> fairlead.adapter.v1.Staging
-	67,  // 100: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
-	67,  // 101: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
-	3,   // 102: fairlead.adapter.v1.Mark.action:type_name -> fairlead.adapter.v1.Mark.Action
-	1,   // 103: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
-	85,  // 104: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
-	85,  // 105: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
-	60,  // 106: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
-	47,  // 107: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
-	67,  // 108: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
-	1,   // 109: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	85,  // 110: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
-	4,   // 111: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	85,  // 112: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	84,  // 113: fairlead.adapter.v1.Pong.metrics:type_name -> fairlead.adapter.v1.Metric
-	5,   // 114: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	6,   // 115: fairlead.adapter.v1.Error.check:type_name -> fairlead.adapter.v1.Error.Check
-	7,   // 116: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	20,  // 117: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	22,  // 118: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	24,  // 119: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	25,  // 120: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	10,  // 121: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
-	10,  // 122: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
-	12,  // 123: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
-	14,  // 124: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
-	8,   // 125: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	21,  // 126: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	23,  // 127: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	27,  // 128: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	26,  // 129: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	21,  // 130: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
-	11,  // 131: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
-	13,  // 132: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
-	15,  // 133: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
-	125, // [125:134] is the sub-list for method output_type
-	116, // [116:125] is the sub-list for method input_type
-	116, // [116:116] is the sub-list for extension type_name
-	116, // [116:116] is the sub-list for extension extendee
-	0,   // [0:116] is the sub-list for field type_name
+	39,  // 59: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
+	50,  // 60: fairlead.adapter.v1.FromAdapter.checkpoint:type_name -> fairlead.adapter.v1.Checkpoint
+	53,  // 61: fairlead.adapter.v1.FromAdapter.position_set:type_name -> fairlead.adapter.v1.PositionSet
+	58,  // 62: fairlead.adapter.v1.FromAdapter.source_full:type_name -> fairlead.adapter.v1.SourceFull
+	47,  // 63: fairlead.adapter.v1.FromAdapter.sender_left:type_name -> fairlead.adapter.v1.SenderLeft
+	55,  // 64: fairlead.adapter.v1.FromAdapter.backlog:type_name -> fairlead.adapter.v1.Backlog
+	37,  // 65: fairlead.adapter.v1.FromAdapter.requests_finished:type_name -> fairlead.adapter.v1.RequestsFinished
+	87,  // 66: fairlead.adapter.v1.FromAdapter.acknowledged:type_name -> fairlead.adapter.v1.Acknowledged
+	35,  // 67: fairlead.adapter.v1.FromAdapter.refused:type_name -> fairlead.adapter.v1.Refused
+	31,  // 68: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
+	29,  // 69: fairlead.adapter.v1.Configure.listeners:type_name -> fairlead.adapter.v1.Listeners
+	30,  // 70: fairlead.adapter.v1.Listeners.deployed:type_name -> fairlead.adapter.v1.Listener
+	80,  // 71: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
+	31,  // 72: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
+	32,  // 73: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
+	86,  // 74: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
+	94,  // 75: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
+	46,  // 76: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
+	95,  // 77: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
+	63,  // 78: fairlead.adapter.v1.Response.spooled:type_name -> fairlead.adapter.v1.Part
+	96,  // 79: fairlead.adapter.v1.Response.summary:type_name -> fairlead.adapter.v1.Response.SummaryEntry
+	45,  // 80: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
+	45,  // 81: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
+	86,  // 82: fairlead.adapter.v1.Checkpointed.error:type_name -> fairlead.adapter.v1.Error
+	86,  // 83: fairlead.adapter.v1.PositionSet.error:type_name -> fairlead.adapter.v1.Error
+	97,  // 84: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	45,  // 85: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
+	60,  // 86: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
+	98,  // 87: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	63,  // 88: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
+	61,  // 89: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
+	99,  // 90: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	63,  // 91: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
+	17,  // 92: fairlead.adapter.v1.Part.format:type_name -> fairlead.adapter.v1.Format
+	86,  // 93: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	0,   // 94: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
+	66,  // 95: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
+	48,  // 96: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
+	86,  // 97: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	100, // 98: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	63,  // 99: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
+	73,  // 100: fairlead.adapter.v1.Message.staging:type_name -> fairlead.adapter.v1.Staging
+	68,  // 101: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
+	68,  // 102: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
+	3,   // 103: fairlead.adapter.v1.Mark.action:type_name -> fairlead.adapter.v1.Mark.Action
+	1,   // 104: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
+	86,  // 105: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	86,  // 106: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	61,  // 107: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
+	48,  // 108: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
+	68,  // 109: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
+	1,   // 110: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
+	86,  // 111: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	4,   // 112: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
+	86,  // 113: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	85,  // 114: fairlead.adapter.v1.Pong.metrics:type_name -> fairlead.adapter.v1.Metric
+	5,   // 115: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	6,   // 116: fairlead.adapter.v1.Error.check:type_name -> fairlead.adapter.v1.Error.Check
+	7,   // 117: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	20,  // 118: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	22,  // 119: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	24,  // 120: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	25,  // 121: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	10,  // 122: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
+	10,  // 123: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
+	12,  // 124: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
+	14,  // 125: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
+	8,   // 126: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	21,  // 127: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	23,  // 128: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	27,  // 129: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	26,  // 130: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	21,  // 131: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
+	11,  // 132: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
+	13,  // 133: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
+	15,  // 134: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
+	126, // [126:135] is the sub-list for method output_type
+	117, // [117:126] is the sub-list for method input_type
+	117, // [117:117] is the sub-list for extension type_name
+	117, // [117:117] is the sub-list for extension extendee
+	0,   // [0:117] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }
@@ -8437,8 +8555,9 @@ func file_sdk_proto_adapter_proto_init() {
 		(*FromAdapter_Backlog)(nil),
 		(*FromAdapter_RequestsFinished)(nil),
 		(*FromAdapter_Acknowledged)(nil),
+		(*FromAdapter_Refused)(nil),
 	}
-	file_sdk_proto_adapter_proto_msgTypes[55].OneofWrappers = []any{
+	file_sdk_proto_adapter_proto_msgTypes[56].OneofWrappers = []any{
 		(*Part_Inline)(nil),
 		(*Part_Spooled)(nil),
 	}
@@ -8448,7 +8567,7 @@ func file_sdk_proto_adapter_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sdk_proto_adapter_proto_rawDesc), len(file_sdk_proto_adapter_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   93,
+			NumMessages:   94,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -74,6 +74,9 @@ func (l *Location) Open(ctx context.Context, ports *Ports) error {
 	}
 }
 
+// location finds the Location in a source that embeds it.
+func (l *Location) location() *Location { return l }
+
 func (l *Location) awaitStart() {
 	if l.Accepting() {
 		return

@@ -84,9 +84,11 @@ func normalize(address string) string {
 }
 
 // attach adds a location to the server for its address, and starts that server if necessary.
+// The location replaces its predecessor, so open connections get the new settings too.
 func (p *Ports) attach(ctx context.Context, l *Location) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	previous, _ := sdk.Predecessor(ctx).(interface{ location() *Location })
 	s := p.servers[normalize(l.Listen)]
 	if s == nil {
 		s, err := p.startServer(ctx, l)
@@ -100,15 +102,20 @@ func (p *Ports) attach(ctx context.Context, l *Location) error {
 		return nil
 	}
 	now := s.routes.Load()
+	var others []*Location
 	for _, other := range now.locations {
-		if other.Path == l.Path {
+		replaced := previous != nil && other == previous.location()
+		if !replaced {
+			others = append(others, other)
+		}
+		if other.Path == l.Path && !replaced {
 			return fmt.Errorf("receive location %s already serves %s on %s; use another path or port", other.Env.Endpoint, l.Path, l.Listen)
 		}
 		if (other.TLS == nil) != (l.TLS == nil) {
 			return fmt.Errorf("receive location %s also listens on %s, and only one of the two uses TLS; set tls on both or use another port", other.Env.Endpoint, l.Listen)
 		}
 	}
-	s.setRoutes(append(slices.Clone(now.locations), l), now.closed)
+	s.setRoutes(append(others, l), now.closed)
 	return nil
 }
 

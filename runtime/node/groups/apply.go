@@ -65,7 +65,7 @@ func (g *group) apply(next *plan) {
 func (g *group) reroute(next *plan) {
 	r := g.restartsFor(next)
 	for name := range r.locations {
-		g.stopIntake(g.ctx, name)
+		g.stopIntake(g.ctx, name, r)
 		g.locations[name].stopping = true
 	}
 	ports := maps.Clone(next.Ports)
@@ -129,7 +129,7 @@ func (g *group) stop(ctx context.Context, r restarts, next *plan) bool {
 		g.locations[name].stopping = true
 	}
 	draining, cancel := withReserve(ctx)
-	g.drainLocations(draining, names)
+	g.drainLocations(draining, names, r)
 	if next == nil && g.isLeaving() {
 		g.awaitOtherListeners(draining)
 	}

@@ -119,7 +119,7 @@ func (g *group) Drain(ctx context.Context) error {
 		g.cancelPlanning()
 		// Do not wait for run, which may be busy with a deployment until ctx ends.
 		for _, l := range g.runningLocations() {
-			g.stopIntake(ctx, l.Name)
+			g.stopIntake(ctx, l.Name, restarts{})
 		}
 	}
 	select {

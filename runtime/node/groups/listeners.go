@@ -18,8 +18,9 @@ import (
 const announceTimeout = 5 * time.Second
 
 // listenPathsOf returns the deployment's listeners by handler, whether or not they are enabled.
-func listenPathsOf(d *config.Deployment, binaries *adapters.Binaries) map[handlerID][]processes.ListenPath {
-	paths := map[handlerID][]processes.ListenPath{}
+func listenPathsOf(d *config.Deployment, binaries *adapters.Binaries) (paths map[handlerID][]processes.ListenPath, usesTLS map[string]bool) {
+	usesTLS = map[string]bool{}
+	paths = map[handlerID][]processes.ListenPath{}
 	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		l := d.ReceiveLocations[name]
 		binary, _ := binaries.Lookup(l.Adapter) // a missing adapter declares no roles
@@ -27,10 +28,11 @@ func listenPathsOf(d *config.Deployment, binaries *adapters.Binaries) map[handle
 		if listen, ok := l.Endpoint[roles.ListenAddress()].(string); ok && mayListen(binaries, l.Adapter) {
 			id := handlerID{l.Host, l.Adapter}
 			path, _ := l.Endpoint[roles.ListenPath()].(string)
+			usesTLS[name] = l.Endpoint[roles.ListenTLS()] != nil
 			paths[id] = append(paths[id], processes.ListenPath{Location: name, Listen: listen, Path: path})
 		}
 	}
-	return paths
+	return paths, usesTLS
 }
 
 // announceListeners must precede the opening of locations, or a new wildcard location could get the

@@ -30,7 +30,8 @@ func TestListenPathsFollowTheAdapter(t *testing.T) {
 		d := &config.Deployment{ReceiveLocations: map[string]config.ReceiveLocation{
 			"in": {Host: "web", Adapter: adapter, Endpoint: endpoint},
 		}}
-		if got := listenPathsOf(d, gs.cfg.Adapters)[handlerID{"web", adapter}]; !slices.Equal(got, want) {
+		paths, _ := listenPathsOf(d, gs.cfg.Adapters)
+		if got := paths[handlerID{"web", adapter}]; !slices.Equal(got, want) {
 			t.Errorf("%s adapter: got %v, want %v", adapter, got, want)
 		}
 	}

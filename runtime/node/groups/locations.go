@@ -5,7 +5,9 @@ import (
 	"context"
 	"maps"
 	"sync"
+	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -38,6 +40,7 @@ func (g *group) addLocation(planned plannedLocation) {
 	}
 	if l.KeepShared {
 		l.store = open()
+		g.awaitStore(l, record)
 		l.SharedStore = g.cfg.Sealer.Wrap(l.store)
 	} else if !l.Shared && g.cfg.HasQueueServer != nil {
 		l.OpenResponseStore = func() exchange.ContentStore {
@@ -60,11 +63,33 @@ func (g *group) addLocation(planned plannedLocation) {
 	g.locations[l.Name] = l
 }
 
+const (
+	storePatience     = 5 * time.Second
+	storePollInterval = 5 * time.Millisecond
+)
+
+// awaitStore lets a restarting listener's store load, because the location would refuse its senders
+// until then. During an outage, only one location of a deployment waits.
+func (g *group) awaitStore(l *runningLocation, record string) {
+	if g.plan == nil || !g.plan.locations[l.Name].Listens || g.plan.storesDown {
+		return
+	}
+	ctx, cancel := context.WithTimeout(g.planning, storePatience)
+	defer cancel()
+	for l.store.Ready(record) != "" && !g.plan.storesDown {
+		g.plan.storesDown = !pause.For(ctx, storePollInterval)
+	}
+}
+
 // stopIntake makes a location take no new items. A listener still delivers the requests that have
 // begun to arrive, and awaitRequests waits for those. It is nil for other locations.
-func (g *group) stopIntake(ctx context.Context, name string) (awaitRequests func()) {
+func (g *group) stopIntake(ctx context.Context, name string, r restarts) (awaitRequests func()) {
 	if h := g.handlerOfLocation(name); h != nil {
-		awaitRequests = h.FinishRequests(ctx, name)
+		finish := h.FinishRequests
+		if r.handovers[name] && !g.draining.Load() {
+			finish = h.HandOver
+		}
+		awaitRequests = finish(ctx, name)
 	}
 	if awaitRequests == nil {
 		g.exchange.StopIntake([]string{name})
@@ -82,11 +107,11 @@ func (g *group) handlerOfLocation(name string) *runningHandler {
 }
 
 // drainLocations finishes the locations' work in flight. A slow upload takes no time from other locations.
-func (g *group) drainLocations(ctx context.Context, names []string) {
+func (g *group) drainLocations(ctx context.Context, names []string, r restarts) {
 	var listeners sync.WaitGroup
 	var others []string
 	for _, name := range names {
-		awaitRequests := g.stopIntake(ctx, name)
+		awaitRequests := g.stopIntake(ctx, name, r)
 		if awaitRequests == nil {
 			others = append(others, name)
 			continue

@@ -42,6 +42,9 @@ type plan struct {
 	leaving      bool // the node had begun to shut down
 	// listenPaths has the address and path of every deployed listener, even a disabled one.
 	listenPaths map[handlerID][]processes.ListenPath
+	usesTLS     map[string]bool // by listener
+	// storesDown means that awaitStore has timed out while this plan was being replaced.
+	storesDown bool
 	// portsOf returns the ports that a location can reach. It is nil without a deployment.
 	portsOf func(location string) []string
 	// handlers and locations index the plan.
@@ -132,7 +135,7 @@ func (gs *Groups) planFor(group string, running chosenBinaries) *plan {
 		next.listeners = listenersOf(newest.Deployment, func(adapter string) bool { return mayListen(binaries, adapter) })
 		next.markIgnoredCase(newest.Deployment, node.Schemas)
 		next.portsOf = newest.Deployment.PortsOf
-		next.listenPaths = listenPathsOf(newest.Deployment, binaries)
+		next.listenPaths, next.usesTLS = listenPathsOf(newest.Deployment, binaries)
 	}
 	return next
 }

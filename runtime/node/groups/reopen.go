@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
 )
 
-// A draining listener refuses its senders, and one upload can take all of drain_timeout. So a listener that
+// A draining listener delays or refuses its senders, and another drain can take all of drain_timeout. So a listener that
 // depends on no other change restarts on its own. All other changes still take effect together.
 
 // jointDrain is how long drained endpoints wait for the others. Restarting together is cheaper, and listeners
@@ -40,7 +40,7 @@ func (g *group) restartSeparately(next *plan) {
 	ready := make(chan func() bool, len(listeners)+1)
 	drain := func(names []string, restart func() bool) {
 		drains.Go(func() {
-			g.drainLocations(draining, names)
+			g.drainLocations(draining, names, rest)
 			ready <- restart
 		})
 	}
@@ -94,6 +94,19 @@ func (g *group) independentListeners(r restarts, next *plan) (names []string) {
 		if !slices.ContainsFunc(ports, func(port string) bool { return changed[port] }) {
 			names = append(names, name)
 		}
+	}
+	return names
+}
+
+// handovers returns the restarting listeners that can keep their sockets, and so need not refuse anyone.
+func (g *group) handovers(r restarts, next *plan) map[string]bool {
+	if g.plan == nil || !slices.Equal(g.plan.addresses, next.addresses) {
+		return nil
+	}
+	names := map[string]bool{}
+	for name := range r.locations {
+		sameProcess := !r.handlers[g.locations[name].handler]
+		names[name] = sameProcess && g.keepsPlace(name, next) && g.plan.usesTLS[name] == next.usesTLS[name]
 	}
 	return names
 }

@@ -12,6 +12,8 @@ import (
 type restarts struct {
 	locations map[string]bool
 	handlers  map[handlerID]bool
+	// handovers marks the locations that keep listening while they restart.
+	handovers map[string]bool
 }
 
 func (r restarts) locationNames() []string { return slices.Sorted(maps.Keys(r.locations)) }
@@ -58,6 +60,7 @@ func (g *group) restartsFor(next *plan) restarts {
 			}
 		}
 	}
+	r.handovers = g.handovers(r, next)
 	return r
 }
 

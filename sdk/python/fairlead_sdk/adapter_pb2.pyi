@@ -363,10 +363,12 @@ class ExamineRequest(_message.Message):
     def __init__(self, endpoint: _Optional[_Union[Endpoint, _Mapping]] = ..., most: _Optional[int] = ..., write_test: bool = ...) -> None: ...
 
 class FinishRequests(_message.Message):
-    __slots__ = ["location"]
+    __slots__ = ["location", "reopens"]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
+    REOPENS_FIELD_NUMBER: _ClassVar[int]
     location: str
-    def __init__(self, location: _Optional[str] = ...) -> None: ...
+    reopens: bool
+    def __init__(self, location: _Optional[str] = ..., reopens: bool = ...) -> None: ...
 
 class Format(_message.Message):
     __slots__ = ["assumed", "columns", "delimiter", "encoding", "header", "quoting", "skip_lines", "type"]
@@ -389,7 +391,7 @@ class Format(_message.Message):
     def __init__(self, type: _Optional[str] = ..., encoding: _Optional[str] = ..., assumed: bool = ..., delimiter: _Optional[str] = ..., quoting: _Optional[str] = ..., skip_lines: _Optional[int] = ..., header: bool = ..., columns: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class FromAdapter(_message.Message):
-    __slots__ = ["acknowledged", "backlog", "checkpoint", "closed", "content", "drained", "endpoint_state", "left_out", "listing", "offer", "opened", "pong", "position_set", "probed", "read_failed", "reading", "ready", "recalled", "requests_finished", "resolved", "sender_left", "sent", "settled", "source_full"]
+    __slots__ = ["acknowledged", "backlog", "checkpoint", "closed", "content", "drained", "endpoint_state", "left_out", "listing", "offer", "opened", "pong", "position_set", "probed", "read_failed", "reading", "ready", "recalled", "refused", "requests_finished", "resolved", "sender_left", "sent", "settled", "source_full"]
     ACKNOWLEDGED_FIELD_NUMBER: _ClassVar[int]
     BACKLOG_FIELD_NUMBER: _ClassVar[int]
     CHECKPOINT_FIELD_NUMBER: _ClassVar[int]
@@ -408,6 +410,7 @@ class FromAdapter(_message.Message):
     READY_FIELD_NUMBER: _ClassVar[int]
     READ_FAILED_FIELD_NUMBER: _ClassVar[int]
     RECALLED_FIELD_NUMBER: _ClassVar[int]
+    REFUSED_FIELD_NUMBER: _ClassVar[int]
     REQUESTS_FINISHED_FIELD_NUMBER: _ClassVar[int]
     RESOLVED_FIELD_NUMBER: _ClassVar[int]
     SENDER_LEFT_FIELD_NUMBER: _ClassVar[int]
@@ -432,13 +435,14 @@ class FromAdapter(_message.Message):
     reading: Reading
     ready: Ready
     recalled: Recalled
+    refused: Refused
     requests_finished: RequestsFinished
     resolved: Resolved
     sender_left: SenderLeft
     sent: Sent
     settled: Settled
     source_full: SourceFull
-    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[Closed, _Mapping]] = ..., checkpoint: _Optional[_Union[Checkpoint, _Mapping]] = ..., position_set: _Optional[_Union[PositionSet, _Mapping]] = ..., source_full: _Optional[_Union[SourceFull, _Mapping]] = ..., sender_left: _Optional[_Union[SenderLeft, _Mapping]] = ..., backlog: _Optional[_Union[Backlog, _Mapping]] = ..., requests_finished: _Optional[_Union[RequestsFinished, _Mapping]] = ..., acknowledged: _Optional[_Union[Acknowledged, _Mapping]] = ...) -> None: ...
+    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[Closed, _Mapping]] = ..., checkpoint: _Optional[_Union[Checkpoint, _Mapping]] = ..., position_set: _Optional[_Union[PositionSet, _Mapping]] = ..., source_full: _Optional[_Union[SourceFull, _Mapping]] = ..., sender_left: _Optional[_Union[SenderLeft, _Mapping]] = ..., backlog: _Optional[_Union[Backlog, _Mapping]] = ..., requests_finished: _Optional[_Union[RequestsFinished, _Mapping]] = ..., acknowledged: _Optional[_Union[Acknowledged, _Mapping]] = ..., refused: _Optional[_Union[Refused, _Mapping]] = ...) -> None: ...
 
 class FromAdapterFrame(_message.Message):
     __slots__ = ["messages"]
@@ -459,7 +463,7 @@ class Growth(_message.Message):
     def __init__(self, call: _Optional[int] = ..., available: _Optional[int] = ..., sha256: _Optional[bytes] = ..., broken: _Optional[str] = ...) -> None: ...
 
 class Item(_message.Message):
-    __slots__ = ["arrived_ns", "context", "kept", "key", "mutable", "record", "recurring", "request", "restored", "rewound_ms", "size", "stable_id", "unopened"]
+    __slots__ = ["arrived_ns", "context", "exact_size", "kept", "key", "mutable", "record", "recurring", "request", "restored", "rewound_ms", "size", "stable_id", "unopened"]
     class ContextEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -469,6 +473,7 @@ class Item(_message.Message):
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     ARRIVED_NS_FIELD_NUMBER: _ClassVar[int]
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    EXACT_SIZE_FIELD_NUMBER: _ClassVar[int]
     KEPT_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     MUTABLE_FIELD_NUMBER: _ClassVar[int]
@@ -482,6 +487,7 @@ class Item(_message.Message):
     UNOPENED_FIELD_NUMBER: _ClassVar[int]
     arrived_ns: int
     context: _containers.ScalarMap[str, str]
+    exact_size: bool
     kept: bool
     key: str
     mutable: bool
@@ -493,7 +499,7 @@ class Item(_message.Message):
     size: int
     stable_id: bool
     unopened: bool
-    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ..., request: _Optional[_Union[Request, _Mapping]] = ..., mutable: bool = ..., record: _Optional[str] = ..., arrived_ns: _Optional[int] = ..., stable_id: bool = ..., restored: bool = ..., rewound_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ..., request: _Optional[_Union[Request, _Mapping]] = ..., mutable: bool = ..., record: _Optional[str] = ..., arrived_ns: _Optional[int] = ..., stable_id: bool = ..., restored: bool = ..., rewound_ms: _Optional[int] = ..., exact_size: bool = ...) -> None: ...
 
 class Lease(_message.Message):
     __slots__ = ["deadline_ns"]
@@ -863,6 +869,16 @@ class RecordCounts(_message.Message):
     written: int
     def __init__(self, read: _Optional[int] = ..., written: _Optional[int] = ..., skipped: _Optional[int] = ...) -> None: ...
 
+class Refused(_message.Message):
+    __slots__ = ["key", "location", "reason"]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    LOCATION_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    key: str
+    location: str
+    reason: str
+    def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
+
 class Release(_message.Message):
     __slots__ = ["call", "port", "receipt"]
     CALL_FIELD_NUMBER: _ClassVar[int]
@@ -874,20 +890,22 @@ class Release(_message.Message):
     def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., receipt: _Optional[str] = ...) -> None: ...
 
 class Request(_message.Message):
-    __slots__ = ["ambiguous", "feed", "fingerprint", "large_response", "remember_ms", "serial"]
+    __slots__ = ["ambiguous", "feed", "fingerprint", "key_only", "large_response", "remember_ms", "serial"]
     AMBIGUOUS_FIELD_NUMBER: _ClassVar[int]
     FEED_FIELD_NUMBER: _ClassVar[int]
     FINGERPRINT_FIELD_NUMBER: _ClassVar[int]
+    KEY_ONLY_FIELD_NUMBER: _ClassVar[int]
     LARGE_RESPONSE_FIELD_NUMBER: _ClassVar[int]
     REMEMBER_MS_FIELD_NUMBER: _ClassVar[int]
     SERIAL_FIELD_NUMBER: _ClassVar[int]
     ambiguous: bool
     feed: str
     fingerprint: int
+    key_only: bool
     large_response: bool
     remember_ms: int
     serial: int
-    def __init__(self, fingerprint: _Optional[int] = ..., remember_ms: _Optional[int] = ..., serial: _Optional[int] = ..., large_response: bool = ..., feed: _Optional[str] = ..., ambiguous: bool = ...) -> None: ...
+    def __init__(self, fingerprint: _Optional[int] = ..., remember_ms: _Optional[int] = ..., serial: _Optional[int] = ..., large_response: bool = ..., feed: _Optional[str] = ..., ambiguous: bool = ..., key_only: bool = ...) -> None: ...
 
 class RequestsFinished(_message.Message):
     __slots__ = ["location"]

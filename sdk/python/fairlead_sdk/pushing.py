@@ -13,7 +13,7 @@ from .endpoint import BACKING_OFF, IDLE, STOPPED, Backoff, Location
 from .errors import AdapterError, Disconnected, Gone, Permanent
 from .polling import wire_item
 from .scope import Scope
-from .source import BacklogCounter, Delivery, PushedSource, Queue, Recaller, Verdict
+from .source import BacklogCounter, Delivery, PushedSource, Queue, Recaller, SizeKind, Verdict
 from .spool import INLINE_CAP, Reading, ContentTooLarge
 from .wire import error_text, source_key, wire_key
 from .workers import Workers
@@ -242,6 +242,7 @@ class OfferingLocation(Location, Generic[S]):
             self._held[key] = held
         try:
             offer = pb.Offer(location=self.name, item=wire_item(key, delivery.item))
+            offer.item.exact_size = delivery.item.size_is is SizeKind.EXACT
             if 0 <= delivery.item.size <= self._inline_max and self._inline_max:
                 self._read_inline(key, held, offer)
             if (stop is not None and stop.is_set()) or self.session.draining.is_set():

@@ -50,6 +50,7 @@ class Session(Scope):
         self._ports: dict[str, Port] = {}
         self._metrics: list[Metrics] = []
         self._interfaces: set[str] = set()
+        self._rejections: dict[tuple[str, bool], str] = {}  # by name and receive
 
     def serve(self, messages: Iterable[pb.ToAdapter]) -> Iterator[list[pb.FromAdapter]]:
         """Yields batches of messages to send, until the session ends."""
@@ -102,7 +103,7 @@ class Session(Scope):
         if port is not None:
             getattr(port, kind)(request)
             return
-        err = wire_error(_no_endpoint(request.port))
+        err = wire_error(self._no_endpoint(request.port, receive=False))
         if kind == "send":
             self.out.answer(pb.FromAdapter(sent=pb.Sent(call=request.call, error=err)))
         elif kind != "probe":
@@ -119,7 +120,7 @@ class Session(Scope):
                        "recall": ("recalled", pb.Recalled)}  # fmt: skip
             if kind in answers:
                 name, of = answers[kind]
-                err = wire_error(_no_endpoint(request.location))
+                err = wire_error(self._no_endpoint(request.location, receive=True))
                 reply: Any = of(location=request.location, key=request.key, error=err)
                 self.out.answer(pb.FromAdapter(**{name: reply}))
         elif kind == "poll":
@@ -177,8 +178,14 @@ class Session(Scope):
         try:
             self._open(c, e)
         except Exception as err:
+            self._rejections[e.name, e.receive] = error_text(err)
             return [_rejection(e, err)]
         return []
+
+    def _no_endpoint(self, name: str, receive: bool) -> Exception:
+        if reason := self._rejections.get((name, receive)):
+            return Disconnected(f"endpoint {name!r} is not open: {reason}")
+        return Disconnected(f"endpoint {name!r} is not open in this handler")
 
     def _open(self, c: pb.Configure, e: pb.Endpoint) -> None:
         side = self._adapter.receive if e.receive else self._adapter.send
@@ -263,7 +270,3 @@ class Session(Scope):
 
 def _rejection(e: pb.Endpoint, err: Exception) -> pb.EndpointState:
     return pb.EndpointState(endpoint=e.name, receive=e.receive, state=pb.EndpointState.REJECTED, error=wire_error(err))
-
-
-def _no_endpoint(name: str) -> Exception:
-    return Disconnected(f"endpoint {name!r} is not open in this handler")

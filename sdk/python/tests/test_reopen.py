@@ -50,6 +50,11 @@ class ReopenTest(unittest.TestCase):
             self.assertEqual(bool(runtime.expect("opened").ready.rejected), down)
         runtime.expect("listing")
 
+    def test_requests_get_the_reason_of_a_rejection(self) -> None:
+        runtime = self.start()
+        runtime.send(take=pb.Take(location="in", key="a"))
+        self.assertIn("the server is down", runtime.expect("read_failed").error.text)
+
     def test_invalid_properties_are_permanent(self) -> None:
         runtime = self.start(properties=b'{"unknown": 1}')
         self.assertEqual(runtime.ready.rejected[0].error.kind, pb.Error.PERMANENT)

@@ -73,3 +73,19 @@ func TestRecordDependsOnCallerPathQueryAndFileName(t *testing.T) {
 		}
 	}
 }
+
+func TestUploadOrderGivesTheFilesOfAFormOneFeed(t *testing.T) {
+	t.Parallel()
+	const part = "--b\r\nContent-Disposition: form-data; name=f; filename=%s\r\n\r\nx\r\n"
+	form := fmt.Sprintf(part+part+"--b--\r\n", "a", "b")
+	for _, ordered := range []bool{false, true} {
+		r := start(t, tree{"multipart": "files", "upload_order": ordered})
+		results := r.post("/in", form, "Content-Type", "multipart/form-data; boundary=b")
+		first, _ := r.accept("in")
+		second, _ := r.accept("in")
+		r.want(<-results, http.StatusAccepted, "")
+		if first.Feed != second.Feed || (first.Feed != "") != ordered {
+			t.Errorf("upload_order %t: got the feeds %q and %q", ordered, first.Feed, second.Feed)
+		}
+	}
+}

@@ -21,6 +21,9 @@ func (l *location) submitFiles(in *incoming) (answers []sdk.Answer) {
 		whole.Context["http.form."+name] = value
 	}
 	whole.Context["http.file_count"] = strconv.Itoa(len(in.form.files))
+	if l.p.UploadOrder {
+		whole.Feed = in.feed()
+	}
 	deadline := time.Now().Add(whole.Timeout)
 	for i := range in.form.files {
 		request := fileRequest(in, whole, i)

@@ -12,11 +12,14 @@ import (
 // recordProperty carries a request's record through a queue.
 const recordProperty = "http.record"
 
+// feed names the caller, because an address would change with the load balancer.
+func (in *incoming) feed() string { return "caller " + in.caller }
+
 // setOrder names the requests that a request must not overtake. A POST has no record, because it replaces
-// no other. The files of a form have only records.
+// no other.
 func (l *location) setOrder(request *sdk.Request, in *incoming) {
 	if l.p.CallerOrder {
-		request.Feed = "caller " + in.caller // an address would change with the load balancer
+		request.Feed = in.feed()
 	}
 	switch in.Method {
 	case http.MethodPut, http.MethodPatch, http.MethodDelete:

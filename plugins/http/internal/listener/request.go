@@ -21,6 +21,8 @@ type incoming struct {
 	caller string
 	signed *webhook.Check // nil unless callers sign their requests
 	key    string
+	// authenticated means that the caller has proved its identity.
+	authenticated bool
 	// codings are the content codings to remove, outermost first.
 	codings []string
 	// body is the decoded body, or the concatenated files of form.
@@ -40,6 +42,9 @@ func (l *location) serve(w http.ResponseWriter, r *http.Request) {
 	fixed, refused := l.prepare(w, in)
 	switch {
 	case refused != nil:
+		if in.authenticated && refused != problemNotAccepting {
+			l.env.ReportRefused(in.caller+"/"+in.key, refused.code+": "+refused.detail)
+		}
 		l.write(w, in, func(w http.ResponseWriter) { l.refuse(w, r, refused) })
 	case fixed != nil:
 		l.write(w, in, fixed.write)
@@ -97,7 +102,10 @@ func (l *location) prepare(w http.ResponseWriter, in *incoming) (*Reply, *proble
 	case fixed != nil && fixed.Public:
 		return fixed, l.admit(in)
 	}
-	if in.caller, in.signed, refused = l.authenticate(r); refused == nil && fixed == nil {
+	in.caller, in.signed, refused = l.authenticate(r)
+	anonymous := l.p.Auth == authNone && !l.p.VerifiesClients()
+	in.authenticated = refused == nil && in.signed == nil && !anonymous
+	if refused == nil && fixed == nil {
 		in.key, refused = l.keyFromHeader(in)
 	}
 	if refused = cmp.Or(refused, l.admit(in)); refused != nil {
@@ -106,6 +114,7 @@ func (l *location) prepare(w http.ResponseWriter, in *incoming) (*Reply, *proble
 	if refused = l.receive(w, in); refused != nil {
 		return nil, refused
 	}
+	in.authenticated = !anonymous // a signature covers the body
 	if fixed = cmp.Or(fixed, l.challengeReply(in)); fixed == nil && l.keyField() != "" {
 		in.key, refused = l.keyFromBody(in)
 	}
@@ -142,7 +151,7 @@ func (l *location) newRequest(in *incoming) sdk.Request {
 	if in.key != "" {
 		request.Key, request.Fingerprint, request.Remember = in.caller+"/"+in.key, l.fingerprint(in), defaultRemember
 		if d := l.p.Idempotency.Remember; d != nil {
-			request.Remember = d.D()
+			request.Remember = max(d.D(), time.Millisecond) // 0 would select the default
 		}
 	}
 	return request

@@ -151,6 +151,8 @@ type Observers struct {
 	Failpoint        func(Failpoint)
 	// Loops may be nil.
 	Loops LoopGuard
+	// Refusals is required for listeners.
+	Refusals *RefusalLimit
 }
 
 // Status is what operators see of a location.

@@ -144,7 +144,7 @@ func (d *Delivery) Run(ctx context.Context) items.Outcome {
 	behind := errors.Is(err, errBehind) || d.job.BeforeTurn && errors.Is(err, errParked)
 	return items.Outcome{
 		Delivered: d.fate.isDelivered(), Attempts: d.activity.attempts, Smooth: smooth, Confirmed: err == nil,
-		RepeatNoticed: d.repeatNoticed, Behind: behind,
+		RepeatNoticed: d.repeatNoticed, Created: d.createdSample(), Behind: behind,
 	}
 }
 
@@ -319,4 +319,12 @@ func (d *Delivery) end(ctx context.Context, err error) {
 	d.responses.free()
 	d.fate.flushRows(ctx)
 	d.fate.unlock(ctx)
+}
+
+// createdSample returns the offer's sample, unless its message existed before.
+func (d *Delivery) createdSample() items.Sample {
+	if d.job.Fate.GetMessageId() == d.journal.id {
+		return items.Sample{}
+	}
+	return d.job.Sample()
 }

@@ -71,7 +71,7 @@ func scenario(t *testing.T, to string, deployed policies, test func(*fixture)) {
 			},
 			Ports:     Ports{Set: ports.NewSet(deployed), Caller: &f.port, Markers: NewMarkers(nil), Leftovers: NewLeftovers()},
 			Store:     Store{Drop: func(string) {}},
-			Observers: Observers{Location: "in", Log: log, Status: quietLocation{}, Traffic: quietLocation{}, NewID: newID},
+			Observers: Observers{Refusals: NewRefusalLimit(), Location: "in", Log: log, Status: quietLocation{}, Traffic: quietLocation{}, NewID: newID},
 			Spool:     space, Scheduler: &f.scheduler, Source: quietLocation{}, Go: f.spawn,
 		}
 		test(f)

@@ -69,7 +69,7 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 		d.responses.replyFrom = d.cfg.ReplyFrom
 		d.fate.transient = false
 	case items.Awaited:
-		d.origin = newAwaitedRequest(request{wholeItem: base, responses: &d.responses, activity: d.activity, storesFirst: d.cfg.StoresFirst}, d.halt, c.Deadline)
+		d.origin = newAwaitedRequest(request{wholeItem: base, responses: &d.responses, activity: d.activity, storesFirst: d.cfg.StoresFirst}, d.halt, &d.job)
 		d.responses.replyFrom = d.cfg.ReplyFrom
 		d.responses.deadline = c.Deadline
 		d.activity.awaited = true

@@ -25,6 +25,10 @@ type pushedItem struct {
 func (o *pushedItem) Retains() bool { return true }
 
 func (o *pushedItem) Begin(ctx context.Context, a items.Action) (items.Action, error) {
+	isRepeat := a == items.ConfirmItem || a == items.SettleItem || a == items.RefuseItem
+	if isRepeat && o.job.Sample().Differs(o.job.First) {
+		return items.NoAction, o.settleReusedKey(ctx, a)
+	}
 	switch a {
 	case items.RefuseItem:
 		return items.NoAction, o.refuse(ctx)
@@ -40,6 +44,26 @@ func (o *pushedItem) Begin(ctx context.Context, a items.Action) (items.Action, e
 		return items.NoAction, o.verdict(ctx, adapterpb.Verdict_VERDICT_DELIVERED, "")
 	}
 	return a, nil
+}
+
+// settleReusedKey ends an offer that has a known key and other content. It is not delivered, because
+// some sources change a message when they redeliver it.
+func (o *pushedItem) settleReusedKey(ctx context.Context, a items.Action) error {
+	const reason = "a message with the same key and other content arrived"
+	verdict := adapterpb.Verdict_VERDICT_DELIVERED
+	result := "acknowledged as a repeat"
+	if a == items.RefuseItem || o.job.Sample().DiffersInExactSize(o.job.First) {
+		verdict = adapterpb.Verdict_VERDICT_SUSPENDED
+		result = "set aside at the source"
+	}
+	text := fmt.Sprintf("%s (%d bytes), and was %s; if it is a separate message, send it again with a new key", reason, o.job.Item.GetSize(), result)
+	if err := o.noticeRepeat(ctx, text); err != nil {
+		return err
+	}
+	if err := o.verdict(ctx, verdict, reason); err != nil || a != items.SettleItem {
+		return err
+	}
+	return o.wholeItem.Settle(ctx)
 }
 
 // refuse makes the broker set aside an offer of a suspended message. The notice follows the verdict,

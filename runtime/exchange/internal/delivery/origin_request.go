@@ -29,6 +29,9 @@ var errSenderLeft = errors.New("the request was not delivered within its timeout
 
 const reasonDiscarded = "an operator has discarded the message; to send it again, use a new key"
 
+const reasonKeyOnly = "a request with the same key counted as a repeat of this message, although its content may differ; " +
+	"if it was a new message, have it sent with a new key, and have the adapter set Request.Content or Fingerprint"
+
 // request is a request that continues without its sender. A repeat may be waiting for its answer.
 type request struct {
 	wholeItem
@@ -114,6 +117,9 @@ func ReportAmbiguous(ctx context.Context, cfg *Config, c items.Candidate, id str
 	c.Kind = items.Accepted
 	d := New(cfg, items.Job{Candidate: c}, nil)
 	d.journal.id = id
+	if !c.Item.GetRequest().GetAmbiguous() {
+		return d.fate.report(ctx, "delivery-inferred", "", reasonKeyOnly)
+	}
 	return d.fate.report(ctx, "delivery-inferred", "", "an identical request counted as a repeat of this message, and was not delivered; "+
 		"if it was a new message, resend this one")
 }
@@ -155,13 +161,15 @@ func StoreRequest(ctx context.Context, cfg *Config, c items.Candidate, session *
 // awaitedRequest is a request whose sender has not been answered.
 type awaitedRequest struct {
 	request
+	job      *items.Job
 	halt     *halt
 	deadline time.Time
 	timer    *time.Timer // halts the delivery at the deadline
 }
 
-func newAwaitedRequest(r request, h *halt, deadline time.Time) *awaitedRequest {
-	o := &awaitedRequest{request: r, halt: h, deadline: deadline, timer: time.AfterFunc(time.Until(deadline), func() { h.signal(errSenderLeft) })}
+func newAwaitedRequest(r request, h *halt, job *items.Job) *awaitedRequest {
+	deadline := job.Deadline
+	o := &awaitedRequest{request: r, job: job, halt: h, deadline: deadline, timer: time.AfterFunc(time.Until(deadline), func() { h.signal(errSenderLeft) })}
 	var once sync.Once // a port and its backup may both reply
 	r.responses.relay = func(ctx context.Context) {
 		once.Do(func() { o.answer(ctx, adapterpb.Verdict_VERDICT_REJECTED, "") })
@@ -175,8 +183,15 @@ func (o *awaitedRequest) Begin(ctx context.Context, a items.Action) (items.Actio
 	}
 	r := o.journal.item.GetRequest()
 	fate := o.fate.current()
+	repeated := fate != nil && a != items.DeferItem && fate.GetRequest().GetFingerprint() == r.GetFingerprint()
+	if repeated && o.job.IsDoubtfulRepeat(o.job.First) {
+		if err := o.fate.report(ctx, "delivery-inferred", "", reasonKeyOnly); err != nil {
+			return items.NoAction, err
+		}
+	}
 	switch first := fate.GetRequest().GetFingerprint(); {
 	case fate != nil && first != r.GetFingerprint(): // the key belongs to another request
+		o.journal.to.RecordConflict(o.journal.key(), fate.GetMessageId())
 		o.session.Answer(ctx, adapterpb.Verdict_VERDICT_RETRY, "", &adapterpb.Answer{Fingerprint: first, Serial: r.GetSerial()})
 		o.answered = true
 		return items.NoAction, errEnded

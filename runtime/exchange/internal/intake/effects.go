@@ -33,6 +33,8 @@ type (
 		items.Candidate
 		MessageID string
 	}
+	// RecordConflict adds a request whose key belongs to another message to the history.
+	RecordConflict struct{ Key, MessageID string }
 	// SenderLeft ends the waits of a request's delivery.
 	SenderLeft struct{ Key string }
 	// Reclaim tells a delivery that its broker has taken back a message without an ID.
@@ -78,6 +80,7 @@ func (StoreRequest) effect()    {}
 func (ResumeRepeated) effect()  {}
 func (RepeatRefusal) effect()   {}
 func (ReportAmbiguous) effect() {}
+func (RecordConflict) effect()  {}
 func (SenderLeft) effect()      {}
 func (Reclaim) effect()         {}
 func (Inherit) effect()         {}

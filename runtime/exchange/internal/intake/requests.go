@@ -33,7 +33,20 @@ type requests struct {
 func (r *requests) requested(o *adapterpb.Offer) {
 	c := items.Candidate{Item: o.GetItem(), Content: o.GetContent(), Kind: items.Awaited, Offered: r.cfg.Now()}
 	c.Deadline = c.Offered.Add(time.Duration(o.GetTimeoutMs()) * time.Millisecond)
-	r.admit(c, c.Item.GetRequest().GetAmbiguous())
+	// Other repeats get a delivery, which reports the doubt.
+	doubtful := r.isAccepted(c.Key()) && c.IsDoubtfulRepeat(r.firstSample(c.Key()))
+	r.admit(c, doubtful || c.Item.GetRequest().GetAmbiguous())
+}
+
+// firstSample returns the sample of the stored request with a key.
+func (r *requests) firstSample(key string) items.Sample {
+	if f := r.flights.byKey[key]; f != nil {
+		return f.Sample()
+	}
+	if k := r.fates.byKey[key]; k != nil {
+		return k.first
+	}
+	return items.Sample{}
 }
 
 // Reported continues with a request after ReportAmbiguous.
@@ -58,6 +71,9 @@ func (r *requests) admit(c items.Candidate, ambiguous bool) {
 	case items.IsCorrectable(fate):
 		r.enqueuer.Enqueue(c)
 	case known && (!sameContent || r.isAccepted(key)):
+		if !sameContent {
+			r.emit(RecordConflict{key, id})
+		}
 		a := &adapterpb.Answer{MessageId: id, Fingerprint: fingerprint, Serial: request.GetSerial()}
 		r.emit(Send{items.Verdict(r.cfg.Name, key, adapterpb.Verdict_VERDICT_DELIVERED, "", a)})
 	case r.cfg.StoresFirst && !known:

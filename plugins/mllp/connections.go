@@ -1,0 +1,69 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// startPatience is how long a message waits for the source that a deployment has just opened.
+const startPatience = 5 * time.Second
+
+// connections is the state that a source passes on to its successor. Senders keep a connection for
+// days, and some lose a message when it closes.
+type connections struct {
+	// ctx ends when the latest source closes, so that connections survive a pause.
+	ctx    context.Context
+	cancel context.CancelFunc
+	tasks  sync.WaitGroup
+	open   atomic.Int64
+	latest atomic.Pointer[source]
+	// lost is the last message that was refused without its sender's knowledge.
+	lost atomic.Pointer[alert]
+}
+
+func newConnections() *connections {
+	c := &connections{}
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	return c
+}
+
+func (c *connections) lostText() string {
+	if a := c.lost.Load(); a != nil && time.Since(a.at) < alertTime {
+		return a.text
+	}
+	return ""
+}
+
+// refresh gives a connection the latest settings. It fails if they would not admit the sender.
+func (c *session) refresh() error {
+	latest := c.latest.Load()
+	if latest == c.source {
+		return nil
+	}
+	c.source = latest
+	select {
+	case <-c.intake.Started():
+	case <-c.ctx.Done():
+	case <-time.After(startPatience):
+	}
+	if err := c.checkAddress(c.conn); err != nil {
+		return err
+	}
+	secured, isTLS := c.conn.(*tls.Conn)
+	if isTLS != (c.tls != nil) {
+		return errors.New("a deployment has turned TLS on or off")
+	}
+	if !isTLS || !c.props.serverTLS().VerifiesClients() {
+		c.client = ""
+		return nil
+	}
+	chain := secured.ConnectionState().PeerCertificates
+	if len(chain) == 0 {
+		return errors.New("the location now requires a client certificate")
+	}
+	return c.server.VerifyClient(chain[0], chain[1:])
+}
