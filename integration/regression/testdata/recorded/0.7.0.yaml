@@ -702,6 +702,11 @@ cases:
     arrived: 1
     lines: |
       out/order.json: 1087 bytes, SHA-256 3946e83e26f62fda
+  transform-lenient:
+    case: b7304576d6
+    arrived: 1
+    lines: |
+      out/payments.json: "[{"total":59.699999999999996,"twice":"1212","large":true,"invoice":"17","day":"270618","times":[1799191800.5,1799191800500,257027400,[2027,0,5,23,30,0.5,2,4],"2027-01-05T23:30:00Z",1799191800]}]\n"
   whole-file-through-a-queue:
     case: a9cd42a43e
     arrived: 1
