@@ -201,10 +201,6 @@ long:
       - integration/manual TestDocsPathsInSourceExist
       - integration/manual TestIndexListsEveryPage
 
-  - name: slow-lines
-    about: wide windows on a line that slows down, with large messages and a failover
-    tests: [integration/bench TestSlowLine]
-
   - name: cluster
     about: a failover, a partition and an upgrade
     in: [gate]
@@ -298,6 +294,10 @@ parts:
   - name: servers
     about: flows through real servers and brokers, with failovers
     tests: [integration/adapters, integration/brokers, integration/servers, integration/bench]
+
+  - name: slow-lines
+    about: wide windows on a line that slows down, with large messages and a failover
+    tests: [integration/bench TestSlowLine]
 
   - name: cluster
     about: membership, failovers and many hosts on real processes
