@@ -29,10 +29,10 @@ func (s *Statement) Declare(kinds map[string]Kind, strict bool) {
 // declaredKind returns the declared type of placeholder i, or Null.
 func (s *Statement) declaredKind(i int) Kind { return s.declared[s.Names[i]] }
 
-// Untyped returns the parameters whose type matters, but is neither declared nor known to the server.
+// Untyped returns the parameters whose type matters, but is unknown to the server or only its guess.
 func (s *Statement) Untyped() (names []string) {
 	for i, name := range s.Names {
-		if s.target(i).untyped && !slices.Contains(names, name) {
+		if t := s.target(i); (t.untyped || t.inIntegerMath) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -41,30 +41,45 @@ func (s *Statement) Untyped() (names []string) {
 
 var (
 	errUntyped    = errors.New("the server does not know its type, so it may confuse this number with text; declare it under types")
+	errRejected   = errors.New("the server does not accept its declared type here; change that type to text, or CAST the parameter in the statement")
 	errRounded    = fmt.Errorf("%w by rounding it to an integer; correct the message, or use ROUND in the statement", ErrAltered)
-	errNotInteger = fmt.Errorf("%w, because it expects an integer here; correct the message, or declare the parameter as decimal under types", ErrAltered)
+	errNotInteger = fmt.Errorf("%w, because it expects an integer here; correct the message, or declare the parameter as decimal under types, or CAST it to a decimal", ErrAltered)
 )
 
 // checkNumber compares a number with the type that PostgreSQL or SQL Server has deduced.
 func (s *Statement) checkNumber(i int, v Value) error {
-	if !v.Kind.isNumber() {
+	t, place := s.target(i), s.placeholders[i]
+	if !v.Kind.isNumber() && (v.Kind != Text || s.driver != Postgres || !t.mayRound) {
 		return nil
 	}
 	d, _ := parseDecimal(v.Text)
 	isWhole := strings.Trim(d.fraction, "0") == ""
 	var doubt error
-	switch t := s.target(i); {
+	likelyWrong := false // older defaults leave other doubts to validation
+	switch {
 	case t.rounds && !isWhole:
 		return errRounded
+	case t.mayRound && s.driver == Postgres && d.fraction != "": // it rejects even 2.0, but names no parameter
+		return errNotInteger
 	case t.mayRound && !isWhole:
 		doubt = errNotInteger
+		alternatives, _, _ := strings.Cut(strings.ToUpper(s.SQL[place.End:]), ")")
+		likelyWrong = place.Destination != "" && strings.Contains(alternatives, place.Destination) // qty = COALESCE(:n, qty)
+	case t.inIntegerMath:
+		likelyWrong = s.declaredKind(i) == Decimal
 	case t.untyped:
 		doubt = errUntyped
+		if s.declaredKind(i) != Null {
+			doubt = errRejected
+		}
+		likelyWrong = s.driver == Postgres && place.Operand == ":?" && !place.IsEquality() // 9 >= 10 as text
 	}
-	if doubt == nil || s.strict {
+	if likelyWrong && !s.strict {
+		s.described.Load().reportDoubt(s.Names[i])
+	}
+	if s.strict {
 		return doubt
 	}
-	s.described.Load().reportDoubt(s.Names[i])
 	return nil
 }
 
@@ -76,7 +91,7 @@ func (d *description) reportDoubt(name string) {
 		return
 	}
 	d.doubtful = append(d.doubtful, name)
-	const format = "the server has no reliable type for :%s, so it may round values or confuse numbers with text; " +
+	const format = "the server has no reliable type for :%s, so it may drop fractions or confuse numbers with text; " +
 		"check the written rows, and declare each parameter under types, or CAST it if it is already declared"
 	d.warn("types", fmt.Sprintf(format, strings.Join(d.doubtful, ", :")))
 }

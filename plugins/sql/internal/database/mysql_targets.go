@@ -44,7 +44,7 @@ func (db *DB) describeMySQL(ctx context.Context, s *Statement, d *description) e
 		}
 		targets[i].rounds = integerTypes[byName[name].typeName]
 		// A JSON number has its own type, but text is calculated in floating point and compared as text.
-		needsType := p.Verbatim && !p.Converted || p.Operand == ":?"
+		needsType := p.Verbatim && !p.Converted && !targets[i].rounds || p.Operand == ":?"
 		targets[i].untyped = needsType && s.declaredKind(i) == Null
 	}
 	d.targets = targets

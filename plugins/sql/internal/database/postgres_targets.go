@@ -90,17 +90,38 @@ func (db *DB) postgresTargets(ctx context.Context, s *Statement) ([]target, erro
 				t, kind = exact, Decimal
 			}
 		}
-		if t.given[i] == 0 {
-			targets[i].untyped = p.defaultsToText(ctx, t, i)
-			continue
+		if kind == Decimal && t.given[i] != 0 {
+			switch uncast := p.with(ctx, t, i, 0); {
+			case uncast.err != nil:
+			case uncast.deduced[i] == pgtype.Float4OID && !s.placeholders[i].Verbatim: // the real 19.99 differs from the numeric
+				t = uncast
+			case !s.strict || s.placeholders[i].IsDirect(): // the cast must not hide a lost fraction
+				targets[i].rounds = isIntegerOID(uncast.deduced[i])
+			}
 		}
-		targets[i].cast = postgresTypes[kind].name
-		if kind == Decimal && (!s.strict || s.placeholders[i].IsDirect()) { // the cast must not hide a lost fraction
-			uncast := p.with(ctx, t, i, 0)
-			targets[i].rounds = uncast.err == nil && isIntegerOID(uncast.deduced[i])
+		switch t.given[i] {
+		case 0:
+			targets[i].untyped = p.defaultsToText(ctx, t, i)
+			targets[i].mayRound = isIntegerOID(t.deduced[i])
+			targets[i].inIntegerMath = targets[i].mayRound && kind != Integer && s.mayDivide(i)
+		case pgtype.Int4OID:
+			targets[i].cast = "int"
+		default:
+			targets[i].cast = postgresTypes[kind].name
 		}
 	}
 	return targets, p.failure
+}
+
+// mayDivide reports whether placeholder i is part of a calculation, in a statement with a division.
+func (s *Statement) mayDivide(i int) bool {
+	place := s.placeholders[i]
+	inExpression := place.Nested || place.IsEquality() // the latter as in a = (:n) / 2
+	if place.Usage != outline.Computed || !inExpression || place.Destination != "" {
+		return false
+	}
+	tokens, _ := dialects[s.driver].syntax.significant(s.SQL)
+	return slices.Contains(tokens, "/")
 }
 
 // applyDeclared gives each parameter its declared type, unless the server rejects that type in its place,
@@ -124,7 +145,10 @@ func (p *typeProbe) applyDeclared(ctx context.Context) typing {
 				continue
 			}
 			next := p.with(ctx, t, i, oid)
-			if next.err == nil || t.err != nil && next.lacksType() && !sameError(next.err, t.err) {
+			if oid == pgtype.Int8OID && t.err != nil && t.given[i] == 0 && !next.improves(t) {
+				next = p.with(ctx, t, i, pgtype.Int4OID) // there is date + int, but no date + bigint
+			}
+			if next.improves(t) {
 				t, progress = next, true
 			}
 		}
@@ -132,10 +156,15 @@ func (p *typeProbe) applyDeclared(ctx context.Context) typing {
 	return t
 }
 
-func sameError(a, b error) bool {
-	first, _ := errors.AsType[*pgconn.PgError](a)
-	second, _ := errors.AsType[*pgconn.PgError](b)
-	return first != nil && second != nil && *first == *second
+// improves reports whether t compiles, or has at least got past the error of before.
+func (t typing) improves(before typing) bool {
+	now, _ := errors.AsType[*pgconn.PgError](t.err)
+	old, _ := errors.AsType[*pgconn.PgError](before.err)
+	if now == nil || old == nil {
+		return t.err == nil
+	}
+	isSameErrorElsewhere := now.Message == old.Message && now.Position != old.Position
+	return isSameErrorElsewhere || t.lacksType() && *now != *old
 }
 
 // wantsCast reports whether placeholder i gets its declared type even if it compiles without it.
@@ -149,10 +178,8 @@ func (p *typeProbe) wantsCast(own typing, i int) bool {
 	case !kind.isNumber(), place.Usage != outline.Computed, place.Destination != "":
 		return false
 	}
-	// Older defaults change only wrong results: comparisons as text, and integer divisions.
-	inExpression := place.Nested || place.IsEquality() // a cast in id > :n would only defeat the index
-	mayDivide := kind == Decimal && inExpression && strings.Contains(p.SQL, "/")
-	return own.deduced[i] == pgtype.TextOID || mayDivide && isIntegerOID(own.deduced[i])
+	// Older defaults correct only comparisons as text. An integer division may be intended.
+	return own.deduced[i] == pgtype.TextOID
 }
 
 // defaultsToText reports whether placeholder i may get a number, and is text only for lack of a type.

@@ -2,6 +2,7 @@ package database
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
@@ -49,7 +50,9 @@ func (b *binding) null(i int) {
 		name = declared
 	default:
 		name = longText
-		if kind == Null || declared != "" {
+		// Only ISNULL converts a stored value to the type of the NULL.
+		mayConvert := slices.Contains(b.Words, "ISNULL") && (b.strict || p.Usage == outline.Computed)
+		if mayConvert && (kind == Null || declared != "") {
 			d.reportDoubt(b.Names[i])
 		}
 	}

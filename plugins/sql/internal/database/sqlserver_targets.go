@@ -60,6 +60,7 @@ func (s *Statement) sqlServerTarget(i int, d deducedType) target {
 	t.rounds = isInteger && isAssigned
 	if s.declaredKind(i) == Null {
 		t.mayRound = isInteger
+		t.inIntegerMath = isInteger && p.Nested && !isAssigned
 		t.untyped = d.declaration == "" && !p.SetsVariable && (p.Usage == outline.Selected || p.Usage == outline.Computed)
 	}
 	return t

@@ -20,10 +20,12 @@ type target struct {
 	limit int
 	// rounds means that the value ends up in an integer, so that a fraction would be lost.
 	rounds bool
-	// mayRound means that SQL Server expects an integer, although a fraction may be valid, as in qty * :price.
+	// mayRound means that the server expects an integer, although a fraction may be valid, as in qty * :price.
 	mayRound bool
-	// untyped is the condition of [Statement.Untyped].
+	// untyped means that the type matters, but the server neither knows nor gets it.
 	untyped bool
+	// inIntegerMath means that the server calculates with an integer, which the user may not intend.
+	inIntegerMath bool
 	// cast is the type that PostgreSQL gets with each value, if any.
 	cast string
 	// dayFirst means that the type is unknown, and the login reads 2026-03-01 as January 3.

@@ -142,7 +142,7 @@ func (s *sink) examineStatement(ctx context.Context, x *sdk.Examination) error {
 		return err
 	}
 	if names := s.plan.statement.Untyped(); len(names) > 0 {
-		x.Warn("the server does not report a type for :%s; declare each under types, or CAST it in the statement", strings.Join(names, ", :"))
+		x.Warn("the server has no reliable type for :%s, so it may drop fractions or confuse numbers with text; declare each under types, or CAST it if it is already declared", strings.Join(names, ", :"))
 	}
 	return s.checkSingleStatement(ctx, func(_, text string) { x.Warn("%s", text) })
 }

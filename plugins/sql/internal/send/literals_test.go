@@ -154,8 +154,11 @@ func TestOlderDefaultsHonorADeclaredDecimal(t *testing.T) {
 	eachWithClient(t, func(t *testing.T, db *sqltest.Database) {
 		for _, clauses := range numberClauses {
 			c := literalCase{clauses, "decimal", numberPairs[0]}
+			if db.Driver == database.Postgres && strings.Contains(clauses, "SELECT") {
+				continue // only validation reports a subquery's column
+			}
 			outcome := c.compare(t, db, false)
-			if outcome == refuses || outcome == alerts && !strings.Contains(clauses, "SELECT") {
+			if outcome == refuses || outcome == alerts && !strings.Contains(clauses, "/") {
 				t.Errorf("%+v: the port %s", c, outcome)
 			}
 		}

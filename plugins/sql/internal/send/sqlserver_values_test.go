@@ -177,7 +177,7 @@ func TestSQLServerValueThatCannotBeCheckedRaisesAnAlert(t *testing.T) {
 		{"DECLARE @a nvarchar(max) = :v; EXEC (@a)", "a", ""},
 		{"UPDATE #pay SET a = ISNULL(:v, a)", "NULL", "types"},
 		{"UPDATE #pay SET a = ISNULL(CAST(:v AS money), a)", "NULL", ""},
-		{"MERGE pay USING (VALUES (:v)) s (at) ON 1 = 1", "NULL", "types"},
+		{"MERGE pay USING (VALUES (:v)) s (at) ON 1 = 1", "NULL", ""},
 		{"UPDATE #pay SET a = :v, b = ISNULL(b, 0)", "NULL", ""},
 	} {
 		db, err := database.Open(t.Context(), sqltest.Decode[database.Connection](t, britishPeer(t, "").Properties(nil)), 1)

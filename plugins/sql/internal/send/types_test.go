@@ -61,12 +61,14 @@ func TestSQLServerNumberOfDoubtfulType(t *testing.T) {
 		{"EXEC dbo.pay :v", "int", "decimal", "2.5", refuses, refuses},
 		{"UPDATE pay SET a = COALESCE(:v, a)", "int", "", "2.5", alerts, refuses},
 		{"UPDATE pay SET b = a * :v", "int", "decimal", "2.5", passes, passes},
+		{"UPDATE pay SET b = a * :v", "int", "", "2.5", passes, refuses},
+		{"UPDATE pay SET b = COALESCE(:v, 0)", "int", "", "2.5", passes, refuses},
 		{"INSERT #pay VALUES (:v)", "", "", "2.5", passes, passes},
-		{merge, "", "", "42", alerts, refuses},
+		{merge, "", "", "42", passes, refuses},
 		{merge, "", "text", "42", passes, passes},
 		{merge, "", "integer", "2.5", refuses, refuses},
 		{merge, "", "integer", "null", passes, passes},
-		{merge, "", "decimal", "null", alerts, passes},
+		{merge, "", "decimal", "null", passes, passes},
 	} {
 		properties := britishPeer(t, c.deduced).Properties(settings{"statement": c.statement})
 		if c.declared != "" {
@@ -113,7 +115,8 @@ func TestValidationAsksForUnknownTypes(t *testing.T) {
 		examine := func(statement string, types settings) string {
 			return fmt.Sprint(adaptertest.Examine(t, adapter, false, db.Properties(settings{"statement": statement, "types": types, "strict_sql": true})))
 		}
-		for _, statement := range []string{"DELETE FROM payments WHERE :id > :amount", "UPDATE payments SET amount = :id + :amount"} {
+		for _, statement := range []string{"DELETE FROM payments WHERE :id > :amount", "UPDATE payments SET amount = :id + :amount",
+			"UPDATE payments SET id = :id / 2, amount = :amount / 100"} {
 			if got := examine(statement, settings{}); !strings.Contains(got, "under types") || !strings.Contains(got, ":id, :amount") {
 				t.Errorf("%s: got %s", statement, got)
 			}
@@ -121,8 +124,10 @@ func TestValidationAsksForUnknownTypes(t *testing.T) {
 				t.Errorf("%s with types: got %s", statement, got)
 			}
 		}
-		if got := examine(insertPayment, settings{}); strings.Contains(got, "under types") {
-			t.Errorf("got %s", got)
+		for _, statement := range []string{insertPayment, "UPDATE payments SET id = id + :n"} {
+			if got := examine(statement, settings{}); strings.Contains(got, "under types") {
+				t.Errorf("%s: got %s", statement, got)
+			}
 		}
 	}, database.Postgres, database.MySQL)
 }
@@ -135,4 +140,48 @@ func TestOlderDefaultsKeepTheirResultsOnPostgreSQL(t *testing.T) {
 		"types": settings{"code": "integer", "a": "integer", "b": "integer", "at": "instant"},
 	}).send(message(`{"code": "007", "a": 7, "b": 2, "at": "2026-03-01T10:00:00+05:00"}`))
 	wantColumn(t, db, "SELECT concat_ws(' ', code, ratio, at) FROM kept", "007 3.5 2026-03-01 10:00:00")
+}
+
+func TestPostgreSQLResultsAndAlerts(t *testing.T) {
+	db := sqltest.New(t, database.Postgres)
+	db.Run(t, "CREATE TABLE t AS SELECT 1 AS qty, real '19.99' AS r, varchar '7' AS s, current_date AS d")
+	for _, c := range []struct {
+		clauses, declared, value string
+		strict                   bool
+		outcome, qty             string
+	}{
+		{"qty = :v / 12", "decimal", "1999", false, alerts, "166"},
+		{"qty = 2 WHERE qty = :v / 1000", "decimal", "1999", false, alerts, "2"},
+		{"qty = :v / 12", "", "1999", false, passes, "166"},
+		{"qty = 2 WHERE r = :v AND r >= :v AND r BETWEEN :v AND :v", "decimal", "19.99", true, passes, "2"},
+		{"qty = 2 FROM (SELECT :v AS s) x WHERE t.s = x.s", "", "7", false, passes, "2"},
+		{"s = CASE WHEN qty = 1 THEN :v ELSE :v END", "", "7", false, passes, "1"},
+		{"qty = (d + :v) - d", "integer", "3", true, passes, "3"},
+		{"qty = 2 WHERE d > d - :v AND d > d - :v AND d < d + :v", "integer", "3", false, passes, "2"},
+		{"s = :v >= :v", "", "7", false, alerts, "1"},
+	} {
+		db.Run(t, "UPDATE t SET qty = 1")
+		properties := db.Properties(settings{"statement": "UPDATE t SET " + c.clauses})
+		if c.declared != "" {
+			properties["types"] = settings{"v": c.declared}
+		}
+		if got := sendOnce(t, properties, c.strict, `{"v": `+c.value+`}`); got != c.outcome {
+			t.Errorf("%+v: the port %s", c, got)
+		}
+		wantColumn(t, db, "SELECT qty FROM t", c.qty)
+	}
+}
+
+func TestPostgreSQLTypeErrorsHaveARemedy(t *testing.T) {
+	db := sqltest.New(t, database.Postgres)
+	db.Run(t, "CREATE TABLE t (qty int, amount numeric, s text)")
+	for _, value := range []string{"COALESCE(:price, 0)", "qty * :price"} {
+		p := startPort(t, db, "out", settings{"statement": "UPDATE t SET amount = " + value, "id_table": noIDTable})
+		p.fails(message(`{"price": 19.99}`), sdk.IsPermanent, "parameter :price")
+		p.fails(message(`{"price": "20.00"}`), sdk.IsPermanent, "under types")
+	}
+	startPort(t, db, "out", settings{
+		"statement": "DELETE FROM t USING (SELECT :zip AS s) x WHERE t.s = x.s", "id_table": noIDTable,
+		"types": settings{"zip": "integer"}, "strict_sql": true,
+	}).fails(message(`{"zip": 7}`), sdk.IsPermanent, "change that type to text")
 }
