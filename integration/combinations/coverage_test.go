@@ -116,7 +116,7 @@ var excluded = map[string][]string{
 		`queue\.receive\.(ack_wait|dead_letter_subject|dead_letter_queue|partitions|batch(\..*)?|sessions|session_idle|message_id_header|body)`,
 		`queue\.send\.(exchange|routing_key|group_id|keep_message_id|duplicate_window|split(\..*)?)`,
 		`queue\.send\.(key|set_headers|header_types|properties|body|reply_addresses|deduplicate)(\..*)?`,
-		`queue\.\w+\.(destinations|jms_names|untyped_parts)(\..*)?`,
+		`queue\.\w+\.(destinations|jms_names|omit_credentials|untyped_parts)(\..*)?`,
 	},
 	"it selects or rewrites mails before delivery starts; the oracle knows only attachments in INBOX": {
 		`imap\.receive\.(mailboxes|copy_to|search_(from|subject|flag|days)|content|body_index|body_type|text_charset)`,

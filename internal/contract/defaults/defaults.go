@@ -45,6 +45,11 @@ func StepsSeePartIDs(version string) bool {
 	return slices.Index(Versions, version) >= slices.Index(Versions, "0.8")
 }
 
+// KeepsBrokerHeaders reports whether a response keeps the broker headers that look like credentials.
+func KeepsBrokerHeaders(version string) bool {
+	return slices.Index(Versions, version) >= slices.Index(Versions, "0.8")
+}
+
 // Row has the values of one setting by version. A value for a version after [Implied] also applies to
 // later versions, and a value for a version before it also applies to earlier ones. A nil value
 // returns to the schema's default.

@@ -71,41 +71,54 @@ func OfResponse(message map[string]string, id, port, filename string) map[string
 }
 
 // Inherited returns the further properties that a response gets from its message with response_keeps: all.
-// own has the response's own properties, which take precedence.
-func Inherited(message, own map[string]string) map[string]string {
+// own has the response's own properties, which take precedence. Without allBrokerHeaders, a broker's
+// headers are treated like a caller's.
+func Inherited(message, own map[string]string, allBrokerHeaders bool) map[string]string {
 	inherited := map[string]string{}
 	for name, value := range message {
 		_, replaced := own[name]
-		if replaced || IsAlwaysKept(name) || staysBehind(name, value) {
+		if replaced || IsAlwaysKept(name) || staysBehind(name, value, allBrokerHeaders) {
 			continue
 		}
-		if _, rest, _ := strings.Cut(name, "."); rest == "query" {
-			value = strings.Join(slices.DeleteFunc(strings.Split(value, "&"), isCredentialPair), "&")
-		}
-		inherited[name] = value
+		inherited[name] = WithoutCredentials(name, value)
 	}
 	return inherited
 }
 
 // staysBehind reports whether a property is a caller's credential, or is true only of the message itself.
-func staysBehind(name, value string) bool {
+func staysBehind(name, value string, allBrokerHeaders bool) bool {
 	namespace, rest, _ := strings.Cut(name, ".")
-	kind, parameter, _ := strings.Cut(rest, ".")
 	switch {
-	case name == Part, name == Parts, name == Position:
+	case name == Part, name == Parts, name == Position, IsAddress(name):
 		return false
 	case namespace == "fairlead", namespace == "claim":
 		return true
-	case namespace == "queue" && kind == "header": // a broker's headers are data, and a queue port revises those about the body
-		return credential.Declared().Lists(name) && !IsAddress(name)
+	case allBrokerHeaders && strings.HasPrefix(name, "queue.header."): // a queue port revises those about the body
+		return credential.Declared().Lists(name)
 	case rest == "decoded", strings.HasPrefix(rest, "header.content-"):
 		return true
-	case kind == "query", kind == "form": // a name such as "code" is masked in the history, but may well be data
+	}
+	return IsCredential(name, value)
+}
+
+// IsCredential reports whether a property is a header, query parameter or form field with a credential.
+func IsCredential(name, value string) bool {
+	_, rest, _ := strings.Cut(name, ".")
+	switch kind, parameter, _ := strings.Cut(rest, "."); kind {
+	case "query", "form": // a name such as "code" is masked in the history, but may well be data
 		return credential.Declared().Includes(parameter)
-	case kind == "header":
+	case "header":
 		return credential.Declared().Property(name, value) != value
 	}
 	return false
+}
+
+// WithoutCredentials removes the credentials from a property that is a query string.
+func WithoutCredentials(name, value string) string {
+	if _, rest, _ := strings.Cut(name, "."); rest != "query" {
+		return value
+	}
+	return strings.Join(slices.DeleteFunc(strings.Split(value, "&"), isCredentialPair), "&")
 }
 
 func isCredentialPair(pair string) bool {

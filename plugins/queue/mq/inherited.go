@@ -149,6 +149,21 @@ func (d *draft) dropClass(c Composition) {
 	}
 }
 
+// dropCredentials removes an HTTP caller's credentials from the selected properties, as a lookup does.
+func (d *draft) dropCredentials(selected func(property string) bool) {
+	for property, value := range d.origin.Context {
+		if !strings.HasPrefix(property, "http.") || !selected(property) {
+			continue
+		}
+		if itemcontext.IsCredential(property, value) {
+			d.remove(property)
+			reportDropped(d.origin, property, "it looks like a caller's credential; to send it, list its full name under headers")
+		} else if rest := itemcontext.WithoutCredentials(property, value); rest != value {
+			d.set(property, rest)
+		}
+	}
+}
+
 // signatures are the first bytes of content with these encodings.
 var signatures = map[string]string{"gzip": "\x1f\x8b", "x-gzip": "\x1f\x8b", "zstd": "\x28\xb5\x2f\xfd", "zip": "PK", "bzip2": "BZh"}
 

@@ -77,3 +77,23 @@ func TestPartsDoNotInheritTheClass(t *testing.T) {
 		}
 	}
 }
+
+func TestACallersCredentialsAreNotPublished(t *testing.T) {
+	m := &sdk.Message{Parts: []sdk.MessagePart{sdk.InlinePart("", "", nil)}, Context: map[string]string{
+		"http.query": "api_key=s&key=1&order_key=2", "http.query.api_key": "s", "http.query.key": "1", "queue.header.token": "t",
+	}}
+	all := func(string) bool { return true }
+	out, err := NewSink(nil, SinkConfig{Takes: all, OmitsCredential: all}).withoutBody(m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const query = headerContext + "http.query"
+	for name, want := range map[string]any{query: "key=1&order_key=2", query + ".api_key": nil, query + ".key": "1", "token": "t"} {
+		if got := out.Headers[name]; got != want {
+			t.Errorf("%s is %v, want %v", name, got, want)
+		}
+	}
+	if len(m.Dropped()) != 1 {
+		t.Errorf("reported %v as dropped", m.Dropped())
+	}
+}

@@ -35,6 +35,8 @@ type SinkConfig struct {
 	Destinations *Destinations
 	// UntypedParts keeps parts from inheriting the Java class of their message.
 	UntypedParts bool
+	// OmitsCredential reports whether an HTTP caller's credential is removed from a property. It may be nil.
+	OmitsCredential func(property string) bool
 	// Timeout limits each connection attempt.
 	Timeout time.Duration
 	// Most is the maximum size of a message that the driver splits in memory, or 0 if it does
@@ -110,6 +112,9 @@ func (s *Sink) withoutBody(m *sdk.Message) (*Message, error) {
 	}
 	d := newDraft(m)
 	d.reviseInherited()
+	if s.cfg.OmitsCredential != nil {
+		d.dropCredentials(s.cfg.OmitsCredential)
+	}
 	if len(s.cfg.ReplyAddresses) > 0 {
 		d.answerRequest()
 	}

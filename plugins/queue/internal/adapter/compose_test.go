@@ -52,3 +52,12 @@ func TestCompositionsAndTopicsAreValidated(t *testing.T) {
 		}
 	}
 }
+
+func TestOlderDefaultsAndAFullNameSendACredential(t *testing.T) {
+	p := sendProperties{Headers: &[]string{"*", "http.query.page_token"}}
+	for _, p.OmitCredentials = range []bool{false, true} {
+		if p.omitsCredential("http.query.api_key") != p.OmitCredentials || p.omitsCredential("http.query.page_token") {
+			t.Errorf("wrong selection with omit_credentials: %v", p.OmitCredentials)
+		}
+	}
+}

@@ -176,7 +176,7 @@ func (p *responses) asMessage(ctx context.Context, s *portSend, r *adapterpb.Res
 	}
 	var inherited map[string]string
 	if policy.ResponseKeepsAll {
-		inherited = itemcontext.Inherited(s.m.GetContext(), r.GetContext())
+		inherited = itemcontext.Inherited(s.m.GetContext(), r.GetContext(), policy.KeepsBrokerHeaders)
 		maps.Copy(properties, inherited)
 	}
 	if p.passesSenderOn(s.port) {
