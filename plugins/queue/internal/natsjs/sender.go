@@ -10,6 +10,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -57,7 +58,15 @@ type sender struct {
 	c  *conn
 	to mq.Target
 	up context.Context
+	// unconfirmed holds the shares of the messages on the connection.
+	unconfirmed *semaphore.Weighted
 }
+
+// A connection carries minUnconfirmed messages of any size, and more only within maxUnconfirmedBytes.
+// On a slow line, a longer queue would delay its pings until the client disconnects.
+const minUnconfirmed, maxUnconfirmedBytes = 16, 512 << 10
+
+func shareOf(m *mq.Message) int64 { return int64(min(len(m.Body), maxUnconfirmedBytes/minUnconfirmed)) }
 
 var (
 	_ mq.AsyncSender = (*sender)(nil)
@@ -74,11 +83,15 @@ func (b *Broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 	if err != nil {
 		return nil, b.cfg.markUnreached(err)
 	}
-	return &sender{b: b, c: c, to: to, up: c.upContext()}, nil
+	return &sender{b: b, c: c, to: to, up: c.upContext(), unconfirmed: semaphore.NewWeighted(maxUnconfirmedBytes)}, nil
 }
 
 // Publish implements mq.Sender.
 func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
+	if err := s.unconfirmed.Acquire(ctx, shareOf(m)); err != nil {
+		return sdk.NotSent(err)
+	}
+	defer s.unconfirmed.Release(shareOf(m))
 	ctx, cancel := context.WithTimeout(ctx, s.b.cfg.Timeout)
 	defer cancel()
 	if s.checkCapacity(m) != nil || !s.b.accepted.Load().covers(m.Destination) {
@@ -101,14 +114,19 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 	return s.result(m, answer, confirmation(answer, err), began)
 }
 
-// Start implements mq.AsyncSender. It returns false unless the connection is up and the stream was
-// checked recently.
-func (s *sender) Start(m *mq.Message, done func(error)) (started bool) {
+// Start implements mq.AsyncSender. It returns false unless the connection is up and has room, and the
+// stream was checked recently.
+func (s *sender) Start(m *mq.Message, report func(error)) (started bool) {
 	if !s.c.connected() || !s.b.recentlyChecked(s.c) || s.checkCapacity(m) != nil {
 		return false
 	}
-	if !s.b.accepted.Load().has(m.Destination) {
+	share := shareOf(m)
+	if !s.b.accepted.Load().has(m.Destination) || !s.unconfirmed.TryAcquire(share) {
 		return false
+	}
+	done := func(err error) {
+		s.unconfirmed.Release(share)
+		report(err)
 	}
 	began := time.Now()
 	s.c.mux.Load().start(withBody(m), s.b.cfg.Timeout, func(answer *nats.Msg, err error) {
