@@ -139,6 +139,9 @@ func inFlightLimit(l *api.LocationStatus) string {
 	if l.MinInFlight > 0 {
 		text += fmt.Sprintf("; down to %d while messages are slow or large", l.MinInFlight)
 	}
+	if l.InFlight > l.MaxInFlight {
+		text += "; messages that wait do not count"
+	}
 	return text
 }
 

@@ -24,7 +24,7 @@ type flightPath struct {
 // limitInFlight gives a location the lowest limit along its path. The exchange then fits the window
 // to the messages' size and progress.
 func (d *Deployment) limitInFlight(l *ReceiveLocation, path flightPath) {
-	limit, reason := d.sourceLimit(l, path.source)
+	limit, reason := d.sourceLimit(l, path)
 	for _, name := range path.ports {
 		if n, why := portLimit(d.SendPorts[name], path.byPort[name]); n < limit {
 			limit, reason = n, fmt.Sprintf("port %s %s", name, why)
@@ -32,13 +32,15 @@ func (d *Deployment) limitInFlight(l *ReceiveLocation, path flightPath) {
 	}
 	l.MaxInFlight = limit
 	l.inFlightReason = reason
-	if limit > generalInFlight {
+	if limit > generalInFlight && !path.source.listens { // a sender's timeout would expire outside the window
 		l.minInFlight = generalInFlight
 		l.widens = path.source.widens
 	}
 }
 
-func (d *Deployment) sourceLimit(l *ReceiveLocation, declared inFlight) (limit int, reason string) {
+func (d *Deployment) sourceLimit(l *ReceiveLocation, path flightPath) (limit int, reason string) {
+	hasSteps := func(port string) bool { return len(d.SendPorts[port].Steps) > 0 }
+	isDirect := len(l.To) > 0 && len(l.Steps) == 0 && !slices.ContainsFunc(path.ports, hasSteps)
 	switch {
 	case !d.Hosts[l.Host].Clustered:
 		return generalInFlight, "the location shares its messages with other nodes"
@@ -46,8 +48,10 @@ func (d *Deployment) sourceLimit(l *ReceiveLocation, declared inFlight) (limit i
 		return generalInFlight, "the location is ordered"
 	case l.Delivery == AtLeastOnce:
 		return generalInFlight, "with delivery: at-least-once, a crash repeats all of them"
+	case path.source.listens && !isDirect:
+		return generalInFlight, "with steps or routes, further senders could time out instead of being asked to retry"
 	}
-	return max(generalInFlight, declared.most()), "the limit of adapter " + l.Adapter + " for this source"
+	return max(generalInFlight, path.source.most()), "the limit of adapter " + l.Adapter + " for this source"
 }
 
 func portLimit(p SendPort, declared inFlight) (limit int, reason string) {

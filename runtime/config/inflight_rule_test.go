@@ -45,3 +45,22 @@ routes: [{to: [out, archive]}]
 		}
 	}
 }
+
+func TestListenerAdmitsNoRequestThatWouldWait(t *testing.T) {
+	schema := []byte(`{"properties": {"at": {"x-fairlead-in-flight": 64, "x-fairlead-listener": "address"}}}`)
+	for flow, want := range map[string]int{"to: [out]": 64, "to: [out], steps: [{step: transform}]": 16, "": 16} {
+		d, err := ParseDeployment("app.yaml", fmt.Appendf(nil, `
+defaults: "0.8"
+receive_locations: {in: {adapter: web, endpoint: {at: a}, %s}}
+send_ports: {out: {adapter: web, endpoint: {at: b}}}
+routes: [{to: [out]}]
+`, flow), Facts{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		l := d.WithAdapterDefaults(map[string]AdapterFacts{"web": {ReceiveSchema: schema, SendSchema: schema}}).ReceiveLocations["in"]
+		if l.MaxInFlight != want || l.MinInFlight() != 0 {
+			t.Errorf("%q: got %d to %d, want a fixed %d", flow, l.MinInFlight(), l.MaxInFlight, want)
+		}
+	}
+}

@@ -14,7 +14,8 @@ import (
 // inFlight is what an adapter declares for one endpoint. Zero means nothing.
 type inFlight struct {
 	// always applies with every version of the defaults.
-	always int
+	always  int
+	listens bool
 	// The rest comes from an [inflight.Rule].
 	byRule, sends int
 	widens        bool
@@ -75,6 +76,7 @@ func (s inFlightSchema) at(endpoint map[string]any, version string) (f inFlight)
 		if unless, ok := keywords[protocol.InFlightKeyword+"-unless"]; ok && fmt.Sprint(unless) == fmt.Sprint(value) {
 			return inFlight{}
 		}
+		f.listens = f.listens || keywords[protocol.ListenerKeyword] == protocol.ListenerAddress
 		if declared, ok := number64(keywords[protocol.InFlightKeyword]); ok && value != "" {
 			f.always = max(f.always, int(min(declared, maxInFlightLimit)))
 		}
