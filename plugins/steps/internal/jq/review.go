@@ -104,7 +104,7 @@ func (p *Program) reviewComparison(l, r any, order int, bySize bool) {
 	switch {
 	case isLeftText && isRightText:
 		if numeric := a.Compare(b); numeric != order && (bySize || numeric == 0) {
-			p.notef(TextOrder, "%s and %s are compared as text, and would compare differently as numbers; if they are numbers, convert them with tonumber",
+			p.notef(TextOrder, "%s and %s are compared as text, and would compare differently as numbers; if they are numbers, convert them with tonumber or parse_amount",
 				gojq.Preview(l), gojq.Preview(r))
 		}
 	case bySize && isYearLast(l) && isYearLast(r):
@@ -143,6 +143,6 @@ func (p *Program) reviewSum(terms []any) {
 		}
 	}
 	if example != nil {
-		p.notef(TextArithmetic, `add joins text such as %s; for a sum, use map(tonumber) | add, and to join text, use join("")`, gojq.Preview(example))
+		p.notef(TextArithmetic, `add joins text such as %s; for a sum, convert it with tonumber or parse_amount, and to join text, use join("")`, gojq.Preview(example))
 	}
 }
