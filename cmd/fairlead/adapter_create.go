@@ -55,7 +55,8 @@ type project struct {
 	SDK string
 	// SDKDir is the relative path at which the project expects the SDK. It is empty for the published module.
 	SDKDir string
-	// Module is this program's published module version, if it has one. Tag is its release's Git tag.
+	// Module is this program's published module version, if it has one. Tag is its release's Git tag,
+	// or empty for a development build.
 	Module, Tag string
 	Go          string
 }
@@ -131,7 +132,9 @@ func (c *cli) createProject(p project, kind string) error {
 // does not record its source directory, so the checkout is found from the program's location.
 func (p *project) locateSDK(executable string) {
 	p.Module = moduleVersion()
-	p.Tag = "v" + product.Version
+	if !strings.HasSuffix(product.Version, "-dev") {
+		p.Tag = "v" + product.Version
+	}
 	if resolved, err := filepath.EvalSymlinks(executable); err == nil {
 		executable = resolved
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/authoring/adaptercase"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -182,13 +183,19 @@ func (c *cli) skipUnrelated(path string) bool {
 	if slices.Contains(c.unrelated, version) {
 		return true
 	}
-	if !config.IsUnrelatedFile(path) {
+	if !config.IsUnrelatedFile(path) && !isAdapterCase(path) {
 		return false
 	}
 	c.warnf("note: skipping %s, which is not a deployment file", path)
 	c.unrelated = slices.DeleteFunc(c.unrelated, func(v fileVersion) bool { return v.path == path })
 	c.unrelated = append(c.unrelated, version)
 	return true
+}
+
+// isAdapterCase recognizes a conformance case, whose keys look like misspelled deployment keys.
+func isAdapterCase(path string) bool {
+	c, err := adaptercase.Load(path)
+	return err == nil && (c.Receive != nil || c.Send != nil)
 }
 
 func isSameFile(a, b string) bool {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -106,6 +107,7 @@ func (c *cli) runDev(ctx context.Context, app *localApp, console, debugged strin
 	c.warnf("Console:  http://%s", w.Node.Listen.HTTP)
 	c.warnf("CLI:      export %s=%q", addressEnv, "unix:"+w.Node.Listen.Socket)
 	c.warnf("Log:      %s", filepath.Join(app.dir, logFile))
+	c.warnf("Adapters: %s", strings.Join(app.adapters, ", "))
 	c.warnf("Press Ctrl+C to stop. History, batches and embedded queues are kept in %s.", filepath.Join(app.dir, filepath.Dir(logFile)))
 	c.warnf("")
 	tasks, ctx := errgroup.WithContext(ctx)

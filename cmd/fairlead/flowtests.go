@@ -118,6 +118,7 @@ func (t *flowTests) configure(c *cli, cmd *cobra.Command) (cfg steptrial.Config,
 	defer installed.close()
 	facts := config.Facts{Load: installed.Load, Failures: installed.failures, Files: source.files()}
 	if cfg.Deployment, err = config.ParseDeployment(source.name, source.source, facts); err != nil {
+		c.noteSearchPath(err, t.app.adapters)
 		return cfg, source.mapPositions(err)
 	}
 	cfg.Binaries = installed.Binaries()

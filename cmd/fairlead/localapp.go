@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/fairlead-io/fairlead/internal/authoring/scaffold"
+	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 // projectAdapters is the directory into which an adapter's project builds.
@@ -76,13 +78,31 @@ func (a *localApp) locate(c *cli, args []string) (err error) {
 	return err
 }
 
+// projectAdapterDirs returns the directories into which the application at paths may build adapters.
+func projectAdapterDirs(paths []string) []string {
+	dirs := []string{projectAdapters}
+	for _, path := range paths {
+		if info, err := os.Stat(path); err != nil || !info.IsDir() {
+			path = filepath.Dir(path)
+		}
+		dirs = append(dirs, filepath.Join(path, projectAdapters))
+	}
+	return dirs
+}
+
+// noteSearchPath names the searched directories if err reports a missing adapter or step.
+func (c *cli) noteSearchPath(err error, dirs []string) {
+	if findings, ok := errors.AsType[config.Findings](err); ok && missingPlugin.MatchString(findings.Error()) {
+		c.warnf("note: searched for adapters in %s; add a directory with --adapters", strings.Join(dirs, ", "))
+	}
+}
+
+var missingPlugin = regexp.MustCompile(`there is no (adapter|step) `)
+
 // adapterSearchPath returns the directories that validate, test and dev search, in order: those of
 // --adapters, the project's, and the bundled ones.
-func (c *cli) adapterSearchPath(given []string) []string {
-	var project []string
-	if hasAdapters([]string{projectAdapters}) {
-		project = []string{projectAdapters}
-	}
+func (c *cli) adapterSearchPath(given, paths []string) []string {
+	project := slices.DeleteFunc(projectAdapterDirs(paths), func(dir string) bool { return !hasAdapters([]string{dir}) })
 	var dirs []string
 	for _, dir := range slices.Concat(given, project, c.adapterDirs(nil)) {
 		if abs, err := filepath.Abs(dir); err == nil {
@@ -95,7 +115,7 @@ func (c *cli) adapterSearchPath(given []string) []string {
 	return dirs
 }
 
-const adapterSearchHelp = "directories to search before ./adapters and the bundled adapters"
+const adapterSearchHelp = "directories to search before ./adapters, the application's adapters directory and the bundled adapters"
 
 // adapterDirs returns the search path, or an error if it has no adapters.
 func (a *localApp) adapterDirs(c *cli) ([]string, error) {
@@ -104,9 +124,9 @@ func (a *localApp) adapterDirs(c *cli) ([]string, error) {
 	}
 	given := a.adapters
 	if a.reloads { // the first build may come later
-		given = append(slices.Clone(given), projectAdapters)
+		given = slices.Concat(given, projectAdapterDirs(a.paths))
 	}
-	dirs := c.adapterSearchPath(given)
+	dirs := c.adapterSearchPath(given, a.paths)
 	if !hasAdapters(dirs) {
 		return nil, &usageError{errors.New("no adapters are installed: run `" + installHint() + "`, or set --adapters")}
 	}

@@ -173,7 +173,7 @@ func (t *stepTrial) configure(c *cli, cmd *cobra.Command) (cfg steptrial.Config,
 	if cfg.Resolver.Secret, err = c.secretsFromFiles(t.secrets); err != nil {
 		return cfg, err
 	}
-	installed := c.findAdapters(cmd, c.adapterSearchPath(dirs))
+	installed := c.findAdapters(cmd, c.adapterSearchPath(dirs, t.files))
 	defer installed.close()
 	cfg.Deployment, err = t.deployment(c, installed)
 	cfg.Binaries = installed.Binaries()

@@ -53,10 +53,12 @@ from its keys. All errors are printed with file:line:column, and the exit status
 certificates that a node file refers to are checked too. No running node is needed. Without an
 argument, the command validates the application in the current directory.
 
-Endpoints are validated by starting their adapters. The adapters are looked up in --adapters, or
-else in node.adapter_dirs of the first node file, or else next to this binary. A warning lists
-anything that could not be checked. For a deployment without a defaults line, a note lists the safer
-settings that the line would apply.
+Endpoints are validated by starting their adapters. The adapters are looked up in --adapters, in
+./adapters, in the adapters directory beside the application, and then next to this binary. Without
+--adapters, a node file's node.adapter_dirs replace that list if they contain adapters.
+
+A warning lists anything that could not be checked. For a deployment without a defaults line, a note
+lists the safer settings that the line would apply.
 
 --live also connects to each endpoint of a valid deployment, logs in, and shows which items would
 be picked up and why the others would not. Run it on a machine where the host will run. Nothing is
@@ -75,7 +77,7 @@ role or the node's socket, and is recorded as an event.`,
 			if err != nil {
 				return err
 			}
-			v := &validator{c: c, cmd: cmd, live: live, inputs: map[string]input{}}
+			v := &validator{c: c, cmd: cmd, paths: args, live: live, inputs: map[string]input{}}
 			defer v.close()
 			verdicts := make([]fileResult, 0, len(args))
 			if together || over.given() || slices.ContainsFunc(args, isApplicationDir) {
@@ -125,6 +127,7 @@ type validator struct {
 	c     *cli
 	cmd   *cobra.Command
 	dirs  []string
+	paths []string // the command's arguments
 	live  liveOptions
 	parts *deploymentSource // if not nil, validated instead of the files
 	// installed is nil until the first deployment is validated.
@@ -146,7 +149,7 @@ type input struct {
 // configure selects the adapter directories and the node that secrets come from. Both default to
 // the node file of --config, or else to the first valid node file in paths.
 func (v *validator) configure(paths, dirs []string) error {
-	v.dirs, v.resolver.Secret = v.c.adapterSearchPath(dirs), v.c.clusterSecrets(v.cmd.Context())
+	v.dirs, v.resolver.Secret = v.c.adapterSearchPath(dirs, v.paths), v.c.clusterSecrets(v.cmd.Context())
 	node, err := v.findNodeFile(paths)
 	if node == nil {
 		return err
@@ -219,6 +222,7 @@ func (v *validator) validate(path string) (fileResult, error) {
 		v.c.startProgress(v.cmd.Context(), progressLabel(v.cmd), nil)
 		d, err = config.ParseDeployment(name, data, facts)
 		v.c.stopProgress()
+		v.c.noteSearchPath(err, v.dirs)
 		if err == nil {
 			found.Findings = d.Warnings
 			found.Notes = v.recordNotes(d)

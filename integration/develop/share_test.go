@@ -50,7 +50,10 @@ func TestClonedProjectWorksByItsReadme(t *testing.T) {
 			root, err := filepath.Abs("../..")
 			p.must(err)
 			p.sh(`mkdir -p author/fairlead; cd author/fairlead; tar -C "$ROOT" -c go.mod go.sum sdk internal | tar -x; `+commitAll, "ROOT="+root)
-			p.sh("git -C author/fairlead tag v" + product.Version + "; git clone -q --bare author/fairlead sdk.git")
+			if !strings.HasSuffix(product.Version, "-dev") {
+				p.sh("git -C author/fairlead tag v" + product.Version)
+			}
+			p.sh("git clone -q --bare author/fairlead sdk.git")
 			p.run("adapter create erp --kind sink --dir author/erp --sdk author/fairlead --language "+language, 0, "Created")
 			p.sh("cd author/erp; " + commitAll)
 			p.sh("git clone -q author/erp clone; rm -rf author")
@@ -64,6 +67,13 @@ func TestClonedProjectWorksByItsReadme(t *testing.T) {
 			}
 			p.run("validate app.yaml", 0, "app.yaml")
 			p.run("validate app.yaml --adapters adapters", 0, "app.yaml")
+			p.run("validate", 0, "skipping case.yaml")
+			elsewhere := p
+			elsewhere.dir = filepath.Dir(p.dir)
+			elsewhere.run("validate clone", 0, "app.yaml")
+			elsewhere.run("validate clone/app.yaml", 0, "app.yaml")
+			elsewhere.write("app.yaml", p.read("app.yaml"))
+			elsewhere.run("validate app.yaml", 2, "searched for adapters in /")
 			node := p.shell("exec make run >dev.log 2>&1", "DEV_FLAGS=--listen "+adaptertest.FreeAddress(t))
 			p.must(node.Start())
 			t.Cleanup(func() { node.Wait() })
