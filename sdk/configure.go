@@ -276,6 +276,7 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 	env.Cron = env.PollEvery == 0 && ec.GetPaused()
 	err = e.recoverPanic("open", func() error {
 		if k.isPushed(ec.GetProperties()) {
+			e.generation.env = env
 			src, err := s.openSuccessor(ctx, e, func(ctx context.Context) (PushedSource, error) {
 				return k.openPushed(ctx, ec.GetProperties(), env)
 			})

@@ -127,6 +127,56 @@ func TestRejectedChangeEndsTheOldSettingsAndKeepsItsReason(t *testing.T) {
 	}
 }
 
+// beginUpload returns a connection that still has to send "67890".
+func (r *handoverRig) beginUpload() net.Conn {
+	slow := r.dial("acme slow 10\n12345")
+	r.expect(r.dial("acme 1 3\nabc"), sdk.Accepted) // connections are accepted in order
+	return slow
+}
+
+func TestOldSettingsAdmitNoRequestDuringADrain(t *testing.T) {
+	r := startHandovers(t, 100)
+	idle := r.dial("")
+	r.beginUpload()
+	r.AnnounceChange("in", 0)
+	await.Until(t, "the old source begins no request", func() bool {
+		end, ok := r.latest.Load().Begin()
+		end()
+		return !ok
+	})
+	large := r.dial("acme 2 3\n")
+	small := r.dial("acme 3 2\nab")
+	fmt.Fprint(idle, "acme 4 3\n")
+	r.expect(idle, sdk.Unavailable)
+	r.replace(2)
+	r.expect(large, sdk.Rejected)
+	r.expect(small, sdk.Accepted)
+}
+
+func TestRejectedChangeFinishesUploads(t *testing.T) {
+	r := startHandovers(t, 100)
+	slow := r.beginUpload()
+	if err := r.Replace(r.endpoint(-1)); !strings.Contains(fmt.Sprint(err), "the database is locked") {
+		t.Fatalf("got %v, want the reason of the rejection", err)
+	}
+	r.expect(r.dial("acme 2 2\n"), sdk.Unavailable)
+	fmt.Fprint(slow, "67890")
+	r.expect(slow, sdk.Accepted)
+	await.Until(t, "the old source is closed", func() bool { return r.open.Load() == 0 })
+	r.replace(2)
+	r.awaitRunning()
+	r.expect(r.dial("acme 2 2\nab"), sdk.Accepted)
+}
+
+func TestOldSourceClosesAfterTheDrainTimeout(t *testing.T) {
+	r := startHandovers(t, 100)
+	end, _ := r.latest.Load().Begin() // as some listeners do for an idle connection
+	defer end()
+	r.AnnounceChange("in", time.Millisecond)
+	r.replace(2)
+	await.Until(t, "the old source is closed", func() bool { return r.open.Load() == 1 })
+}
+
 func TestContentCompletesARequest(t *testing.T) {
 	r := startHandovers(t, 1)
 	first := r.expect(r.dial("acme 1 2\nab"), sdk.Accepted)

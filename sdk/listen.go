@@ -14,14 +14,14 @@ import (
 // calls the open function again until the port is free. The listener outlives ctx.
 //
 // When a deployment changes the location, the address stays open: the new source opens beside the
-// old one, and gets the same socket. The old source is closed after its last request; see
-// [Intake.Begin]. This requires the open function's ctx.
+// old one, and gets the same socket. The old source is closed after its last request, or after
+// drain_timeout; see [Intake.Begin]. This requires the open function's ctx.
 func Listen(ctx context.Context, address string) (net.Listener, error) {
 	g, ok := ctx.Value(generationKey{}).(*generation)
 	if !ok {
 		g = newGeneration(context.Background())
 	}
-	l := &guardedListener{ctx: ctx, inherited: newLatch(), closed: newLatch()}
+	l := &guardedListener{ctx: ctx, generation: g, inherited: newLatch(), closed: newLatch()}
 	if !l.inherit(g.previous.Load(), address) {
 		var err error
 		if l.socket, err = openSocket(ctx, address); err != nil {
@@ -35,8 +35,9 @@ func Listen(ctx context.Context, address string) (net.Listener, error) {
 
 // guardedListener is one source's use of a socket.
 type guardedListener struct {
-	socket *socket
-	ctx    context.Context // only for its lease
+	socket     *socket
+	generation *generation
+	ctx        context.Context // only for its lease
 	// turn is closed when the previous source is replaced. It is nil for a new socket.
 	turn <-chan struct{}
 	// inherited stops this listener from accepting.
@@ -82,9 +83,16 @@ func (l *guardedListener) Accept() (net.Conn, error) {
 	if l.turn != nil {
 		l.await(l.turn)
 	}
-	if !l.inherited.isSet() && !l.closed.isSet() {
+	announced := l.generation.announced.done
+	for !l.inherited.isSet() && !l.closed.isSet() {
+		if announced != nil && l.generation.announced.isSet() {
+			announced = nil
+			l.awaitHandover()
+			continue
+		}
 		l.socket.start()
 		select {
+		case <-announced:
 		case c := <-l.socket.conns:
 			return c, nil
 		case err := <-l.socket.errs:
@@ -95,6 +103,23 @@ func (l *guardedListener) Accept() (net.Conn, error) {
 	}
 	<-l.closed.done // an earlier error would look like a failure to the source
 	return nil, &net.OpError{Op: "accept", Net: "tcp", Addr: l.Addr(), Err: net.ErrClosed}
+}
+
+// awaitHandover leaves new connections to the next source, unless other locations need the socket too.
+func (l *guardedListener) awaitHandover() {
+	if l.generation.replaced.isSet() {
+		return
+	}
+	_, own, _ := net.SplitHostPort(l.Addr().String())
+	paths := map[string]bool{} // locations that share a socket differ in their paths
+	for _, d := range l.generation.env.DeployedListeners() {
+		if _, port, _ := net.SplitHostPort(d.Listen); port == own {
+			paths[d.Path] = true
+		}
+	}
+	if len(paths) <= 1 {
+		l.await(l.generation.replaced.done)
+	}
 }
 
 func (l *guardedListener) await(event <-chan struct{}) {

@@ -83,7 +83,7 @@ func newPushed(e *endpoint, src PushedSource, c *adapterpb.Endpoint) *pushed {
 func (l *pushed) poll() {}
 
 func (l *pushed) pause(on bool) {
-	if l.generation.announced.Load() { // it offers nothing anyway, and must not refuse its senders
+	if l.generation.handingOver() { // it offers nothing anyway, and must not refuse its senders
 		return
 	}
 	if l.pausing.set(on) {

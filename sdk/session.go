@@ -193,6 +193,9 @@ func (s *session) handle(m *adapterpb.ToAdapter) error {
 }
 
 func (s *session) location(name string) location {
+	if l := s.detachedListener(name); l != nil && l.generation.abandoned.isSet() {
+		return l // it delivers its last requests itself
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.locations[name]

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // startPatience is how long a message waits for the source that a deployment has just opened.
@@ -40,10 +42,22 @@ func (c *connections) lostText() string {
 
 // refresh gives a connection the latest settings. It fails if they would not admit the sender.
 func (c *session) refresh() error {
-	latest := c.latest.Load()
-	if latest == c.source {
-		return nil
+	for {
+		superseded := sdk.Superseded(c.ctx, &c.intake)
+		latest := c.latest.Load()
+		if latest == c.source && superseded {
+			return errors.New("the location did not reopen after a change")
+		}
+		if latest == c.source {
+			return nil
+		}
+		if err := c.adopt(latest); err != nil {
+			return err
+		}
 	}
+}
+
+func (c *session) adopt(latest *source) error {
 	c.source = latest
 	select {
 	case <-c.intake.Started():

@@ -24,6 +24,8 @@ type openEndpoints struct {
 	// ctx is canceled when the process exits.
 	ctx    context.Context
 	cancel context.CancelFunc
+	// handovers has the IDs of the listeners that have not opened since Host.HandOver.
+	handovers sync.Map
 
 	mu   sync.Mutex
 	byID map[endpointID]*openEndpoint

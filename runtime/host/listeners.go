@@ -39,7 +39,19 @@ func (h *Host) HandOver(ctx context.Context, location string) (wait func()) {
 		case <-time.After(openingPatience):
 		}
 	}
-	return h.finishRequests(ctx, &adapterpb.FinishRequests{Location: location, Reopens: true})
+	m := &adapterpb.FinishRequests{Location: location, Reopens: true}
+	if deadline, ok := ctx.Deadline(); ok {
+		m.TimeoutMs = max(time.Until(deadline).Milliseconds(), 1)
+	}
+	return h.finishRequests(ctx, m)
+}
+
+// abandonHandover stops a listener from waiting for a successor that has failed to open.
+func (o *openEndpoints) abandonHandover(ctx context.Context, e *openEndpoint) {
+	if _, announced := o.handovers.Load(e.id()); announced && ctx.Err() == nil {
+		finish := &adapterpb.ToAdapter_FinishRequests{FinishRequests: &adapterpb.FinishRequests{Location: e.Name}}
+		_ = o.p.Send(ctx, &adapterpb.ToAdapter{Kind: finish}) // the adapter also has a timeout
+	}
 }
 
 func (h *Host) finishRequests(ctx context.Context, m *adapterpb.FinishRequests) (wait func()) {
@@ -55,6 +67,9 @@ func (h *Host) finishRequests(ctx context.Context, m *adapterpb.FinishRequests) 
 	finish := &adapterpb.ToAdapter_FinishRequests{FinishRequests: m}
 	if !supported || o.p.Send(ctx, &adapterpb.ToAdapter{Kind: finish}) != nil {
 		return nil
+	}
+	if m.GetReopens() {
+		o.handovers.Store(e.id(), true)
 	}
 	return func() {
 		select {

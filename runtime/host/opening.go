@@ -72,6 +72,7 @@ func (o *openEndpoints) tryOpen(ctx context.Context, e *openEndpoint) *adapterpb
 			return o.awaitAnswer(ctx, e)
 		}
 		o.notOpened(ctx, e, err)
+		o.abandonHandover(ctx, e)
 		pause.For(ctx, backoff(failures))
 	}
 	return nil
@@ -94,6 +95,9 @@ func (o *openEndpoints) awaitAnswer(ctx context.Context, e *openEndpoint) *adapt
 	for {
 		select {
 		case rejection := <-e.answered:
+			if rejection != nil {
+				o.abandonHandover(ctx, e)
+			}
 			return rejection
 		case <-late:
 			o.notOpened(ctx, e, fmt.Errorf("the adapter did not open the endpoint within %v", timeout))
@@ -127,6 +131,7 @@ func (o *openEndpoints) opened(m *adapterpb.Opened) {
 	}
 	o.applyAnswerLocked(e, m.GetReady())
 	if e.rejection == nil {
+		o.handovers.Delete(e.id())
 		o.r.log.Info("endpoint opened", "endpoint", e.Name)
 	}
 	if len(e.answered) == 0 { // a faulty adapter may answer twice

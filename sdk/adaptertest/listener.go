@@ -86,11 +86,27 @@ func (h *Handler) Open(e Endpoint) error {
 // its submitted requests first. It returns the reason if the adapter rejects the endpoint.
 func (h *Handler) Replace(e Endpoint) error {
 	h.t.Helper()
-	h.change(func() { h.finished = false })
-	h.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_FinishRequests{FinishRequests: &adapterpb.FinishRequests{Location: e.Name, Reopens: true}}})
-	h.wait("RequestsFinished", func() bool { return h.finished })
+	h.AnnounceChange(e.Name, 0)
 	h.Close(e)
-	return h.Open(e)
+	err := h.Open(e)
+	if err != nil {
+		h.awaitFinished(&adapterpb.FinishRequests{Location: e.Name})
+	}
+	return err
+}
+
+// AnnounceChange starts the drain that precedes [Handler.Replace], so that a test can send requests
+// during it. A drainTimeout of 0 leaves the limit to the adapter.
+func (h *Handler) AnnounceChange(location string, drainTimeout time.Duration) {
+	h.t.Helper()
+	h.awaitFinished(&adapterpb.FinishRequests{Location: location, Reopens: true, TimeoutMs: drainTimeout.Milliseconds()})
+}
+
+func (h *Handler) awaitFinished(m *adapterpb.FinishRequests) {
+	h.t.Helper()
+	h.change(func() { h.finished = false })
+	h.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_FinishRequests{FinishRequests: m}})
+	h.wait("RequestsFinished", func() bool { return h.finished })
 }
 
 // Close removes an endpoint from the running handler, and waits until it is closed.

@@ -3276,7 +3276,10 @@ type FinishRequests struct {
 	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
 	// Close and Open will follow, with the same address. The adapter may then keep accepting requests,
 	// and offer them after Opened. It sends RequestsFinished once its earlier offers are answered.
-	Reopens       bool `protobuf:"varint,2,opt,name=reopens,proto3" json:"reopens,omitempty"`
+	// If the location then fails to open, FinishRequests is sent again, without reopens.
+	Reopens bool `protobuf:"varint,2,opt,name=reopens,proto3" json:"reopens,omitempty"`
+	// With reopens, the time that is left of the drain timeout. 0 means unknown.
+	TimeoutMs     int64 `protobuf:"varint,3,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3323,6 +3326,13 @@ func (x *FinishRequests) GetReopens() bool {
 		return x.Reopens
 	}
 	return false
+}
+
+func (x *FinishRequests) GetTimeoutMs() int64 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
 }
 
 // RequestsFinished answers FinishRequests once those requests have their answers.
@@ -7851,10 +7861,12 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\aRefused\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"F\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"e\n" +
 	"\x0eFinishRequests\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x18\n" +
-	"\areopens\x18\x02 \x01(\bR\areopens\".\n" +
+	"\areopens\x18\x02 \x01(\bR\areopens\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\x03 \x01(\x03R\ttimeoutMs\".\n" +
 	"\x10RequestsFinished\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\"=\n" +
 	"\x05Close\x12\x1a\n" +

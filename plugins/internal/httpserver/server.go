@@ -206,15 +206,34 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	// Locations start after all of them have opened, so the routes are complete once one has started.
 	s.routes.Load().locations[0].awaitStart()
-	switch l, closed := s.routes.Load().find(r.URL.Path); {
-	case closed:
-		s.refuse(w, r, http.StatusServiceUnavailable)
-	case l == nil:
-		s.refuse(w, r, http.StatusNotFound)
-	default:
+	var superseded *Location
+	for {
+		l, closed := s.routes.Load().find(r.URL.Path)
+		switch {
+		case closed, l != nil && l == superseded:
+			s.refuse(w, r, http.StatusServiceUnavailable)
+			return
+		case l == nil:
+			s.refuse(w, r, http.StatusNotFound)
+			return
+		}
 		l.awaitStart()
-		l.Serve(w, r)
+		if !sdk.Superseded(r.Context(), &l.Intake) {
+			l.Serve(w, r)
+			return
+		}
+		superseded = l
+		renewDeadlines(w, r)
 	}
+}
+
+// renewDeadlines keeps the wait for a handover from counting against the sender.
+func renewDeadlines(w http.ResponseWriter, r *http.Request) {
+	c := http.NewResponseController(w)
+	if r.Body != http.NoBody { // otherwise the deadline would cancel the request
+		_ = c.SetReadDeadline(time.Now().Add(headerTimeout))
+	}
+	_ = c.SetWriteDeadline(time.Now().Add(WriteTimeout))
 }
 
 // find returns the location with the best match for a path. closed means that a location with a

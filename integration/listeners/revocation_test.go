@@ -1,0 +1,137 @@
+package listeners
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
+)
+
+const revocableListener = `
+defaults: "0.7"
+hosts: {h: {clustered: true}}
+receive_locations:
+  in: {host: h, adapter: %s, to: [out], endpoint: {listen: %q, %s}}
+send_ports:
+  out: {host: h, adapter: http, endpoint: {url: %q}}
+`
+
+// revocable is a listener that admits senders by the secret "access". Its destination holds the
+// message "slow" until release is called.
+type revocable struct {
+	t                 *testing.T
+	protocol, address string
+	setAccess         func(value string)
+	deploy            func(reference string)
+	awaitLog          func(text string)
+	release           func()
+	holding           atomic.Bool
+}
+
+func startRevocable(t *testing.T, protocol string) *revocable {
+	if testing.Short() {
+		t.Skip("slow: starts a node")
+	}
+	t.Parallel()
+	released := make(chan struct{})
+	r := &revocable{t: t, protocol: protocol, address: adaptertest.FreeAddress(t), release: sync.OnceFunc(func() { close(released) })}
+	destination := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
+		if body, _ := io.ReadAll(request.Body); strings.Contains(string(body), "|slow|") {
+			r.holding.Store(true)
+			<-released
+		}
+	}))
+	t.Cleanup(destination.Close)
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "http", "mllp"))
+	t.Cleanup(r.release)
+	cli := c.CLI(t, c.Nodes[0])
+	file := func(content string) string {
+		name := filepath.Join(t.TempDir(), "input.yaml")
+		check(t, os.WriteFile(name, []byte(content), 0o600))
+		return name
+	}
+	settings, access := "auth: bearer, callers: [{name: acme, token: %q}]", steadyToken
+	if protocol == "mllp" {
+		settings, access = "allow: [%q]", "127.0.0.1"
+	}
+	r.setAccess = func(value string) { cli.AwaitSuccess("secret", "set", "access", file(value)) }
+	r.deploy = func(reference string) {
+		cli.Run("deploy", file(fmt.Sprintf(revocableListener, protocol, r.address, fmt.Sprintf(settings, reference), destination.URL)))
+	}
+	r.awaitLog = func(text string) {
+		await.Until(t, "the node logs "+text, func() bool {
+			log, _ := os.ReadFile(c.Nodes[0].LogFile())
+			return strings.Contains(string(log), text)
+		})
+	}
+	r.setAccess(access)
+	r.deploy("${secret:access}")
+	await.Success(t, await.Limit, func() error { return sendOnce(protocol, r.address, "first", 1) })
+	return r
+}
+
+// connect returns a connection that the listener has admitted.
+func (r *revocable) connect() *caller {
+	c, err := dialCaller(r.protocol, r.address)
+	check(r.t, err)
+	r.t.Cleanup(func() { c.Close() })
+	check(r.t, c.send(c.request("first", 1)))
+	return c
+}
+
+func (r *revocable) write(c *caller, text string) {
+	_, err := io.WriteString(c, text)
+	check(r.t, err)
+}
+
+func TestRequestDuringADrainGetsTheNewSettings(t *testing.T) {
+	for protocol, access := range map[string]string{"http": "new-" + steadyToken, "mllp": "127.0.0.2"} {
+		t.Run(protocol, func(t *testing.T) {
+			r := startRevocable(t, protocol)
+			slow, revoked, renewed := r.connect(), r.connect(), r.connect()
+			r.write(slow, slow.request("slow", 1))
+			await.Until(t, "the destination holds a message", r.holding.Load)
+			r.setAccess(access)
+			r.awaitLog("restarting changed endpoints as they finish")
+			r.write(revoked, revoked.request("revoked", 1))
+			r.write(renewed, strings.Replace(renewed.request("renewed", 1), steadyToken, access, 1))
+			r.release()
+			check(t, slow.send(""))
+			if revoked.send("") == nil {
+				t.Error("a revoked sender was accepted")
+			}
+			if protocol == "http" {
+				check(t, renewed.send(""))
+			}
+		})
+	}
+}
+
+func TestFailedChangeFinishesOnlyTheUploadsInProgress(t *testing.T) {
+	for _, protocol := range []string{"http", "mllp"} {
+		t.Run(protocol, func(t *testing.T) {
+			r := startRevocable(t, protocol)
+			uploading, revoked := r.connect(), r.connect()
+			upload := uploading.request("upload", 1<<19)
+			r.write(uploading, upload[:1000])
+			r.deploy("${file:" + filepath.Join(t.TempDir(), "missing") + "}")
+			r.awaitLog("endpoint rejected")
+			if revoked.send(revoked.request("revoked", 1)) == nil {
+				t.Error("a revoked sender was accepted")
+			}
+			check(t, uploading.send(upload[1000:]))
+			r.deploy("${secret:access}")
+			await.Success(t, await.Limit, func() error { return sendOnce(protocol, r.address, "last", 1) })
+		})
+	}
+}
