@@ -55,8 +55,7 @@ type project struct {
 	SDK string
 	// SDKDir is the relative path at which the project expects the SDK. It is empty for the published module.
 	SDKDir string
-	// Module is this program's published module version, if it has one. Tag is its release's Git tag,
-	// or empty for a development build.
+	// Module is this program's published module version, if it has one. Tag is its release's Git tag.
 	Module, Tag string
 	Go          string
 }
@@ -128,13 +127,14 @@ func (c *cli) createProject(p project, kind string) error {
 	})
 }
 
+// Released reports whether Tag exists, which it does not for a development build.
+func (p project) Released() bool { return !strings.HasSuffix(p.Tag, "-dev") }
+
 // locateSDK chooses the SDK that matches this program, unless --sdk is set. A build with -trimpath
 // does not record its source directory, so the checkout is found from the program's location.
 func (p *project) locateSDK(executable string) {
 	p.Module = moduleVersion()
-	if !strings.HasSuffix(product.Version, "-dev") {
-		p.Tag = "v" + product.Version
-	}
+	p.Tag = "v" + product.Version
 	if resolved, err := filepath.EvalSymlinks(executable); err == nil {
 		executable = resolved
 	}

@@ -205,7 +205,11 @@ func TestProjectsFindTheirSDK(t *testing.T) {
 			if got != c.want && got != must2(filepath.EvalSymlinks(c.want)) {
 				t.Errorf("the SDK is %q, want %q", got, c.want)
 			}
-			if text := must2(os.ReadFile(filepath.Join(dir, "Makefile"))); !strings.Contains(string(text), "SDK_VERSION ?= v"+product.Version) {
+			version := "SDK_VERSION ?= v" + product.Version + "\n"
+			if strings.HasSuffix(product.Version, "-dev") { // it has no tag
+				version = "SDK_VERSION ?=\n"
+			}
+			if text := must2(os.ReadFile(filepath.Join(dir, "Makefile"))); !strings.Contains(string(text), version) {
 				t.Errorf("the Makefile lacks the SDK's version:\n%s", text)
 			}
 		})
