@@ -19,7 +19,7 @@ import (
 
 const revocableListener = `
 defaults: "0.7"
-hosts: {h: {clustered: true}}
+hosts: {h: {clustered: true, drain_timeout: %s}}
 receive_locations:
   in: {host: h, adapter: %s, to: [out], endpoint: {listen: %q, %s}}
 send_ports:
@@ -38,7 +38,7 @@ type revocable struct {
 	holding           atomic.Bool
 }
 
-func startRevocable(t *testing.T, protocol string) *revocable {
+func startRevocable(t *testing.T, protocol, drainTimeout string) *revocable {
 	if testing.Short() {
 		t.Skip("slow: starts a node")
 	}
@@ -60,13 +60,13 @@ func startRevocable(t *testing.T, protocol string) *revocable {
 		check(t, os.WriteFile(name, []byte(content), 0o600))
 		return name
 	}
-	settings, access := "auth: bearer, callers: [{name: acme, token: %q}]", steadyToken
+	settings, access := "auth: bearer, read_timeout: 10m, callers: [{name: acme, token: %q}]", steadyToken
 	if protocol == "mllp" {
 		settings, access = "allow: [%q]", "127.0.0.1"
 	}
 	r.setAccess = func(value string) { cli.AwaitSuccess("secret", "set", "access", file(value)) }
 	r.deploy = func(reference string) {
-		cli.Run("deploy", file(fmt.Sprintf(revocableListener, protocol, r.address, fmt.Sprintf(settings, reference), destination.URL)))
+		cli.Run("deploy", file(fmt.Sprintf(revocableListener, drainTimeout, protocol, r.address, fmt.Sprintf(settings, reference), destination.URL)))
 	}
 	r.awaitLog = func(text string) {
 		await.Until(t, "the node logs "+text, func() bool {
@@ -97,7 +97,7 @@ func (r *revocable) write(c *caller, text string) {
 func TestRequestDuringADrainGetsTheNewSettings(t *testing.T) {
 	for protocol, access := range map[string]string{"http": "new-" + steadyToken, "mllp": "127.0.0.2"} {
 		t.Run(protocol, func(t *testing.T) {
-			r := startRevocable(t, protocol)
+			r := startRevocable(t, protocol, "2m")
 			slow, revoked, renewed := r.connect(), r.connect(), r.connect()
 			r.write(slow, slow.request("slow", 1))
 			await.Until(t, "the destination holds a message", r.holding.Load)
@@ -120,7 +120,7 @@ func TestRequestDuringADrainGetsTheNewSettings(t *testing.T) {
 func TestFailedChangeFinishesOnlyTheUploadsInProgress(t *testing.T) {
 	for _, protocol := range []string{"http", "mllp"} {
 		t.Run(protocol, func(t *testing.T) {
-			r := startRevocable(t, protocol)
+			r := startRevocable(t, protocol, "2m")
 			uploading, revoked := r.connect(), r.connect()
 			upload := uploading.request("upload", 1<<19)
 			r.write(uploading, upload[:1000])
@@ -134,4 +134,13 @@ func TestFailedChangeFinishesOnlyTheUploadsInProgress(t *testing.T) {
 			await.Success(t, await.Limit, func() error { return sendOnce(protocol, r.address, "last", 1) })
 		})
 	}
+}
+
+func TestStalledUploadDelaysAFixOnlyForTheDrainTimeout(t *testing.T) {
+	r := startRevocable(t, "http", "2s")
+	stalled := r.connect()
+	r.write(stalled, stalled.request("upload", 2000)[:1000])
+	r.deploy("${file:" + filepath.Join(t.TempDir(), "missing") + "}")
+	r.deploy("${secret:access}")
+	await.Success(t, await.Limit, func() error { return sendOnce("http", r.address, "last", 1) })
 }

@@ -64,8 +64,10 @@ func (g *group) apply(next *plan) {
 // and removed ports stay known, so that messages in flight to them are not suspended.
 func (g *group) reroute(next *plan) {
 	r := g.restartsFor(next)
+	draining, cancel := context.WithTimeout(g.ctx, next.DrainTimeout) // a handover keeps its first deadline
+	defer cancel()
 	for name := range r.locations {
-		g.stopIntake(g.ctx, name, r)
+		g.stopIntake(draining, name, r)
 		g.locations[name].stopping = true
 	}
 	ports := maps.Clone(next.Ports)
