@@ -43,7 +43,7 @@ var (
 	errUntyped    = errors.New("the server does not know its type, so it may confuse this number with text; declare it under types")
 	errRejected   = errors.New("the server does not accept its declared type here; change that type to text, or CAST the parameter in the statement")
 	errRounded    = fmt.Errorf("%w by rounding it to an integer; correct the message, or use ROUND in the statement", ErrAltered)
-	errNotInteger = fmt.Errorf("%w, because it expects an integer here; correct the message, or declare the parameter as decimal under types, or CAST it to a decimal", ErrAltered)
+	errNotInteger = fmt.Errorf("%w, because it expects an integer here; correct the message, CAST the parameter to a decimal, or declare it as decimal under types with the defaults of 0.8", ErrAltered)
 )
 
 // checkNumber compares a number with the type that PostgreSQL or SQL Server has deduced.
