@@ -47,6 +47,7 @@ func checkMasked(t *testing.T, m protoreflect.Message) {
 			v = v.List().Get(0)
 		}
 		verbatim := slices.ContainsFunc(verbatimFields, func(name string) bool { return strings.HasSuffix(string(f.FullName()), "."+name) })
+		verbatim = verbatim && f.FullName() != "fairlead.adapter.v1.Refused.key" // this key is only displayed
 		if f.Kind() == protoreflect.MessageKind {
 			checkMasked(t, v.Message())
 		} else if (v.String() == canary) != verbatim {
