@@ -287,6 +287,15 @@ func (s *queues) yield(item *loadedItem) {
 	s.yielded[item.Key()] = item
 }
 
+// yieldIdle frees the slots of all idle items.
+func (s *queues) yieldIdle() {
+	for key, item := range s.loaded {
+		if item.idle && s.yielded[key] == nil {
+			s.yield(item)
+		}
+	}
+}
+
 // trackRedirect follows an item's fate. A redirect gives a location with one port a second one, so the
 // items that wait for the first must make room.
 func (s *queues) trackRedirect(key string, f *pb.Fate) {
@@ -296,11 +305,7 @@ func (s *queues) trackRedirect(key string, f *pb.Fate) {
 		return
 	}
 	if len(s.redirected) == 0 {
-		for key, item := range s.loaded {
-			if item.idle && s.yielded[key] == nil {
-				s.yield(item)
-			}
-		}
+		s.yieldIdle()
 	}
 	s.redirected[key] = true
 }

@@ -36,5 +36,9 @@ func (m *Machine) RetryNow(key string) error {
 	if !retried {
 		return refusal
 	}
+	if m.Parking.isParked(key) { // it needs a slot, and items that wait for the port may hold them all
+		m.Queues.yieldIdle()
+		m.Parking.changed = true
+	}
 	return nil
 }
