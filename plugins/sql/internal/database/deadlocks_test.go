@@ -3,12 +3,13 @@ package database
 import (
 	"errors"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 )
 
 func TestOnlyRepeatedDeadlocksSerializeTransactions(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		g := newDeadlockGate(8)
 		for i, step := range []struct {
 			after  time.Duration
