@@ -49,10 +49,7 @@ func (c *sourceCheck) settlesOverCuts() {
 		if h != nil {
 			h.Kill()
 		}
-		if !slices.Contains(c.f.Remaining(c.t), name) {
-			c.add(name, 100)
-		}
-		h = c.startOnDemand()
+		h = c.startWithItem(name)
 		return c.take(h, 1)[name]
 	}
 	const name = "item.txt"
@@ -73,6 +70,25 @@ func (c *sourceCheck) settlesOverCuts() {
 		return c.recalling(h, key, h.timeout)
 	})
 	c.f.Proxy.skipUnlessCut(c.t)
+}
+
+// startWithItem starts a handler on a source that has the named item. A broker may apply the previous
+// trial's acknowledgment just after the item was seen there, and the item is then added again.
+func (c *sourceCheck) startWithItem(name string) *Handler {
+	remains := func() bool { return slices.Contains(c.f.Remaining(c.t), name) }
+	if remains() {
+		h := c.startOnDemand()
+		hasAnswered := func() bool { return len(h.items[location]) > 0 || h.listings[location] > 0 }
+		if h.within(h.timeout, hasAnswered) {
+			return h
+		}
+		h.Kill()
+		if remains() {
+			c.t.Fatalf("%s is still at the source, but was not offered within %v", name, h.timeout)
+		}
+	}
+	c.add(name, 100)
+	return c.startOnDemand()
 }
 
 // reconnectShare is the factor by which the reply timeout is shortened for an in-process pushed
