@@ -100,7 +100,7 @@ func wireError(err error) *adapterpb.Error {
 	if err == nil {
 		return nil
 	}
-	e := &adapterpb.Error{Text: errorText(err), Code: reasons.CodeOf(err)}
+	e := &adapterpb.Error{Text: errorText(err), Code: reasons.CodeOf(err), Refused: IsRefused(err)}
 	var marked *kindError
 	if errors.As(err, &marked) {
 		e.Largest = marked.largest
@@ -146,7 +146,7 @@ func sdkMessage(m *adapterpb.Message, g *growth) (*Message, error) {
 	out := &Message{
 		ID: m.GetId(), Context: m.GetContext(), Redelivered: m.GetRedelivered(), Attempted: m.GetAttempted(),
 		Parts: make([]MessagePart, 0, len(m.GetParts())), deliveryID: m.GetDeliveryId(), marker: m.GetStaging().GetMarker(),
-		inSequence: m.GetStaging().GetInSequence(), lookup: m.GetLookup(),
+		inSequence: m.GetStaging().GetInSequence(), lookup: m.GetLookup(), refusals: int(m.GetRefusals()),
 	}
 	if out.Context == nil {
 		out.Context = map[string]string{}

@@ -51,6 +51,26 @@ func IsNotSent(err error) bool {
 // suspends the item. For a send, it means that the message did not arrive.
 func Permanent(err error) error { return withKind(kindPermanent, err) }
 
+// Refused adds to a [Permanent] or [Busy] send error that the destination has answered, and will not
+// process this attempt. See [Message.Refusals].
+//
+// Deprecated: For Fairlead's own use.
+func Refused(err error) error {
+	if err == nil {
+		return nil
+	}
+	return refusedError{err}
+}
+
+// IsRefused reports whether err is marked by [Refused].
+//
+// Deprecated: For Fairlead's own use.
+func IsRefused(err error) bool { return errors.As(err, new(refusedError)) }
+
+type refusedError struct{ error }
+
+func (e refusedError) Unwrap() error { return e.error }
+
 // TooLarge marks a send error as Permanent because the message exceeds the destination's size
 // limit. largest is that limit in bytes, or 0 if it is unknown. The runtime remembers the limit
 // and, if the port has a claim_check, sends the content through another port.

@@ -153,6 +153,7 @@ type Message struct {
 	Attempted bool
 
 	deliveryID    string
+	refusals      int
 	marker        string
 	inSequence    bool
 	stored        func()
@@ -175,6 +176,13 @@ type Message struct {
 // time of ID, and survives retries, failovers and port renames. It equals ID if the message was
 // routed only to this port.
 func (m *Message) DeliveryID() string { return cmp.Or(m.deliveryID, m.ID) }
+
+// Refusals returns, during Send, how many attempts have ended with [Refused]. The count is durable, and
+// stops once an attempt may have arrived. An identity that is derived from it and the delivery ID is
+// therefore new only if that cannot cause a duplicate. Runtimes before 0.8.0 do not count.
+//
+// Deprecated: For Fairlead's own use.
+func (m *Message) Refusals() int { return m.refusals }
 
 // WithDeliveryID returns a copy of the message with another delivery ID, for tests of a sink.
 //

@@ -54,7 +54,10 @@ func permitResend(next, suspended *pb.Fate) {
 		if was == nil && !wasTarget {
 			state = pb.Progress_UNSENT // the operator has named another port
 		}
-		setProgress(next, &pb.Progress{Port: port, State: state, Serial: was.GetSerial() + 1, Output: was.GetOutput(), Result: was.GetResult()})
+		setProgress(next, &pb.Progress{
+			Port: port, State: state, Serial: was.GetSerial() + 1,
+			Output: was.GetOutput(), Result: was.GetResult(), Refusals: was.GetRefusals(),
+		})
 	}
 	changeResults(next, func(p *pb.Progress) {
 		if was := suspended.ProgressAt(p.Port).GetResult().GetFate(); was != nil {

@@ -93,3 +93,13 @@ func TestTakeOverMovesOnlyUncontestedFates(t *testing.T) {
 		})
 	}
 }
+
+func TestResumeKeepsTheRefusalsOfAMessageInDoubt(t *testing.T) {
+	suspended := &pb.Fate{State: pb.Fate_SUSPENDED, Pending: []string{"out"}}
+	setProgress(suspended, &pb.Progress{Port: "out", Refusals: 2})
+	next := resumed(suspended, "")
+	permitResend(next, suspended)
+	if p := next.ProgressAt("out"); p.GetState() != pb.Progress_RESUMED || p.GetRefusals() != 2 {
+		t.Errorf("got %v, want RESUMED with 2 refusals", p)
+	}
+}

@@ -43,6 +43,7 @@ func (h *Handler) message(m Message) *adapterpb.Message {
 	h.t.Helper()
 	out := &adapterpb.Message{Id: m.ID, DeliveryId: m.DeliveryID, Context: m.Context, Redelivered: m.Redelivered, Attempted: m.Attempted || m.Redelivered}
 	out.Lookup = m.Lookup
+	out.Refusals = m.Refusals
 	for _, p := range m.Parts {
 		sum := sha256.Sum256(p.Content)
 		part := &adapterpb.Part{Name: p.Name, ContentType: p.ContentType, Size: int64(len(p.Content)), Sha256: sum[:]}

@@ -38,6 +38,8 @@ type Message struct {
 	Attempted   bool
 	// DeliveryID defaults to ID.
 	DeliveryID string
+	// Refusals is the result of [sdk.Message.Refusals].
+	Refusals uint32
 	// Lookup is the result of [sdk.Message.IsLookup] in a send that wants a response.
 	Lookup bool
 }
@@ -411,6 +413,9 @@ func wireErr(e *adapterpb.Error) error {
 		return nil
 	}
 	err := errors.New(e.GetText())
+	if e.GetRefused() {
+		err = sdk.Refused(err)
+	}
 	switch e.GetKind() {
 	case adapterpb.Error_PERMANENT:
 		return sdk.Permanent(err)

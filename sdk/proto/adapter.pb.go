@@ -5738,7 +5738,10 @@ type Message struct {
 	// Set only when the message is staged or published.
 	Staging *Staging `protobuf:"bytes,10,opt,name=staging,proto3" json:"staging,omitempty"`
 	// The port has response steps. Unless the user allows it, a query that finds nothing should fail.
-	Lookup        bool `protobuf:"varint,11,opt,name=lookup,proto3" json:"lookup,omitempty"`
+	Lookup bool `protobuf:"varint,11,opt,name=lookup,proto3" json:"lookup,omitempty"`
+	// Set only for a send: how many attempts have ended with Error.refused while no earlier one may
+	// have arrived. Runtimes before 0.8.0 always send 0.
+	Refusals      uint32 `protobuf:"varint,12,opt,name=refusals,proto3" json:"refusals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5827,6 +5830,13 @@ func (x *Message) GetLookup() bool {
 		return x.Lookup
 	}
 	return false
+}
+
+func (x *Message) GetRefusals() uint32 {
+	if x != nil {
+		return x.Refusals
+	}
+	return 0
 }
 
 type Send struct {
@@ -7106,7 +7116,10 @@ type Error struct {
 	Interrupted bool `protobuf:"varint,9,opt,name=interrupted,proto3" json:"interrupted,omitempty"`
 	// Identifies the cause; see docs/reference/reasons.md. Optional. The warning of an idle endpoint has
 	// the codes of all its warnings, separated by commas.
-	Code          string `protobuf:"bytes,10,opt,name=code,proto3" json:"code,omitempty"`
+	Code string `protobuf:"bytes,10,opt,name=code,proto3" json:"code,omitempty"`
+	// With PERMANENT or BUSY, for a send: the destination has answered that it will not process this
+	// attempt. See Message.refusals.
+	Refused       bool `protobuf:"varint,11,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7209,6 +7222,13 @@ func (x *Error) GetCode() string {
 		return x.Code
 	}
 	return ""
+}
+
+func (x *Error) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
 }
 
 // Acknowledged reports that the sender of a request was sent a receipt, such as an AS2 MDN. The runtime
@@ -8073,7 +8093,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x120\n" +
 	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x12!\n" +
 	"\fstill_listed\x18\x04 \x01(\bR\vstillListed\x12\x1c\n" +
-	"\tambiguous\x18\x05 \x01(\bR\tambiguous\"\xfc\x02\n" +
+	"\tambiguous\x18\x05 \x01(\bR\tambiguous\"\x98\x03\n" +
 	"\aMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12C\n" +
 	"\acontext\x18\x02 \x03(\v2).fairlead.adapter.v1.Message.ContextEntryR\acontext\x12/\n" +
@@ -8084,7 +8104,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"deliveryId\x126\n" +
 	"\astaging\x18\n" +
 	" \x01(\v2\x1c.fairlead.adapter.v1.StagingR\astaging\x12\x16\n" +
-	"\x06lookup\x18\v \x01(\bR\x06lookup\x1a:\n" +
+	"\x06lookup\x18\v \x01(\bR\x06lookup\x12\x1a\n" +
+	"\brefusals\x18\f \x01(\rR\brefusals\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8c\x02\n" +
@@ -8196,7 +8217,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x18\n" +
 	"\acounter\x18\x04 \x01(\bR\acounter\x12\x14\n" +
-	"\x05value\x18\x05 \x01(\x01R\x05value\"\xd8\x03\n" +
+	"\x05value\x18\x05 \x01(\x01R\x05value\"\xf2\x03\n" +
 	"\x05Error\x123\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1f.fairlead.adapter.v1.Error.KindR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
@@ -8210,7 +8231,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bnot_sent\x18\b \x01(\bR\anotSent\x12 \n" +
 	"\vinterrupted\x18\t \x01(\bR\vinterrupted\x12\x12\n" +
 	"\x04code\x18\n" +
-	" \x01(\tR\x04code\"J\n" +
+	" \x01(\tR\x04code\x12\x18\n" +
+	"\arefused\x18\v \x01(\bR\arefused\"J\n" +
 	"\x04Kind\x12\r\n" +
 	"\tRETRYABLE\x10\x00\x12\r\n" +
 	"\tPERMANENT\x10\x01\x12\x10\n" +

@@ -5009,7 +5009,10 @@ type Progress struct {
 	// With UNSENT or STAGED: the message was prepared before its turn in an ordered flow. With STAGED, it may have been published since.
 	Early bool `protobuf:"varint,8,opt,name=early,proto3" json:"early,omitempty"`
 	// Since version 8: set once the port has responded.
-	Result        *Result `protobuf:"bytes,9,opt,name=result,proto3" json:"result,omitempty"`
+	Result *Result `protobuf:"bytes,9,opt,name=result,proto3" json:"result,omitempty"`
+	// The port's refusals while no attempt was in doubt. Releases before 0.8.0 store the field, but drop
+	// it at their next change, so it must not affect the digest or which changes are legal.
+	Refusals      uint32 `protobuf:"varint,10,opt,name=refusals,proto3" json:"refusals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5105,6 +5108,13 @@ func (x *Progress) GetResult() *Result {
 		return x.Result
 	}
 	return nil
+}
+
+func (x *Progress) GetRefusals() uint32 {
+	if x != nil {
+		return x.Refusals
+	}
+	return 0
 }
 
 // Result is the message that a port's response has become. Its fate is inside that of the message
@@ -11849,7 +11859,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\vPartsChange\x12/\n" +
 	"\x05parts\x18\x01 \x01(\v2\x19.fairlead.ledger.v1.PartsR\x05parts\x12\x1a\n" +
 	"\bfinished\x18\x02 \x03(\rR\bfinished\x12\x14\n" +
-	"\x05steps\x18\x03 \x01(\x06R\x05steps\"\x88\x03\n" +
+	"\x05steps\x18\x03 \x01(\x06R\x05steps\"\xa4\x03\n" +
 	"\bProgress\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x128\n" +
 	"\x05state\x18\x02 \x01(\x0e2\".fairlead.ledger.v1.Progress.StateR\x05state\x12\x18\n" +
@@ -11859,7 +11869,9 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06output\x18\x06 \x01(\v2\x1a.fairlead.ledger.v1.OutputR\x06output\x12\x16\n" +
 	"\x06marker\x18\a \x01(\tR\x06marker\x12\x14\n" +
 	"\x05early\x18\b \x01(\bR\x05early\x122\n" +
-	"\x06result\x18\t \x01(\v2\x1a.fairlead.ledger.v1.ResultR\x06result\"D\n" +
+	"\x06result\x18\t \x01(\v2\x1a.fairlead.ledger.v1.ResultR\x06result\x12\x1a\n" +
+	"\brefusals\x18\n" +
+	" \x01(\rR\brefusals\"D\n" +
 	"\x05State\x12\b\n" +
 	"\x04NONE\x10\x00\x12\n" +
 	"\n" +

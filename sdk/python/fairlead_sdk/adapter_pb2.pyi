@@ -276,7 +276,7 @@ class EndpointState(_message.Message):
     def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ..., state: _Optional[_Union[EndpointState.State, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
 
 class Error(_message.Message):
-    __slots__ = ["check", "code", "interrupted", "kind", "largest", "not_sent", "text", "throttled", "unanswered", "unreached"]
+    __slots__ = ["check", "code", "interrupted", "kind", "largest", "not_sent", "refused", "text", "throttled", "unanswered", "unreached"]
     class Check(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
@@ -294,6 +294,7 @@ class Error(_message.Message):
     LARGEST_FIELD_NUMBER: _ClassVar[int]
     NOT_SENT_FIELD_NUMBER: _ClassVar[int]
     PERMANENT: Error.Kind
+    REFUSED_FIELD_NUMBER: _ClassVar[int]
     RETRYABLE: Error.Kind
     TEXT_FIELD_NUMBER: _ClassVar[int]
     THROTTLED_FIELD_NUMBER: _ClassVar[int]
@@ -305,11 +306,12 @@ class Error(_message.Message):
     kind: Error.Kind
     largest: int
     not_sent: bool
+    refused: bool
     text: str
     throttled: bool
     unanswered: bool
     unreached: bool
-    def __init__(self, kind: _Optional[_Union[Error.Kind, str]] = ..., text: _Optional[str] = ..., largest: _Optional[int] = ..., unreached: bool = ..., check: _Optional[_Union[Error.Check, str]] = ..., unanswered: bool = ..., throttled: bool = ..., not_sent: bool = ..., interrupted: bool = ..., code: _Optional[str] = ...) -> None: ...
+    def __init__(self, kind: _Optional[_Union[Error.Kind, str]] = ..., text: _Optional[str] = ..., largest: _Optional[int] = ..., unreached: bool = ..., check: _Optional[_Union[Error.Check, str]] = ..., unanswered: bool = ..., throttled: bool = ..., not_sent: bool = ..., interrupted: bool = ..., code: _Optional[str] = ..., refused: bool = ...) -> None: ...
 
 class Examination(_message.Message):
     __slots__ = ["count", "items", "rejected", "steps", "warnings"]
@@ -588,7 +590,7 @@ class Mark(_message.Message):
     def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., action: _Optional[_Union[Mark.Action, str]] = ..., marker: _Optional[str] = ..., receipt: _Optional[str] = ...) -> None: ...
 
 class Message(_message.Message):
-    __slots__ = ["attempted", "context", "delivery_id", "id", "lookup", "parts", "redelivered", "staging"]
+    __slots__ = ["attempted", "context", "delivery_id", "id", "lookup", "parts", "redelivered", "refusals", "staging"]
     class ContextEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -603,6 +605,7 @@ class Message(_message.Message):
     LOOKUP_FIELD_NUMBER: _ClassVar[int]
     PARTS_FIELD_NUMBER: _ClassVar[int]
     REDELIVERED_FIELD_NUMBER: _ClassVar[int]
+    REFUSALS_FIELD_NUMBER: _ClassVar[int]
     STAGING_FIELD_NUMBER: _ClassVar[int]
     attempted: bool
     context: _containers.ScalarMap[str, str]
@@ -611,8 +614,9 @@ class Message(_message.Message):
     lookup: bool
     parts: _containers.RepeatedCompositeFieldContainer[Part]
     redelivered: bool
+    refusals: int
     staging: Staging
-    def __init__(self, id: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., parts: _Optional[_Iterable[_Union[Part, _Mapping]]] = ..., redelivered: bool = ..., attempted: bool = ..., delivery_id: _Optional[str] = ..., staging: _Optional[_Union[Staging, _Mapping]] = ..., lookup: bool = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., parts: _Optional[_Iterable[_Union[Part, _Mapping]]] = ..., redelivered: bool = ..., attempted: bool = ..., delivery_id: _Optional[str] = ..., staging: _Optional[_Union[Staging, _Mapping]] = ..., lookup: bool = ..., refusals: _Optional[int] = ...) -> None: ...
 
 class Metric(_message.Message):
     __slots__ = ["counter", "endpoint", "name", "receive", "value"]

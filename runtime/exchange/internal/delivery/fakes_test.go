@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -112,6 +113,8 @@ type fakePorts struct {
 
 	mu     sync.Mutex
 	script map[string][]func() error
+	// refusals is the count in the latest send.
+	refusals atomic.Uint32
 	// exited has the names of the ports whose adapter is not running.
 	exited sync.Map
 }
@@ -156,6 +159,8 @@ func (p *fakePorts) CallBatch(_ context.Context, _ ownership.Tenure, batch []por
 		call := opNames[r.Op] + " " + r.Port
 		p.trace.add(call)
 		switch r.Op {
+		case ports.OpSend:
+			p.refusals.Store(r.Message.GetRefusals())
 		case ports.OpStage:
 			reply.Receipt = "receipt"
 		case ports.OpPublish:

@@ -213,7 +213,7 @@ func (f *itemFate) record() (missing bool) {
 // progress returns the change that replaces the message's progress at a port.
 func (f *itemFate) progress(port string, state pb.Progress_State, receipt string) *pb.FateChange {
 	was := f.current().ProgressAt(port)
-	p := &pb.Progress{Port: port, State: state, Receipt: receipt, Serial: was.GetSerial() + 1, Result: was.GetResult()}
+	p := &pb.Progress{Port: port, State: state, Receipt: receipt, Serial: was.GetSerial() + 1, Result: was.GetResult(), Refusals: was.GetRefusals()}
 	return &pb.FateChange{Change: &pb.FateChange_Progress{Progress: p}}
 }
 

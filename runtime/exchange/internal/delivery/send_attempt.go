@@ -76,6 +76,8 @@ type portSend struct {
 	// tried means that an earlier attempt may have left something at the destination.
 	tried bool
 	doubt doubt
+	// refusals may be ahead of recordedRefusals until the next progress is recorded; see sendDirectly.
+	refusals, recordedRefusals uint32
 	// lostAnswer is set if the send repeats a lookup; see respond_lookup.go.
 	lostAnswer *lostAnswer
 
@@ -107,6 +109,8 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 	if s.marker != "" && s.progress == pb.Progress_STAGED {
 		s.markerUse = stagedWithMarker
 	}
+	s.refusals = p.GetRefusals()
+	s.recordedRefusals = s.refusals
 	s.tracked = slices.Contains(fate.GetPending(), port) && f.fate.hasProgress()
 	if p != nil {
 		inDoubt = s.progress != pb.Progress_UNSENT
@@ -181,6 +185,9 @@ func (s *portSend) sendDirectly(ctx context.Context) (err error) {
 		s.journal.at(AtSent)
 	case mayHaveTakenEffect(err):
 		s.doubt.raise()
+	case ports.ToWire(err).GetRefused() && s.tracked && !s.doubt.open:
+		// The adapter may derive a new identity from the count, so doubt freezes it.
+		s.refusals++
 	}
 	return err
 }
@@ -234,11 +241,12 @@ func (s *portSend) request(op ports.Op, staging *adapterpb.Staging) ports.Reques
 
 // outgoing returns the message, flagged with what the port needs to know about earlier attempts.
 func (s *portSend) outgoing() *Message {
-	if !s.tried && !s.doubt.repeat {
+	if !s.tried && !s.doubt.repeat && s.refusals == 0 {
 		return s.m
 	}
 	m := proto.CloneOf(s.m) // other ports share the original
 	m.Attempted = s.tried
+	m.Refusals = s.refusals
 	m.Redelivered = s.doubt.redelivered || s.doubt.repeat
 	if m.Redelivered {
 		m.Context["fairlead.redelivered"] = "true"
@@ -269,11 +277,13 @@ func (s *portSend) recordOutput(ctx context.Context, state pb.Progress_State, re
 		marker = ""
 	}
 	sameStaging := receipt == s.receipt && marker == s.marker
-	unchanged := state == s.progress && sameStaging && sameOutput(output, s.output.recorded)
+	sameState := state == s.progress && s.refusals == s.recordedRefusals
+	unchanged := sameState && sameStaging && sameOutput(output, s.output.recorded)
 	if s.tracked && !unchanged {
 		change := s.fate.progress(s.port, state, receipt)
 		change.GetProgress().Output = output
 		change.GetProgress().Marker = marker
+		change.GetProgress().Refusals = s.refusals
 		change.GetProgress().Early = s.state == withdrawing || s.turn.isAhead()
 		if receipt != "" {
 			change.GetProgress().Destination = s.stagedAt
@@ -283,6 +293,7 @@ func (s *portSend) recordOutput(ctx context.Context, state pb.Progress_State, re
 		}
 	}
 	s.progress = state
+	s.recordedRefusals = s.refusals
 	s.receipt = receipt
 	s.marker = marker
 	s.output.recorded = output

@@ -8,6 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/sdk"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 func TestAWaitingSendRepeatsNoWork(t *testing.T) {
@@ -20,6 +21,31 @@ func TestAWaitingSendRepeatsNoWork(t *testing.T) {
 		f.scheduler.resume("a")
 		f.expect("IN-DOUBT, send a, DELIVERED, settle, SETTLED")
 		f.expectEnd(pb.Fate_SETTLED)
+	})
+}
+
+func TestOnlyRefusalsWithoutDoubtAreCounted(t *testing.T) {
+	counted := func() error { return ports.ErrorOf(&adapterpb.Error{Kind: adapterpb.Error_BUSY, Refused: true}) }
+	scenario(t, "a", policies{"a": {Attempts: 9}}, func(f *fixture) {
+		f.port.probe = adapterpb.Arrival_ARRIVAL_UNKNOWN
+		for i, attempt := range []struct {
+			want   uint32
+			answer func() error
+		}{{0, busy}, {0, counted}, {1, counted}, {2, timedOut}, {2, counted}, {2, busy}} {
+			f.port.on("send a", func() error {
+				sent, recorded := f.port.refusals.Load(), f.ledger.current().ProgressAt("a").GetRefusals()
+				if sent != attempt.want || recorded != attempt.want {
+					f.t.Errorf("attempt %d: sent %d refusals and recorded %d, want %d", i, sent, recorded, attempt.want)
+				}
+				f.delivery.Drain()
+				return attempt.answer()
+			})
+			f.start() // each attempt has a new owner
+			if trace := f.advance(); !strings.Contains(trace, "send a") {
+				f.t.Errorf("attempt %d was not made: %s", i, trace)
+			}
+			f.expectEnd(pb.Fate_INTENDED)
+		}
 	})
 }
 

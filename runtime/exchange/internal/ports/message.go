@@ -16,6 +16,7 @@ func ShallowCopy(m *Message) *Message {
 	return &Message{
 		Id: m.GetId(), DeliveryId: m.GetDeliveryId(), Context: m.GetContext(), Parts: m.GetParts(),
 		Redelivered: m.GetRedelivered(), Attempted: m.GetAttempted(), Staging: m.GetStaging(), Lookup: m.GetLookup(),
+		Refusals: m.GetRefusals(),
 	}
 }
 
@@ -60,7 +61,7 @@ func ErrorOf(e *adapterpb.Error) error {
 		return &SizeError{err, e.GetLargest()}
 	}
 	switch {
-	case e.GetCode() != "", e.GetUnreached(), e.GetUnanswered(), e.GetThrottled(), e.GetNotSent(), e.GetCheck() != adapterpb.Error_CHECK_NONE:
+	case e.GetCode() != "", e.GetUnreached(), e.GetUnanswered(), e.GetThrottled(), e.GetNotSent(), e.GetRefused(), e.GetCheck() != adapterpb.Error_CHECK_NONE:
 		return &detailedError{err, e}
 	}
 	return err
