@@ -7,7 +7,9 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -42,14 +44,63 @@ func TestAS2GuideExampleDeploys(t *testing.T) {
 func TestAS2PartnerHasSwitchedToItsNextCertificate(t *testing.T) {
 	r := startAS2(t, "pyas2", 1)
 	port := strings.Replace(fmt.Sprintf(as2Port, "p", ""), "certificates:", `certificates: "${file:DIR/FAIRLEAD.crt}", next_certificates:`, 1)
+	port += "    retry: {attempts: 0}\n    in_doubt: suspend"
 	r.deploy(t, as2Location+fmt.Sprintf(as2Outbox, "p")+as2Inbox+port)
 	for i, name := range []string{"first", "second"} {
 		check(t, os.WriteFile(r.path(name), []byte(name), 0o600))
 		check(t, os.Rename(r.path(name), r.path("out/"+name)))
 		r.awaitMDNs(t, "answer", "signed by CN=PEER", i+1)
 	}
-	r.awaitMDNs(t, "answer", ".1@fairlead", 1) // only the first message needs a new ID
+	r.awaitMDNs(t, "answer", "-r1@fairlead", 1) // only the first message needs a new ID
 	awaitExactly(t, filepath.Join(r.peer.Data, "in"), map[string]string{"p-first": "first", "p-second": "second"})
+}
+
+func TestAS2RefusedMessageArrivesAfterAResume(t *testing.T) {
+	r := startAS2(t, "pyas2", 1)
+	app := as2Location + fmt.Sprintf(as2Outbox, "p") + as2Inbox
+	port := fmt.Sprintf(as2Port, "p", "")
+	check(t, os.WriteFile(r.path("out/invoice"), []byte("invoice"), 0o600))
+	r.deploy(t, app+strings.Replace(port, "${secret:peer}", "${file:DIR/FAIRLEAD.crt}", 1))
+	r.cli.AwaitOutput("invoice", "message", "list", "--state", "suspended")
+	r.deploy(t, app+port)
+	r.cli.Run("message", "resume", "--all", "--location", "outbox", "--yes")
+	awaitExactly(t, filepath.Join(r.peer.Data, "in"), map[string]string{"p-invoice": "invoice"})
+}
+
+func TestAS2MessageIDChangesOnlyAfterARefusalWithoutDoubt(t *testing.T) {
+	r := startAS2(t, "", 1)
+	statuses := []int{http.StatusBadRequest, http.StatusInternalServerError, http.StatusBadRequest, http.StatusBadRequest}
+	var mu sync.Mutex
+	var ids []string
+	r.mockPeer(t, func(w http.ResponseWriter, request *http.Request) {
+		_, _ = io.Copy(io.Discard, request.Body)
+		mu.Lock()
+		defer mu.Unlock()
+		w.WriteHeader(statuses[len(ids)%len(statuses)])
+		ids = append(ids, request.Header.Get("Message-ID"))
+	})
+	sent := func() []string {
+		mu.Lock()
+		defer mu.Unlock()
+		return slices.Clone(ids)
+	}
+	check(t, os.WriteFile(r.path("out/invoice"), []byte("invoice"), 0o600))
+	r.deploy(t, as2Location+fmt.Sprintf(as2Outbox, "p")+as2Inbox+fmt.Sprintf(as2Port, "p", "")+"    retry: {attempts: 0}")
+	for i := range statuses {
+		if i > 0 {
+			r.Stop(t, r.Nodes[0])
+			check(t, r.Nodes[0].Start())
+			r.AwaitReady(t, r.Nodes[0])
+			r.cli.AwaitSuccess("message", "resume", "--all", "--location", "outbox", "--yes")
+		}
+		await.Until(t, "the partner has answered", func() bool { return len(sent()) > i })
+		r.cli.AwaitOutput("invoice", "message", "list", "--state", "suspended")
+	}
+	got := sent()
+	second := strings.Replace(got[0], "@", "-r1@", 1)
+	if want := []string{got[0], second, second, second}; !slices.Equal(got, want) {
+		t.Errorf("got the Message-IDs %q, want %q", got, want)
+	}
 }
 
 func TestAS2UnverifiedMDNIsInDoubtAndNeverResent(t *testing.T) {

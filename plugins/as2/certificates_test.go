@@ -1,16 +1,11 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
@@ -32,56 +27,6 @@ func TestEitherSideCanSwitchCertificatesFirst(t *testing.T) {
 	} {
 		if _, err := start(t, s).exchange(document, sdk.Accepted); err != nil {
 			t.Errorf("%s: %v", name, err)
-		}
-	}
-}
-
-// switchedPartner reads only messages whose first recipient is the renewed certificate. It loses its
-// response to each document that it accepts.
-type switchedPartner struct {
-	ignoresKnownIDs bool
-
-	mu              sync.Mutex
-	known, accepted map[string]bool
-}
-
-func (p *switchedPartner) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	body, id := must(io.ReadAll(r.Body)), r.Header.Get("Message-ID")
-	defer func() { p.known[id] = true }()
-	answer := mdn{originalID: id, disposition: processed}
-	switch {
-	case p.ignoresKnownIDs && p.known[id]:
-		answer.disposition += "/Warning: duplicate-document"
-	case bytes.Index(body, []byte("shop")) < bytes.Index(body, []byte("renewed")):
-		answer.disposition += "/error: " + decryptionFailed
-	case !p.accepted[id]:
-		p.accepted[id] = true
-		panic(http.ErrAbortHandler)
-	}
-	packed := must(answer.pack(envelope{}, nil))
-	w.Header().Set("Content-Type", packed.header.Get("Content-Type"))
-	write(w, http.StatusOK, packed.body)
-}
-
-func TestLostResponseDuringARolloverCausesNoDuplicate(t *testing.T) {
-	t.Parallel()
-	for wantID, ignores := range map[string]bool{"<m1@fairlead>": false, "<m1.1@fairlead>": true} {
-		p := &switchedPartner{ignoresKnownIDs: ignores, known: map[string]bool{}, accepted: map[string]bool{}}
-		server := httptest.NewServer(p)
-		port := tree{"url": server.URL, "mdn": "unsigned", "partner": tree{"id": "SHOP", "certificates": shop().crt, "next_certificates": renewed().crt}}
-		wantError(t, start(t, setup{port: port}).send(document), false, "")
-		retry := adaptertest.Message{ID: "m1", Redelivered: true, Parts: []adaptertest.Part{{Content: []byte(document)}}}
-		err := start(t, setup{port: port}).sender.Send("out", retry) // as after a failover
-		if ignores {
-			wantError(t, err, false, "probably has")
-		} else if err != nil {
-			t.Error(err)
-		}
-		server.Close()
-		if len(p.accepted) != 1 || !p.accepted[wantID] {
-			t.Errorf("the partner accepted %v, want only %s", p.accepted, wantID)
 		}
 	}
 }

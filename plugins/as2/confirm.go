@@ -5,7 +5,9 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/cms"
@@ -39,11 +41,9 @@ func (s *sink) confirm(out *outgoing, reply *client.Reply, scratch *smime.Scratc
 	case err != nil:
 		return confirmation{}, fmt.Errorf("the response of %s is not an MDN (%w), but the message may have arrived; check url, and ask the partner to return synchronous MDNs", partner, err)
 	case receipt.refuses(out.id):
-		return confirmation{}, s.refusal(receipt)
+		return confirmation{}, s.refusal(out, receipt)
 	case !receipt.isPositive():
 		return confirmation{}, fmt.Errorf("%s returned an MDN for %q instead of %s, but the message may have arrived; ask the partner to check its AS2 server", partner, s.client.Excerpt(receipt.originalID), out.id)
-	case out.refused && receipt.isOnlyDuplicate():
-		return confirmation{}, errIDUsedUp
 	}
 	c := confirmation{reply.Address, s.describe(receipt, opened.Signer), cmp.Or(opened.Evidence, smime.Evidence{Content: entity.Whole})}
 	if err := cmp.Or(s.checkID(out, receipt), s.checkSigner(opened, signatureErr), s.checkMIC(out, receipt)); err != nil {
@@ -59,9 +59,6 @@ func (s *sink) describe(m mdn, signer *x509.Certificate) string {
 	}
 	return m.describe(signer)
 }
-
-// errIDUsedUp means that the partner ignores a Message-ID that it has refused, as django-pyas2 does.
-var errIDUsedUp = errors.New("the partner does not accept this Message-ID again")
 
 func (m mdn) isOnlyDuplicate() bool { return m.mic.digest == "" && m.code() == "duplicate-document" }
 
@@ -99,8 +96,7 @@ func (s *sink) checkMIC(out *outgoing, receipt mdn) error {
 	required := s.props.MDN == mdnSigned && s.props.Sign != none
 	switch {
 	case receipt.isOnlyDuplicate():
-		return errors.New("its MDN only reports a known Message-ID, which some products also do after refusing the message; " +
-			"after a certificate change, the partner may have it with .1 before the @")
+		return errors.New("its MDN only reports a known Message-ID, which some products also do after refusing the message")
 	case receipt.mic.digest == "" && required:
 		return errors.New("its MDN has no digest (MIC), and proves nothing about the content")
 	case receipt.mic.digest == "", slices.ContainsFunc(out.digestible, receipt.mic.covers):
@@ -118,27 +114,45 @@ func (s *sink) explainFailure(out *outgoing, reply *client.Reply, failure error,
 	switch {
 	case err == nil && receipt.isPositive():
 		return s.unverifiedError(out, nil, s.describe(receipt, nil), fmt.Errorf("the HTTP status is %d; ask the partner to check its AS2 server", reply.Status))
-	case !sdk.IsPermanent(failure):
+	case !isFailedAnswer(failure):
 		return failure
+	case !sdk.IsPermanent(failure):
+		return fmt.Errorf("%w%s", failure, out.typeHint())
 	case err == nil && receipt.refuses(out.id):
-		return s.refusal(receipt)
+		return s.refusal(out, receipt)
 	}
-	return fmt.Errorf("%w; check url, id and partner.id with the partner", failure)
+	failure = fmt.Errorf("%w; check url, id and partner.id with the partner%s", failure, out.typeHint())
+	if reply.Status == http.StatusConflict { // the partner may be reporting a duplicate
+		return failure
+	}
+	return sdk.Refused(failure)
+}
+
+func (out *outgoing) typeHint() string {
+	if out.contentType != defaultType {
+		return ""
+	}
+	return "; if the partner does not accept " + defaultType + ", set content_type"
 }
 
 // undecryptableError is a refusal that another of the partner's certificates may avoid.
 type undecryptableError struct{ error }
 
-func (s *sink) refusal(receipt mdn) error {
+func isUndecryptable(err error) bool { return errors.As(err, new(undecryptableError)) }
+
+func (s *sink) refusal(out *outgoing, receipt mdn) error {
 	err := fmt.Errorf("%s refused the message with %q; %s; its explanation: %q",
-		s.props.Partner.ID, s.client.Excerpt(receipt.disposition), s.remedy(receipt), s.client.Excerpt(receipt.explanation))
-	if receipt.code() == decryptionFailed {
+		s.props.Partner.ID, s.client.Excerpt(receipt.disposition), s.remedy(out, receipt), s.client.Excerpt(receipt.explanation))
+	switch {
+	case strings.Contains(receipt.code(), "duplicate"): // a new Message-ID would defeat the partner's check
+		return sdk.Permanent(err)
+	case receipt.code() == decryptionFailed:
 		err = undecryptableError{err}
 	}
-	return sdk.Permanent(err)
+	return sdk.Refused(sdk.Permanent(err))
 }
 
-func (s *sink) remedy(receipt mdn) string {
+func (s *sink) remedy(out *outgoing, receipt mdn) string {
 	names := fmt.Sprintf("the partner must know us as %q and itself as %q", s.props.ID, s.props.Partner.ID)
 	certificate := "the partner must have our certificate " + keys.Describe(keys.Signer(s.keys.Own, time.Now()).Certificate)
 	switch receipt.code() {
@@ -155,5 +169,5 @@ func (s *sink) remedy(receipt mdn) string {
 	case decompressionFailed:
 		return "set compress: false"
 	}
-	return "ask the partner to check its log"
+	return "ask the partner to check its log" + out.typeHint()
 }

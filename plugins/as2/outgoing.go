@@ -16,6 +16,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
+const defaultType = "application/octet-stream"
+
 var ciphers = map[string]cms.Cipher{
 	"aes-256-cbc": cms.AES256CBC, "aes-192-cbc": cms.AES192CBC, "aes-128-cbc": cms.AES128CBC, "3des": cms.TripleDES,
 }
@@ -33,7 +35,7 @@ func (s *sink) labelsOf(m *sdk.Message, now time.Time) (l labels, err error) {
 	if l.subject, err = s.props.Subject.ExpandText(m, now); err != nil {
 		return l, fmt.Errorf("subject: %w", err)
 	}
-	l.contentType = cmp.Or(documentType(s.props.ContentType), documentType(m.Body().ContentType), "application/octet-stream")
+	l.contentType = cmp.Or(documentType(s.props.ContentType), documentType(m.Body().ContentType), defaultType)
 	return l, nil
 }
 
@@ -41,21 +43,26 @@ func (s *sink) labelsOf(m *sdk.Message, now time.Time) (l labels, err error) {
 type attempt struct {
 	labels
 	now        time.Time
-	messageID  string
 	recipients []*x509.Certificate
-	// refused means that the partner has refused this Message-ID, and cannot have the document.
-	refused bool
 }
 
 // outgoing is a message that is ready to send.
 type outgoing struct {
-	id       string
-	refused  bool // as in attempt
-	header   http.Header
-	body     *io.SectionReader
-	evidence smime.Evidence
+	id          string
+	contentType string
+	header      http.Header
+	body        *io.SectionReader
+	evidence    smime.Evidence
 	// digestible lists what the MIC may cover. Products disagree on that unless the message is signed.
 	digestible []*io.SectionReader
+}
+
+// outgoingID changes after a refusal, because some products ignore a Message-ID that they have refused.
+func outgoingID(m *sdk.Message) string {
+	if m.Refusals() == 0 {
+		return messageID(m.DeliveryID())
+	}
+	return messageID(fmt.Sprintf("%s-r%d", m.DeliveryID(), m.Refusals()))
 }
 
 // pack signs before it compresses, because products disagree on the MIC for the other order.
@@ -65,7 +72,7 @@ func (s *sink) pack(m *sdk.Message, a attempt, scratch *smime.Scratch) (*outgoin
 		return nil, fmt.Errorf("read the message: %w", err)
 	}
 	entity := smime.NewEntity(a.contentType, mime.FormatMediaType("attachment", map[string]string{"filename": a.name}), content)
-	out := &outgoing{id: a.messageID, refused: a.refused, evidence: smime.Evidence{Content: entity.Whole}}
+	out := &outgoing{id: outgoingID(m), contentType: a.contentType, evidence: smime.Evidence{Content: entity.Whole}}
 	out.digestible = []*io.SectionReader{entity.Whole}
 	algorithm := defaultAlgorithm
 	if s.props.Sign != none {

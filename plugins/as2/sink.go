@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
@@ -25,8 +24,7 @@ type sink struct {
 	certificates inventory
 	client       *client.Client
 	unverified   *unverifiedMDNs
-	// firstRecipient selects the certificate that the partner is assumed to use, modulo their number.
-	firstRecipient atomic.Int64
+	rotation     *rotation
 }
 
 var (
@@ -42,7 +40,7 @@ func newSender() sdk.Sender {
 }
 
 func openSink(ctx context.Context, p sendProperties, env sdk.Env, unverified *unverifiedMDNs) (_ sdk.Sink, err error) {
-	s := &sink{props: p, unverified: unverified}
+	s := &sink{props: p, unverified: unverified, rotation: newRotation()}
 	if s.keys.Own, err = s.certificates.loadIdentities(p.Station); err != nil {
 		return nil, err
 	}
@@ -67,34 +65,32 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 	if err != nil {
 		return sdk.Permanent(err)
 	}
-	err = s.tryRecipients(ctx, m, attempt{labels: labels, now: now, messageID: messageID(m.DeliveryID())})
+	err = s.deliverInTurn(ctx, m, attempt{labels: labels, now: now})
 	if sdk.IsPermanent(err) && m.Redelivered {
 		return fmt.Errorf("an earlier attempt may have arrived, so ask the partner before you resend; this time, %w", err)
 	}
 	return err
 }
 
-// tryRecipients gives each certificate a turn as the first recipient, because some products try only that.
-func (s *sink) tryRecipients(ctx context.Context, m *sdk.Message, a attempt) (err error) {
+// deliverInTurn makes one attempt. It leaves the next certificate to the runtime's retry, because the
+// runtime must record a refusal before the Message-ID changes.
+func (s *sink) deliverInTurn(ctx context.Context, m *sdk.Message, a attempt) error {
 	recipients := keys.Recipients(s.keys.Trusted, a.now)
-	turns := max(len(recipients), 1)
-	start := int(s.firstRecipient.Load())
-	for turn := range turns {
-		first := (start + turn) % turns
-		a.recipients = slices.Concat(recipients[first:], recipients[:first])
-		err = s.deliver(ctx, m, a)
-		if errors.Is(err, errIDUsedUp) {
-			// This cannot cause a duplicate: any retry has the first ID, which this partner ignores.
-			renamed := a
-			renamed.messageID = messageID(fmt.Sprintf("%s.%d", m.DeliveryID(), turn))
-			renamed.refused = false
-			err = s.deliver(ctx, m, renamed)
-		}
-		if _, undecryptable := errors.AsType[undecryptableError](err); !undecryptable {
-			break
-		}
-		s.firstRecipient.CompareAndSwap(int64(start), int64(start+1))
-		a.refused = !m.Redelivered
+	if len(recipients) < 2 || s.props.Encrypt == none {
+		a.recipients = recipients
+		return s.deliver(ctx, m, a)
+	}
+	t := s.rotation.turnOf(m.DeliveryID())
+	first := t.first % len(recipients)
+	a.recipients = slices.Concat(recipients[first:], recipients[:first])
+	err := s.deliver(ctx, m, a)
+	switch {
+	case err == nil:
+		s.rotation.succeeded(m.DeliveryID(), t)
+	case !isFailedAnswer(err):
+	case s.props.MDN == none && !isUndecryptable(err): // a wrong guess could count as delivered
+	case s.rotation.failed(m.DeliveryID(), t, err, len(recipients)):
+		return sdk.Busy(fmt.Errorf("retrying with the partner's other certificate: %w", err))
 	}
 	return err
 }
@@ -150,7 +146,6 @@ func (s *sink) exchange(ctx context.Context, key deliveryKey, out *outgoing, scr
 		if earlier.reply == nil {
 			return confirmation{}, earlier
 		}
-		out.id = earlier.messageID
 		return s.confirm(out, earlier.reply, scratch)
 	}
 	reply, err := s.client.Post(ctx, out.header, out.body)

@@ -16,9 +16,8 @@ const (
 // unverifiedError reports a positive MDN that fails verification. It wraps nothing and must get no SDK
 // tag, because every tag promises that the message did not arrive.
 type unverifiedError struct {
-	text      string
-	messageID string
-	reply     *client.Reply // nil if it cannot be verified again
+	text  string
+	reply *client.Reply // nil if it cannot be verified again
 }
 
 func (e *unverifiedError) Error() string { return e.text }
@@ -31,8 +30,8 @@ type unverifiedMDNs = lru.Cache[deliveryKey, *unverifiedError]
 
 func (s *sink) unverifiedError(out *outgoing, reply *client.Reply, summary string, cause error) error {
 	const format = "%s probably has message %s (%s), but %v. Retries do not resend it; " +
-		"discard it if the partner has it, or else stop and start the host, and resume it"
-	e := &unverifiedError{text: fmt.Sprintf(format, s.props.Partner.ID, out.id, summary, cause), messageID: out.id}
+		"discard it if the partner has it, or else save its content, discard it, and submit the content as a new item"
+	e := &unverifiedError{text: fmt.Sprintf(format, s.props.Partner.ID, out.id, summary, cause)}
 	if reply != nil && len(reply.Body) <= maxKeptMDNBytes {
 		e.reply = reply
 	}
