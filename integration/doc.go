@@ -41,7 +41,7 @@
 //	soak          resource growth during long runs
 //	tables        the sql adapter on changing tables
 //	upgrade       rolling upgrades and downgrades
-//	week          every recipe and README example as published, under ordinary mishaps
+//	week          every recipe and introductory example as published, under ordinary mishaps
 //	windows       the Windows build
 //
 // If none of those fits, use a general suite:

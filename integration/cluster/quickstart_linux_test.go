@@ -13,9 +13,11 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
-// TestReadmeFailoverExample runs the README's failover example as written. Its nodes have fixed
+const failoverPage = "docs/how-to/try-a-failover.md"
+
+// TestFailoverOnOneMachine runs the example of failoverPage as written. Its nodes have fixed
 // ports, so it runs in its own network namespace. A PID namespace cleans up its processes.
-func TestReadmeFailoverExample(t *testing.T) {
+func TestFailoverOnOneMachine(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("runs real nodes")
@@ -63,18 +65,17 @@ func TestReadmeFailoverExample(t *testing.T) {
 	}
 }
 
-// failoverExample returns the commands in the README's section "Try a failover".
+// failoverExample returns the commands in failoverPage.
 func failoverExample(t *testing.T) string {
 	t.Helper()
-	readme, err := os.ReadFile(filepath.Join(testcluster.Root(t), "README.md"))
+	page, err := os.ReadFile(filepath.Join(testcluster.Root(t), failoverPage))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(readme), "## Try a failover")
-	_, rest, found := strings.Cut(section, "```sh\n")
+	_, rest, found := strings.Cut(string(page), "```sh\n")
 	example, _, ends := strings.Cut(rest, "```")
 	if !found || !ends {
-		t.Fatal("the README has no failover example")
+		t.Fatalf("%s has no example", failoverPage)
 	}
 	return example
 }

@@ -116,14 +116,14 @@ func (b block) configuration(mustBeComplete bool) (string, error) {
 }
 
 // Every YAML block must parse, and every deployment and node file must validate. Those in the README,
-// the tutorial and the recipes must be complete, and cause no warnings.
+// the concepts, the tutorial and the recipes must be complete, and cause no warnings.
 func TestExampleDeploymentsValidate(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	var files []string
 	strict := map[string]bool{}
 	for _, p := range allPages(t) {
-		showcase := p.path == "README.md" || p.path == "docs/tutorial.md" ||
+		showcase := slices.Contains([]string{"README.md", "docs/concepts.md", "docs/tutorial.md"}, p.path) ||
 			strings.HasPrefix(p.path, "docs/recipes/") && p.path != "docs/recipes/README.md"
 		before := len(files)
 		for _, b := range p.blocks {

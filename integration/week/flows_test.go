@@ -19,7 +19,7 @@ import (
 
 // A flow is a published deployment and the traffic that it gets.
 type flow struct {
-	// name is a recipe of fairlead init, or a key of readmeExamples.
+	// name is a recipe of fairlead init, or a key of pageExamples.
 	name string
 	// samples are sent in turn. Without any, the flow must deliver its input unchanged to every port.
 	samples []sample
@@ -31,8 +31,8 @@ type flow struct {
 
 var flows = []flow{
 	{name: "readme-1"},
-	{name: "readme-2", spoil: oversize},
-	{name: "readme-3"},
+	{name: "concepts-1", spoil: oversize},
+	{name: "try-a-failover-1"},
 	{name: "acknowledge-x12", samples: []sample{{mark: `\*(5)[*~]`}}}, // each sample has a bad part
 	{name: "api-to-folder", api: &shopAPI},
 	{name: "as2-850-997", samples: []sample{{mark: `\*(5)[*~]`}}},
@@ -91,19 +91,25 @@ func unknownCustomer(it *item) {
 	it.content = strings.Replace(it.content, `"customer": 7`, `"customer": 8`, 1)
 }
 
-// readmeExample matches a YAML block, or a command that deploys a file of the repository.
-var readmeExample = regexp.MustCompile("(?s)```yaml\n(.*?)```|fairlead deploy (configs/\\S+)")
+// introductions are the pages whose examples a new user copies first.
+var introductions = []string{"README.md", "docs/concepts.md", "docs/how-to/try-a-failover.md"}
 
-// readmeExamples returns the README's deployments, numbered in order of appearance.
-func readmeExamples(t *testing.T) map[string]string {
+// pageExample matches a YAML block, or a command that deploys a file of the repository.
+var pageExample = regexp.MustCompile("(?s)```yaml\n(.*?)```|fairlead deploy (configs/\\S+)")
+
+// pageExamples returns the deployments of the introductions, by page and number, such as readme-1.
+func pageExamples(t *testing.T) map[string]string {
 	root := testcluster.Root(t)
 	examples := map[string]string{}
-	for i, match := range readmeExample.FindAllStringSubmatch(readFile(t, root, "README.md"), -1) {
-		text := match[1]
-		if file := match[2]; file != "" {
-			text = readFile(t, root, file)
+	for _, page := range introductions {
+		name := strings.ToLower(strings.TrimSuffix(filepath.Base(page), ".md"))
+		for i, match := range pageExample.FindAllStringSubmatch(readFile(t, root, page), -1) {
+			text := match[1]
+			if file := match[2]; file != "" {
+				text = readFile(t, root, file)
+			}
+			examples[fmt.Sprint(name, "-", i+1)] = text
 		}
-		examples[fmt.Sprint("readme-", i+1)] = text
 	}
 	return examples
 }
@@ -111,7 +117,7 @@ func readmeExamples(t *testing.T) map[string]string {
 // create writes the flow's application to a directory, as a user would get it.
 func (f flow) create(t *testing.T, dir string) {
 	must(t, os.MkdirAll(dir, 0o755))
-	if text, ok := readmeExamples(t)[f.name]; ok {
+	if text, ok := pageExamples(t)[f.name]; ok {
 		must(t, os.WriteFile(filepath.Join(dir, "app.yaml"), []byte(text), 0o644))
 		return
 	}
@@ -120,7 +126,7 @@ func (f flow) create(t *testing.T, dir string) {
 }
 
 func TestEveryPublishedFlowIsCovered(t *testing.T) {
-	published := slices.Collect(maps.Keys(readmeExamples(t)))
+	published := slices.Collect(maps.Keys(pageExamples(t)))
 	for _, r := range scaffold.Recipes() {
 		published = append(published, r.Name)
 	}
