@@ -16,8 +16,7 @@ func (s *Statement) findPlaceholders() {
 	if len(s.Names) == 0 {
 		return
 	}
-	tokens, ends := dialects[s.driver].syntax.significant(s.SQL)
-	s.placeholders = outline.Placeholders(string(s.driver), tokens, ends)
+	s.placeholders = outline.Placeholders(string(s.driver), s.tokens(s.SQL))
 	if len(s.placeholders) != len(s.Names) { // one adjoins a word, which the server will reject
 		s.placeholders = make([]outline.Placeholder, len(s.Names))
 	}

@@ -54,8 +54,8 @@ func (db *DB) describeMySQL(ctx context.Context, s *Statement, d *description) e
 
 func (s *Statement) identifiers() (names []any) {
 	seen := map[string]bool{}
-	for _, l := range s.sourceTokens() {
-		if name := outline.Unquote(s.Source[l.start:l.end]); outline.IsName(l.text) && !seen[name] {
+	for _, l := range s.tokens(s.Source) {
+		if name := outline.Unquote(s.Source[l.Start:l.End]); outline.IsName(l.Text) && !seen[name] {
 			names, seen[name] = append(names, name), true
 		}
 	}

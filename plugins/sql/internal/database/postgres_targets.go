@@ -120,8 +120,7 @@ func (s *Statement) mayDivide(i int) bool {
 	if place.Usage != outline.Computed || !inExpression || place.Destination != "" {
 		return false
 	}
-	tokens, _ := dialects[s.driver].syntax.significant(s.SQL)
-	return slices.Contains(tokens, "/")
+	return hasToken(s.tokens(s.SQL), "/")
 }
 
 // applyDeclared gives each parameter its declared type, unless the server rejects that type in its place,

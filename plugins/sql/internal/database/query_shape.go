@@ -7,32 +7,6 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
 )
 
-// sourceToken is a token that is not blank. Its text is in upper case.
-type sourceToken struct {
-	text       string
-	start, end int
-	// depth counts the enclosing parentheses. A parenthesis does not enclose itself.
-	depth int
-}
-
-func (s *Statement) sourceTokens() (all []sourceToken) {
-	depth := 0
-	for i := 0; i < len(s.Source); {
-		kind, n := dialects[s.driver].syntax.token(s.Source, i)
-		text := strings.ToUpper(s.Source[i : i+n])
-		if text == ")" {
-			depth--
-		}
-		if kind != blank {
-			all = append(all, sourceToken{text, i, i + n, depth})
-		}
-		if i += max(n, 1); text == "(" {
-			depth++
-		}
-	}
-	return all
-}
-
 var (
 	volatileWords     = strings.Fields("OVER CURRENT_TIMESTAMP CURRENT_DATE CURRENT_TIME LOCALTIME LOCALTIMESTAMP UTC_TIMESTAMP 'NOW'")
 	volatileFunctions = strings.Fields(`NOW CLOCK_TIMESTAMP STATEMENT_TIMESTAMP TRANSACTION_TIMESTAMP SYSDATE CURDATE CURTIME GETDATE GETUTCDATE
@@ -55,16 +29,16 @@ func (s *Statement) VolatileInputs(column string) (names []string) {
 		if !slices.Contains(s.namesOf(item), strings.ToUpper(column)) {
 			continue
 		}
-		if s.driver == SQLServer && len(item) > 1 && item[1].text == "=" {
+		if s.driver == SQLServer && len(item) > 1 && item[1].Text == "=" {
 			item = item[2:]
 		} else if strings.EqualFold(unquoteName(item[len(item)-1]), column) {
 			item = item[:len(item)-1]
 		}
 		for i, l := range item {
-			if l.text == "OVER" {
+			if l.Text == "OVER" {
 				break
 			}
-			if outline.IsName(l.text) && (i+1 == len(item) || item[i+1].text != "(") {
+			if outline.IsName(l.Text) && (i+1 == len(item) || item[i+1].Text != "(") {
 				names = append(names, unquoteName(l))
 			}
 		}
@@ -72,18 +46,18 @@ func (s *Statement) VolatileInputs(column string) (names []string) {
 	return names
 }
 
-func unquoteName(l sourceToken) string { return strings.Trim(l.text, "\"`[]'") }
+func unquoteName(l outline.Token) string { return strings.Trim(l.Text, "\"`[]'") }
 
-func (s *Statement) volatileItems() (items [][]sourceToken) {
-	all := append(s.sourceTokens(), sourceToken{text: "FROM"})
+func (s *Statement) volatileItems() (items [][]outline.Token) {
+	all := append(s.tokens(s.Source), outline.Token{Text: "FROM"})
 	for i, opening := range all {
-		if opening.text != "SELECT" && opening.text != "RETURNING" {
+		if opening.Text != "SELECT" && opening.Text != "RETURNING" {
 			continue
 		}
 		for start, end := i+1, i+1; end < len(all); end++ {
 			l := all[end]
-			last := l.depth < opening.depth || l.depth == opening.depth && l.text == "FROM" && all[end-1].text != "DISTINCT"
-			if !last && (l.depth != opening.depth || l.text != ",") {
+			last := l.Depth < opening.Depth || l.Depth == opening.Depth && l.Text == "FROM" && all[end-1].Text != "DISTINCT"
+			if !last && (l.Depth != opening.Depth || l.Text != ",") {
 				continue
 			}
 			if item := all[start:end]; isVolatile(item) {
@@ -97,9 +71,9 @@ func (s *Statement) volatileItems() (items [][]sourceToken) {
 	return items
 }
 
-func isVolatile(item []sourceToken) bool {
+func isVolatile(item []outline.Token) bool {
 	for i, l := range item {
-		if slices.Contains(volatileWords, l.text) || i > 0 && l.text == "(" && slices.Contains(volatileFunctions, item[i-1].text) {
+		if slices.Contains(volatileWords, l.Text) || i > 0 && l.Text == "(" && slices.Contains(volatileFunctions, item[i-1].Text) {
 			return true
 		}
 	}
@@ -107,17 +81,17 @@ func isVolatile(item []sourceToken) bool {
 }
 
 // namesOf returns the names that a selected expression can have.
-func (s *Statement) namesOf(item []sourceToken) []string {
+func (s *Statement) namesOf(item []outline.Token) []string {
 	first, last := item[0], item[len(item)-1]
-	switch before := item[max(len(item)-2, 0)].text; {
-	case s.driver == SQLServer && len(item) > 1 && item[1].text == "=":
+	switch before := item[max(len(item)-2, 0)].Text; {
+	case s.driver == SQLServer && len(item) > 1 && item[1].Text == "=":
 		return []string{unquoteName(first)}
-	case last.text != ")" && !strings.Contains("+-*/|<>=.", before):
+	case last.Text != ")" && !strings.Contains("+-*/|<>=.", before):
 		return []string{unquoteName(last)}
-	case s.driver == Postgres && len(item) > 1 && item[1].text == "(":
-		return []string{first.text}
+	case s.driver == Postgres && len(item) > 1 && item[1].Text == "(":
+		return []string{first.Text}
 	}
-	return []string{strings.ToUpper(s.Source[first.start:last.end])}
+	return []string{strings.ToUpper(s.Source[first.Start:last.End])}
 }
 
 // Filters reports whether a query has a condition or a join, so that a row can enter its result
@@ -132,9 +106,9 @@ func (s *Statement) Destroys(column string) bool {
 	if slices.Index(s.Words, "UPDATE") != 0 || slices.Contains(s.Words, "DELETE") {
 		return true
 	}
-	isColumn := func(l sourceToken) bool { return l.text[0] != '\'' && strings.EqualFold(unquoteName(l), column) }
+	isColumn := func(l outline.Token) bool { return l.Text[0] != '\'' && strings.EqualFold(unquoteName(l), column) }
 	for _, item := range s.assignments() {
-		equals := slices.IndexFunc(item, func(l sourceToken) bool { return l.text == "=" })
+		equals := slices.IndexFunc(item, func(l outline.Token) bool { return l.Text == "=" })
 		if equals < 0 || !slices.ContainsFunc(item[:equals], isColumn) {
 			continue
 		}
@@ -144,19 +118,19 @@ func (s *Statement) Destroys(column string) bool {
 }
 
 // assignments returns the items of an UPDATE's SET clause.
-func (s *Statement) assignments() (items [][]sourceToken) {
+func (s *Statement) assignments() (items [][]outline.Token) {
 	start := 0
-	all := s.sourceTokens()
+	all := s.tokens(s.Source)
 	for i, l := range all {
 		switch {
-		case l.depth > 0:
-		case l.text == "SET":
+		case l.Depth > 0:
+		case l.Text == "SET":
 			start = i + 1
 		case start == 0:
-		case l.text == ",":
+		case l.Text == ",":
 			items = append(items, all[start:i])
 			start = i + 1
-		case l.text == "WHERE", l.text == "FROM":
+		case l.Text == "WHERE", l.Text == "FROM":
 			return append(items, all[start:i])
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
 )
 
 // batchKeywords can start a batch. SQL Server takes another first word for a procedure's name.
@@ -15,8 +17,8 @@ var batchKeywords = strings.Fields(`( ; ALTER BEGIN BULK COMMIT CREATE DECLARE D
 // server does not treat as an error. Statements need no terminator, so each call stores its status
 // in a variable of its own, and the checks come last.
 func checkReturnStatus(syn syntax, batch string) (string, error) {
-	tokens, ends := syn.significant(batch)
-	if len(tokens) == 0 || !slices.Contains(batchKeywords, tokens[0]) {
+	tokens := syn.tokens(batch)
+	if len(tokens) == 0 || !slices.Contains(batchKeywords, tokens[0].Text) {
 		return "", errors.New("does not start with a T-SQL keyword; write EXEC before a procedure's name, so that its return status can be checked")
 	}
 	var declarations, body, checks strings.Builder
@@ -28,12 +30,12 @@ func checkReturnStatus(syn syntax, batch string) (string, error) {
 		calls++
 		variable := fmt.Sprintf("@fairlead_status%d", calls)
 		fmt.Fprintf(&declarations, "DECLARE %s int; ", variable)
-		fmt.Fprintf(&body, "%s %s =", batch[copied:ends[i]], variable)
+		fmt.Fprintf(&body, "%s %s =", batch[copied:tokens[i].End], variable)
 		fmt.Fprintf(&checks, "\n;IF %s <> 0 RAISERROR('the procedure returned status %%d', 16, 1, %[1]s)", variable)
-		copied = ends[i]
+		copied = tokens[i].End
 	}
 	for _, jump := range []string{"WHILE", "GOTO", "RETURN"} {
-		if calls > 0 && slices.Contains(tokens, jump) {
+		if calls > 0 && hasToken(tokens, jump) {
 			return "", fmt.Errorf("combines EXEC with %s, so the return status cannot be checked; move the batch into a procedure, or check the status yourself with EXEC @status = NAME", jump)
 		}
 	}
@@ -41,27 +43,12 @@ func checkReturnStatus(syn syntax, batch string) (string, error) {
 }
 
 // discardsStatus reports whether tokens start with a procedure call that ignores its return status.
-func discardsStatus(tokens []string) bool {
-	if tokens[0] != "EXEC" && tokens[0] != "EXECUTE" {
+func discardsStatus(tokens []outline.Token) bool {
+	if tokens[0].Text != "EXEC" && tokens[0].Text != "EXECUTE" {
 		return false
 	}
-	if len(tokens) > 1 && (tokens[1] == "(" || tokens[1] == "AS") { // dynamic SQL, or a change of user
+	if len(tokens) > 1 && (tokens[1].Text == "(" || tokens[1].Text == "AS") { // dynamic SQL, or a change of user
 		return false
 	}
-	return len(tokens) < 3 || !strings.HasPrefix(tokens[1], "@") || tokens[2] != "="
-}
-
-// significant returns the tokens other than spaces and comments, in upper case, and their end offsets.
-func (syn syntax) significant(text string) (tokens []string, ends []int) {
-	for i := 0; i < len(text); {
-		kind, n := syn.token(text, i)
-		if kind == unclosed {
-			break
-		}
-		if kind != blank {
-			tokens, ends = append(tokens, strings.ToUpper(text[i:i+n])), append(ends, i+n)
-		}
-		i += n
-	}
-	return tokens, ends
+	return len(tokens) < 3 || !strings.HasPrefix(tokens[1].Text, "@") || tokens[2].Text != "="
 }

@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
 )
 
 // RowChange is an UPDATE or DELETE of one row, which must not change between a read and the statement.
@@ -35,31 +37,31 @@ type Row func(name string) Value
 
 // NewRowChange analyzes a statement.
 func (db *DB) NewRowChange(s *Statement) *RowChange {
-	c, all := &RowChange{db: db, statement: s}, s.sourceTokens()
-	find := func(in []sourceToken, words ...string) int {
-		return slices.IndexFunc(in, func(l sourceToken) bool { return l.depth == 0 && slices.Contains(words, l.text) })
+	c, all := &RowChange{db: db, statement: s}, s.tokens(s.Source)
+	find := func(in []outline.Token, words ...string) int {
+		return slices.IndexFunc(in, func(l outline.Token) bool { return l.Depth == 0 && slices.Contains(words, l.Text) })
 	}
 	where := find(all, "WHERE")
 	if where < 3 {
 		return c
 	}
 	from, to := 1, find(all[:where], "SET")
-	if all[0].text == "DELETE" && all[1].text == "FROM" {
+	if all[0].Text == "DELETE" && all[1].Text == "FROM" {
 		from, to = 2, where
-	} else if all[0].text != "UPDATE" || to < 2 {
+	} else if all[0].Text != "UPDATE" || to < 2 {
 		return c
 	}
 	if find(all[from:], ";", "FROM", "USING", "JOIN", "WITH", "ORDER", "LIMIT", "RETURNING", "OUTPUT", "OPTION", "IGNORE", "LOW_PRIORITY") >= 0 ||
 		find(all[from:to], "(", ",") >= 0 || find(all[where+1:], "WHERE", "INSERT", "SELECT", "UPDATE", "DELETE", "EXEC") >= 0 {
 		return c
 	}
-	c.head, c.table, c.condition = s.Source[:all[where].start], s.Source[all[from].start:all[to-1].end], s.Source[all[where].end:]
-	if rest := all[where+1:]; len(rest) == 3 && rest[1].text == "=" && rest[0].text[0] != ':' {
-		c.column, c.parameter = s.Source[rest[0].start:rest[0].end], s.Source[rest[2].start:]
+	c.head, c.table, c.condition = s.Source[:all[where].Start], s.Source[all[from].Start:all[to-1].End], s.Source[all[where].End:]
+	if rest := all[where+1:]; len(rest) == 3 && rest[1].Text == "=" && rest[0].Text[0] != ':' {
+		c.column, c.parameter = s.Source[rest[0].Start:rest[0].End], s.Source[rest[2].Start:]
 	}
 	// SQL Server's triggers often assume one row, and a subquery would be evaluated only once.
 	c.combines = s.driver == Postgres && !slices.Contains(s.Words, "SELECT") &&
-		!slices.ContainsFunc(all[:where], func(l sourceToken) bool { return l.text[0] == ':' && l.text != "::" })
+		!slices.ContainsFunc(all[:where], func(l outline.Token) bool { return l.Text[0] == ':' && l.Text != "::" })
 	return c
 }
 

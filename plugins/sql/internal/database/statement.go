@@ -107,22 +107,16 @@ func Parse(d Driver, text string) (*Statement, error) {
 
 // table finds [Statement].Table in text that Parse has accepted.
 func (syn syntax) table(text string) (name, written string) {
-	depth, expected := 0, false
-	for i, n := 0, 0; i < len(text); i += n {
-		var kind tokenKind
-		kind, n = syn.token(text, i)
-		switch token := text[i : i+n]; {
-		case kind == blank:
-		case name != "" && !expected && token != ".", expected && token == "(", kind == unclosed:
+	expected := false
+	for _, t := range syn.tokens(text) {
+		switch token := text[t.Start:t.End]; {
+		case name != "" && !expected && token != ".", expected && token == "(":
 			return name, written
-		case token == "(":
-			depth++
-		case token == ")":
-			depth--
+		case token == "(", token == ")":
 		case name != "" && token == ".":
 			name, expected = name+".", true
 			written += token
-		case !expected && depth == 0 && strings.EqualFold(token, "FROM"):
+		case !expected && t.Depth == 0 && t.Text == "FROM":
 			expected = true
 		case expected:
 			name, expected = name+strings.ToLower(strings.Trim(token, "\"`[]")), false
@@ -130,6 +124,37 @@ func (syn syntax) table(text string) (name, written string) {
 		}
 	}
 	return name, written
+}
+
+func (s *Statement) tokens(text string) []outline.Token {
+	return dialects[s.driver].syntax.tokens(text)
+}
+
+// tokens returns the tokens other than spaces and comments, up to the first that is not closed.
+func (syn syntax) tokens(text string) (all []outline.Token) {
+	depth := 0
+	for i := 0; i < len(text); {
+		kind, n := syn.token(text, i)
+		if kind == unclosed {
+			break
+		}
+		upper := strings.ToUpper(text[i : i+n])
+		if upper == ")" {
+			depth--
+		}
+		if kind != blank {
+			all = append(all, outline.Token{Text: upper, Start: i, End: i + n, Depth: depth})
+		}
+		if upper == "(" {
+			depth++
+		}
+		i += n
+	}
+	return all
+}
+
+func hasToken(tokens []outline.Token, text string) bool {
+	return slices.ContainsFunc(tokens, func(t outline.Token) bool { return t.Text == text })
 }
 
 type tokenKind int

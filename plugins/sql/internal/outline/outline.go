@@ -80,7 +80,15 @@ var (
 	choices = wordSet("COALESCE IFNULL NULLIF IIF IF")
 )
 
-// lexeme is a token other than a space or comment. Every placeholder has the text ":?".
+// Token is a token other than a space or comment. Its text is in upper case.
+type Token struct {
+	Text       string
+	Start, End int
+	// Depth counts the enclosing parentheses. A parenthesis does not enclose itself.
+	Depth int
+}
+
+// lexeme is a token, or an operator of several. Every placeholder has the text ":?".
 type lexeme struct {
 	text       string
 	start, end int
@@ -99,19 +107,19 @@ type outline struct {
 	inserts bool
 }
 
-func newOutline(d string, tokens []string, ends []int) outline {
+func newOutline(d string, tokens []Token) outline {
 	o := outline{driver: d}
 	parent, clause, count := -1, -1, 0
-	for i, token := range tokens {
-		n := len(o.lexemes)
+	for _, t := range tokens {
+		token, n := t.Text, len(o.lexemes)
 		if n > 0 && strings.Trim(o.at(n-1)+token, "<>=!") == "" {
 			o.lexemes[n-1].text += token
 			continue
 		}
-		l := lexeme{text: token, start: max(ends[i]-len(token), 0), end: ends[i], parent: parent, partner: n, clause: clause}
+		l := lexeme{text: token, start: t.Start, end: t.End, parent: parent, partner: n, clause: clause}
 		switch number := strconv.Itoa(count + 1); {
 		case d == postgres && o.at(n-1) == "$" && token == number:
-			o.lexemes[n-1].text, o.lexemes[n-1].end = ":?", ends[i]
+			o.lexemes[n-1].text, o.lexemes[n-1].end = ":?", t.End
 			count++
 			continue
 		case d == sqlServer && token == "@P"+number, token == "?" && (d == mySQL || d == sqlite):
@@ -140,10 +148,9 @@ func (o outline) at(i int) string {
 	return o.lexemes[i].text
 }
 
-// Placeholders describes a driver's placeholders, given a statement's tokens in upper case and their end
-// offsets.
-func Placeholders(driver string, tokens []string, ends []int) (all []Placeholder) {
-	o := newOutline(driver, tokens, ends)
+// Placeholders describes a driver's placeholders, given a statement's tokens.
+func Placeholders(driver string, tokens []Token) (all []Placeholder) {
+	o := newOutline(driver, tokens)
 	for i, l := range o.lexemes {
 		if l.text == ":?" {
 			all = append(all, Placeholder{l.start, l.end, o.usage(i, i), o.pairedBy(i), o.site(i)})
