@@ -2,9 +2,10 @@ package datadir
 
 import (
 	"encoding/json"
-	"errors"
 	"os"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 )
 
 // A node cannot tell from the ledger itself that it was replaced by an older copy. It therefore
@@ -43,13 +44,7 @@ func findCopy(path string, now time.Time) *Copy {
 }
 
 func writeStamp(path string, now time.Time, found *Copy) error {
-	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	err = json.NewEncoder(f).Encode(stamp{File: fileIdentity(f.Name()), At: now.UTC(), Copy: found})
-	if err := errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
+	return durable.ReplaceUnsynced(path, func(f *os.File) error {
+		return json.NewEncoder(f).Encode(stamp{File: fileIdentity(f.Name()), At: now.UTC(), Copy: found})
+	})
 }

@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
@@ -356,14 +357,6 @@ func (s *Server) writeAccess(address string, settings Settings) error {
 		return nil
 	}
 	access := protocol.QueueAccess{Address: address, User: settings.User, Password: settings.Password, Replicas: settings.Replicas}
-	data, err := json.Marshal(access)
-	if err != nil {
-		return err
-	}
 	s.setAccess(access)
-	whole := s.AccessFile() + ".new"
-	if err := os.WriteFile(whole, data, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(whole, s.AccessFile())
+	return durable.ReplaceUnsynced(s.AccessFile(), func(f *os.File) error { return json.NewEncoder(f).Encode(access) })
 }

@@ -53,6 +53,19 @@ func WriteFile(path string, data []byte, perm fs.FileMode) error {
 	})
 }
 
+// ReplaceUnsynced atomically writes a file that need not survive a power failure, without waiting for
+// the disk. A path must have only one writer at a time.
+func ReplaceUnsynced(path string, write func(*os.File) error) error {
+	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(write(f), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), path)
+}
+
 // replace fills a temporary file and renames it to path.
 func replace(path string, perm fs.FileMode, fill func(*os.File) error) error {
 	f, err := os.OpenFile(path+".new-"+rand.Text()[:10], os.O_RDWR|os.O_CREATE|os.O_EXCL, perm)

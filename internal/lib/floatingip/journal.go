@@ -11,6 +11,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 )
 
 // journalName is the journal's file in the data directory.
@@ -92,13 +94,9 @@ func (j *Journal) write(addresses []Address) error {
 		}
 		return nil
 	}
-	data, err := json.Marshal(journalFile{os.Getpid(), addresses})
-	if err == nil {
-		err = os.WriteFile(j.path+".tmp", data, 0o600)
-	}
-	if err == nil {
-		err = os.Rename(j.path+".tmp", j.path)
-	}
+	err := durable.ReplaceUnsynced(j.path, func(f *os.File) error {
+		return json.NewEncoder(f).Encode(journalFile{os.Getpid(), addresses})
+	})
 	if err != nil {
 		return fmt.Errorf("record floating addresses: %w", err)
 	}
