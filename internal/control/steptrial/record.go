@@ -12,7 +12,6 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -26,28 +25,18 @@ const (
 type mappingFailure struct {
 	input  *Output
 	layout string
-	// part is the input's position in a split message, and within is the position in the input.
-	part, within string
-	// record is the number that within starts with, or 0.
+	// record is the number that the step's position starts with, or 0.
 	record int
 }
 
 // mappingFailureOf returns nil unless a transform step has failed on an input.
-func mappingFailureOf(input *Output, steps []config.Step, isPart bool) *mappingFailure {
-	if input.failure == nil {
+func mappingFailureOf(input *Output, steps []config.Step) *mappingFailure {
+	failure := input.failure
+	if failure == nil || steps[failure.Number-1].Step != "transform" {
 		return nil
 	}
-	var step int
-	if _, err := fmt.Sscanf(input.failure.Step, "step %d (transform)", &step); err != nil {
-		return nil
-	}
-	f := &mappingFailure{input: input, layout: layoutOf(input, steps[step-1]), within: input.failure.Position}
-	if isPart {
-		f.part = input.Context[itemcontext.Position]
-		rest := strings.TrimPrefix(f.within, f.part)
-		f.within = strings.TrimSuffix(strings.TrimPrefix(rest, " ("), " of the part)")
-	}
-	_, _ = fmt.Sscanf(f.within, "record %d", &f.record) // other positions leave it 0
+	f := &mappingFailure{input: input, layout: layoutOf(input, steps[failure.Number-1])}
+	_, _ = fmt.Sscanf(failure.Within, "record %d", &f.record) // other positions leave it 0
 	return f
 }
 

@@ -30,25 +30,22 @@ func (o *Output) ReleasedReason() string {
 		released.Reason = r.current.ReplaceAllString(released.Reason, r.released)
 	}
 	if o.mapping != nil {
-		released.Position = cmp.Or(o.mapping.releasedPosition(released.Reason), released.Position)
+		released.At(o.failure.Part, o.mapping.releasedPosition(o.failure.Within, released.Reason))
 	}
 	return released.Error()
 }
 
-// releasedPosition returns "" if the position has not changed, or cannot be found.
-func (f *mappingFailure) releasedPosition(reason string) string {
-	isSyntaxError := strings.HasPrefix(f.within, "line ")
+// releasedPosition returns the current position if it has not changed, or the old one cannot be found.
+func (f *mappingFailure) releasedPosition(current, reason string) string {
+	isSyntaxError := strings.HasPrefix(current, "line ")
 	if isSyntaxError || f.layout != inputDocument && f.record == 0 {
-		return ""
+		return current
 	}
-	position, err := f.start()
 	if limitExceeded.MatchString(reason) {
-		position = cmp.Or(f.within, "record 1")
-	} else if err != nil {
-		return ""
+		return cmp.Or(current, "record 1")
 	}
-	if f.part != "" {
-		return f.part + " (" + position + " of the part)"
+	if position, err := f.start(); err == nil {
+		return position
 	}
-	return position
+	return current
 }

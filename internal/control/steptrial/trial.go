@@ -208,12 +208,11 @@ func (t *Trial) run(ctx context.Context, m *adapterpb.Message, drawn Numbers, ea
 	if failure != nil {
 		return each(t.router.output(pipeline.Outcome{Message: m, Failure: failure}, 0))
 	}
-	progress := &observer{report: t.cfg.Observe, count: t.cfg.Count}
 	result, err := t.chain.Run(ctx, numbered, pipeline.Options{
 		Dir: filepath.Join(t.dir, "spool"), MaxBytes: cmp.Or(t.cfg.MaxBytes, maxOutputBytes),
 		SkipBadParts: t.cfg.Deployment.ReceiveLocations[t.cfg.Location].OnBadPart == "fail_part",
 		Request:      t.request,
-		Observer:     progress,
+		Observer:     observer{report: t.cfg.Observe, count: t.cfg.Count},
 	})
 	beforeSend := t.cfg.Port != "" && !t.cfg.Responses
 	if err == nil && result.Split && beforeSend {
@@ -223,8 +222,8 @@ func (t *Trial) run(ctx context.Context, m *adapterpb.Message, drawn Numbers, ea
 		o := t.router.output(pipeline.Outcome{Message: m, Failure: failure}, 0)
 		if failure.Input != nil {
 			o.FailedInput = newOutput(pipeline.Outcome{Message: failure.Input, Failure: failure}, 0)
-			o.FailedInput.Step = progress.finished + 1
-			o.mapping = mappingFailureOf(o.FailedInput, t.steps, progress.split)
+			o.FailedInput.Step = failure.Number
+			o.mapping = mappingFailureOf(o.FailedInput, t.steps)
 		}
 		return each(o)
 	} else if err != nil {
@@ -236,7 +235,7 @@ func (t *Trial) run(ctx context.Context, m *adapterpb.Message, drawn Numbers, ea
 			return err
 		}
 		o := t.router.output(outcome, partsOf(result))
-		o.mapping = mappingFailureOf(o, t.steps, result.Split)
+		o.mapping = mappingFailureOf(o, t.steps)
 		if err := each(o); err != nil {
 			return err
 		}
@@ -253,23 +252,20 @@ func partsOf(r *pipeline.Result) int {
 
 // observer follows one run.
 type observer struct {
-	report   func(*Output) error        // may be nil
-	count    func(int, pipeline.Counts) // may be nil
-	finished int                        // steps so far
-	split    bool
+	report func(*Output) error        // may be nil
+	count  func(int, pipeline.Counts) // may be nil
 }
 
 // AfterStep reports a step's outputs, without the parts that an earlier step has dropped or failed.
-func (ob *observer) AfterStep(soFar *pipeline.Result) error {
-	ob.finished = len(soFar.Steps)
-	ob.split = soFar.Split
+func (ob observer) AfterStep(soFar *pipeline.Result) error {
+	finished := len(soFar.Steps)
 	if ob.count != nil {
-		ob.count(ob.finished, soFar.Steps[ob.finished-1])
+		ob.count(finished, soFar.Steps[finished-1])
 	}
 	if ob.report == nil {
 		return nil
 	}
-	label := soFar.Steps[ob.finished-1].Step
+	label := soFar.Steps[finished-1].Step
 	for outcome, err := range soFar.Outcomes() {
 		if err != nil {
 			return err
@@ -278,7 +274,7 @@ func (ob *observer) AfterStep(soFar *pipeline.Result) error {
 			continue
 		}
 		o := newOutput(outcome, partsOf(soFar))
-		o.Step = ob.finished
+		o.Step = finished
 		if err := ob.report(o); err != nil {
 			return err
 		}

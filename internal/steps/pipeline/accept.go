@@ -25,7 +25,7 @@ func (s *stage) accept(r *adapterpb.StepResult) error {
 		return err
 	}
 	if len(s.queue) == 0 {
-		return s.step.failure("", "the step returned more results than it had inputs")
+		return s.step.failure("the step returned more results than it had inputs")
 	}
 	q := &s.queue[0]
 	r.Position, r.Reason = mask.Text(r.GetPosition()), mask.Text(r.GetReason())
@@ -45,7 +45,7 @@ func (s *stage) accept(r *adapterpb.StepResult) error {
 		if r.GetContent() != nil {
 			s.removeContent(q.entry)
 			if s.digest == nil {
-				s.rewrittenBy = s.number
+				s.rewrittenBy = s.step.number
 			}
 		}
 		return s.add(derive(q.entry, r))
@@ -63,7 +63,7 @@ func (s *stage) accept(r *adapterpb.StepResult) error {
 		}
 	} else if q.parts > 0 { // the parts so far cannot be trusted, so the whole message fails
 		s.culprit = q.entry
-		return s.step.failure(failurePosition(q.entry, r.GetPosition()), r.GetReason())
+		return s.step.failure(r.GetReason()).At(positionOf(q.entry), r.GetPosition())
 	}
 	failed, err := s.failed(q.entry, r.GetPosition(), r.GetReason())
 	if err != nil {
@@ -87,7 +87,7 @@ func (s *stage) check(q *queued, r *adapterpb.StepResult) error {
 	}
 	s.written += content.GetSize()
 	if !valid {
-		return s.step.failure("", fmt.Sprintf("the step returned an invalid result of kind %v after %d parts", r.GetKind(), q.parts))
+		return s.step.failure(fmt.Sprintf("the step returned an invalid result of kind %v after %d parts", r.GetKind(), q.parts))
 	}
 	if content != nil {
 		if err := s.checkContent(q, content); err != nil {
@@ -96,7 +96,7 @@ func (s *stage) check(q *queued, r *adapterpb.StepResult) error {
 	}
 	for name := range r.GetContext() {
 		if strings.HasPrefix(name, "fairlead.") {
-			return s.step.failure("", fmt.Sprintf("a step cannot set the property %q", name))
+			return s.step.failure(fmt.Sprintf("a step cannot set the property %q", name))
 		}
 	}
 	return nil
@@ -107,9 +107,9 @@ func (s *stage) checkContent(q *queued, content *adapterpb.Part) error {
 	switch file := content.GetSpooled(); {
 	case file == "":
 	case file == q.entry.GetContent().GetSpooled(): // it would be removed as replaced content
-		return s.step.failure("", "the step returned its input's file as new content")
+		return s.step.failure("the step returned its input's file as new content")
 	case filepath.Dir(file) != filepath.Clean(s.Dir):
-		return s.step.failure("", "the step returned a file outside its spool directory")
+		return s.step.failure("the step returned a file outside its spool directory")
 	default:
 		info, err := os.Stat(file)
 		if err != nil {
@@ -119,14 +119,14 @@ func (s *stage) checkContent(q *queued, content *adapterpb.Part) error {
 		s.spooled += size
 	}
 	if len(content.GetSha256()) != sha256.Size || content.GetGrowing() || size != content.GetSize() {
-		return s.step.failure("", "the step returned content without a correct size and checksum")
+		return s.step.failure("the step returned content without a correct size and checksum")
 	}
 	return nil
 }
 
 func (s *stage) acceptPart(q *queued, r *adapterpb.StepResult) error {
 	if n := len(s.root.GetParts()); n > 1 {
-		return s.step.failure("", fmt.Sprintf("cannot split a message with %d attachments, because they would be lost; have the receive location deliver each attachment as its own message", n-1))
+		return s.step.failure(fmt.Sprintf("cannot split a message with %d attachments, because they would be lost; have the receive location deliver each attachment as its own message", n-1))
 	}
 	if q.parts++; q.parts == 1 {
 		q.saved = s.save()
@@ -154,21 +154,20 @@ func (s *stage) add(e *entry) error {
 	}
 	switch {
 	case size > maxContextBytes:
-		return s.step.failure(within(e, ""), fmt.Sprintf("the steps have set %d bytes of properties; the limit is %d", size, maxContextBytes))
+		return s.step.failure(fmt.Sprintf("the steps have set %d bytes of properties; the limit is %d", size, maxContextBytes)).At(positionOf(e), "")
 	case s.out.count >= MaxParts:
-		return s.step.failure("", fmt.Sprintf("the message has more than %d parts", MaxParts))
+		return s.step.failure(fmt.Sprintf("the message has more than %d parts", MaxParts))
 	case max(s.written, s.out.bytes) > s.MaxBytes:
-		return s.step.failure("", fmt.Sprintf("the output does not fit in the node's spool (%d bytes)", s.MaxBytes))
+		return s.step.failure(fmt.Sprintf("the output does not fit in the node's spool (%d bytes)", s.MaxBytes))
 	}
 	return s.out.add(e)
 }
 
 // failed returns the entry for a part that has failed, or a *Failure if the whole message fails.
 func (s *stage) failed(e *entry, position, reason string) (*entry, error) {
-	position = failurePosition(e, position)
 	if s.digest == nil || !s.SkipBadParts {
 		s.culprit = e
-		return nil, s.step.failure(position, reason)
+		return nil, s.step.failure(reason).At(positionOf(e), position)
 	}
 	s.counts.FailedParts++
 	return &entry{Kind: adapterpb.StepResult_FAILED, Content: e.GetContent(), Context: e.GetContext(), Name: s.step.label(), Position: position, Reason: reason}, nil
@@ -208,22 +207,15 @@ func copyPart(p *adapterpb.Part) *adapterpb.Part {
 	return &adapterpb.Part{Name: p.GetName(), ContentType: p.GetContentType(), Size: p.GetSize(), Sha256: p.GetSha256(), Content: p.GetContent(), Format: p.GetFormat()}
 }
 
+// positionOf returns the position of a part, or "" for a whole message.
+func positionOf(e *entry) string { return e.GetContext()[itemcontext.Position] }
+
 // within prefixes a position with that of the part it is in.
 func within(e *entry, position string) string {
-	outer := e.GetContext()[itemcontext.Position]
-	if outer == "" || position == "" {
-		return outer + position
+	if outer := positionOf(e); outer != "" {
+		return outer + ", " + position
 	}
-	return outer + ", " + position
-}
-
-// failurePosition is like within, but keeps a position in the part apart from the part's own.
-func failurePosition(e *entry, position string) string {
-	outer := e.GetContext()[itemcontext.Position]
-	if outer == "" || position == "" {
-		return outer + position
-	}
-	return outer + " (" + position + " of the part)"
+	return position
 }
 
 // numbered returns the default name of a part, such as orders-000001.csv.

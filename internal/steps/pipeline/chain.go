@@ -46,8 +46,9 @@ type Chain struct {
 // openStep is a step and the process in which it is open.
 type openStep struct {
 	Step
-	title string // see label
-	id    string
+	number int    // from 1
+	title  string // see label
+	id     string
 
 	lock     chan struct{} // guards the fields below; held while the step is being opened
 	process  Process       // nil if the step is not open
@@ -61,7 +62,7 @@ func (r *Runner) Chain(endpoint string, steps []Step) *Chain {
 		if s.Timeout <= 0 {
 			s.Timeout = DefaultTimeout
 		}
-		c.steps = append(c.steps, &openStep{Step: s, title: fmt.Sprintf("step %d (%s)", i+1, s.Name), id: strconv.FormatUint(r.lastID.Add(1), 10), lock: make(chan struct{}, 1)})
+		c.steps = append(c.steps, &openStep{Step: s, number: i + 1, title: fmt.Sprintf("step %d (%s)", i+1, s.Name), id: strconv.FormatUint(r.lastID.Add(1), 10), lock: make(chan struct{}, 1)})
 	}
 	return c
 }
@@ -141,7 +142,7 @@ func (c *Chain) Run(ctx context.Context, m *adapterpb.Message, o Options) (*Resu
 		return err
 	})
 	if errors.As(err, &crash) {
-		return nil, crash.step.failure("", "the step's process exited twice while it worked on this message; `fairlead events` has the cause: "+crash.text)
+		return nil, crash.step.failure("the step's process exited twice while it worked on this message; `fairlead events` has the cause: " + crash.text)
 	}
 	return result, err
 }

@@ -16,8 +16,8 @@ import (
 )
 
 // entry is a message or part between two steps. Its kind is PASSED, DROPPED or FAILED; with the
-// last two, Name is the label of the responsible step. Context holds only the properties that
-// steps have set.
+// last two, Name is the label of the responsible step, and Position is within the entry. Context holds
+// only the properties that steps have set.
 type entry = adapterpb.StepResult
 
 // memoryBytes is how much of an entryList stays in memory.

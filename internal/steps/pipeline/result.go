@@ -40,9 +40,12 @@ type Observer interface {
 type Failure struct {
 	// Step is the step's number and name, such as "step 2 (split)".
 	Step string
-	// Position is where in the message the problem is. It may be empty.
-	Position string
-	Reason   string
+	// Number is the step's number, from 1, or 0 if the failure is not that of one step.
+	Number int
+	// Position is where in the message the problem is. It may be empty. It combines Part, the position
+	// of the failed part, and Within, the position in that part or in the whole message.
+	Position, Part, Within string
+	Reason                 string
 	// Input is the message or part that the step failed on. It is set only with Options.Observer.
 	Input *adapterpb.Message
 
@@ -61,8 +64,18 @@ func (f *Failure) Error() string {
 	return f.Step + ": " + position + ": " + f.Reason
 }
 
-func (s *openStep) failure(position, reason string) *Failure {
-	return &Failure{Step: s.label(), Position: position, Reason: reason}
+// At sets the failure's position, and returns f.
+func (f *Failure) At(part, within string) *Failure {
+	f.Part, f.Within = part, within
+	f.Position = part + within
+	if part != "" && within != "" {
+		f.Position = part + " (" + within + " of the part)"
+	}
+	return f
+}
+
+func (s *openStep) failure(reason string) *Failure {
+	return &Failure{Step: s.label(), Number: s.number, Reason: reason}
 }
 
 // Result is the output of a chain for one message.
@@ -136,7 +149,9 @@ func (r *Result) outcome(index int, e *entry) Outcome {
 	case adapterpb.StepResult_DROPPED:
 		o.Dropped = e.GetName() + ": " + e.GetReason()
 	case adapterpb.StepResult_FAILED:
-		o.Failure = &Failure{Step: e.GetName(), Position: e.GetPosition(), Reason: e.GetReason(), rewrittenBy: r.rewrittenBy}
+		number := 1 + slices.IndexFunc(r.Steps, func(c Counts) bool { return c.Step == e.GetName() })
+		failure := Failure{Step: e.GetName(), Number: number, Reason: e.GetReason(), rewrittenBy: r.rewrittenBy}
+		o.Failure = failure.At(positionOf(e), e.GetPosition())
 	}
 	return o
 }

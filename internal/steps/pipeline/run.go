@@ -52,8 +52,8 @@ func (c *Chain) run(ctx context.Context, m *adapterpb.Message, o Options) (*Resu
 	r := &run{Options: o, chain: c, root: m}
 	list := &entryList{listSize: listSize{count: 1}, memory: []*entry{{Kind: adapterpb.StepResult_PASSED, Content: m.GetParts()[0]}}}
 	counts := make([]Counts, 0, len(c.steps))
-	for i, step := range c.steps {
-		s := &stage{run: r, number: i + 1, step: step, out: &entryList{dir: o.Dir}, counts: Counts{Step: step.label(), Unit: Messages}}
+	for _, step := range c.steps {
+		s := &stage{run: r, step: step, out: &entryList{dir: o.Dir}, counts: Counts{Step: step.label(), Unit: Messages}}
 		err := s.processAll(ctx, list)
 		err = cmp.Or(err, s.out.finish())
 		// Even without an error, a closed step may have failed parts.
@@ -87,9 +87,8 @@ func (r *run) result(list *entryList, counts []Counts) *Result {
 // stage applies one step to every entry, and keeps their order.
 type stage struct {
 	*run
-	step   *openStep
-	number int // of the step, from 1
-	out    *entryList
+	step *openStep
+	out  *entryList
 	// inputParts is the number of parts before this step, or 0 if no earlier step has split the message.
 	inputParts int
 	// culprit is the input that has failed the whole message, if the step has named one.
@@ -188,7 +187,7 @@ func (s *stage) flush(ctx context.Context) error {
 		return err
 	}
 	if len(s.queue) > 0 {
-		return s.step.failure("", "the step returned no result")
+		return s.step.failure("the step returned no result")
 	}
 	s.queue, s.inputs, s.bytes = nil, nil, 0
 	return ctx.Err()
@@ -234,7 +233,7 @@ func (s *stage) call(ctx context.Context) error {
 		return nil
 	case errors.Is(context.Cause(ctx), errHung):
 		_ = p.Close() // the handler package logs a failure
-		return s.step.failure("", fmt.Sprintf("timed out after %v and did not stop; its process was killed", s.step.Timeout))
+		return s.step.failure(fmt.Sprintf("timed out after %v and did not stop; its process was killed", s.step.Timeout))
 	}
 	return &crashError{s.step, mask.Text(status.Convert(err).Message())}
 }
