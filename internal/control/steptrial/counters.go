@@ -23,7 +23,7 @@ func (s Sequences) number(m *adapterpb.Message, counters []counter.Counter, draw
 		if _, inherited := drawn[c.Name]; !inherited {
 			n, err := s.next(m, c)
 			if err != nil {
-				return nil, &pipeline.Failure{Step: "counter " + c.Name, Reason: err.Error()}
+				return nil, pipeline.CounterFailure(c.Name, err)
 			}
 			drawn[c.Name] = n
 		}

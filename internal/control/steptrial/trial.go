@@ -211,13 +211,10 @@ func (t *Trial) run(ctx context.Context, m *adapterpb.Message, drawn Numbers, ea
 	result, err := t.chain.Run(ctx, numbered, pipeline.Options{
 		Dir: filepath.Join(t.dir, "spool"), MaxBytes: cmp.Or(t.cfg.MaxBytes, maxOutputBytes),
 		SkipBadParts: t.cfg.Deployment.ReceiveLocations[t.cfg.Location].OnBadPart == "fail_part",
+		RefuseSplit:  t.cfg.Port != "" && !t.cfg.Responses,
 		Request:      t.request,
 		Observer:     observer{report: t.cfg.Observe, count: t.cfg.Count},
 	})
-	beforeSend := t.cfg.Port != "" && !t.cfg.Responses
-	if err == nil && result.Split && beforeSend {
-		err = &pipeline.Failure{Step: "steps", Reason: "the message was split, which only a receive location's steps may do"}
-	}
 	if failure, ok := errors.AsType[*pipeline.Failure](err); ok {
 		o := t.router.output(pipeline.Outcome{Message: m, Failure: failure}, 0)
 		if failure.Input != nil {

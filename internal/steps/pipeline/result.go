@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -24,6 +25,8 @@ type Options struct {
 	MaxBytes int64
 	// SkipBadParts means that a part that fails becomes an outcome. Otherwise it fails the message.
 	SkipBadParts bool
+	// RefuseSplit fails a message that the steps have split. A send port has one outcome per message.
+	RefuseSplit bool
 	// Request is set for response steps. It is the body of the message that was answered.
 	Request *adapterpb.Part
 	// Observer may be nil.
@@ -72,6 +75,11 @@ func (f *Failure) At(part, within string) *Failure {
 		f.Position = part + " (" + within + " of the part)"
 	}
 	return f
+}
+
+// CounterFailure returns the failure of a message that cannot get a number before a port's steps.
+func CounterFailure(counter string, err error) *Failure {
+	return &Failure{Step: "counter " + appname.Local(counter), Reason: err.Error()}
 }
 
 func (s *openStep) failure(reason string) *Failure {

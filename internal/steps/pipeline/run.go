@@ -70,6 +70,9 @@ func (c *Chain) run(ctx context.Context, m *adapterpb.Message, o Options) (*Resu
 			}
 		}
 	}
+	if o.RefuseSplit && r.digest != nil {
+		return nil, &Failure{Step: "steps", Reason: "the message was split, which only a receive location's steps may do"}
+	}
 	return r.result(list, counts), nil
 }
 

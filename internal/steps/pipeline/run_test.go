@@ -383,3 +383,32 @@ func TestAStepSeesThePropertiesThatItsPartIsSentWith(t *testing.T) {
 		equal(t, summarize(f.run(t.Context(), f.chain(stamp), message("whole"))), identity(nil))
 	}
 }
+
+func TestRefuseSplit(t *testing.T) {
+	f := newFixture(t)
+	f.options.RefuseSplit = true
+	f.expect(f.chain(f.step("upper", upper)), "a", "A")
+	f.expect(f.chain(f.step("split", splitAt(","))), "a", "failure: steps: the message was split, which only a receive location's steps may do")
+}
+
+func TestFailureHasItsStepAndPositions(t *testing.T) {
+	for _, skips := range []bool{false, true} {
+		f := newFixture(t)
+		f.options.SkipBadParts = skips
+		check := f.step("check", func(c *call) {
+			r := failed("bad")
+			r.Position = "record 3"
+			c.send(r)
+		})
+		r, err := f.run(t.Context(), f.chain(f.step("split", splitAt(",")), check), message("a"))
+		got, _ := errors.AsType[*Failure](err)
+		if err == nil {
+			only, _ := r.Only()
+			got = only.Failure
+		}
+		want := Failure{Step: "step 2 (check)", Number: 2, Position: "part 1 (record 3 of the part)", Part: "part 1", Within: "record 3", Reason: "bad"}
+		if got == nil || *got != want {
+			t.Errorf("with SkipBadParts %v: got %#v (%v), want %#v", skips, got, err, want)
+		}
+	}
+}

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
@@ -53,19 +52,15 @@ func (s *portSend) runSteps(ctx context.Context, runner *stepRunner, source *Mes
 	if s.stream != nil {
 		return errStepsChanged
 	}
-	result, room, err := runner.try(ctx, s.steps, s.m, pipeline.Options{})
+	result, room, err := runner.try(ctx, s.steps, s.m, pipeline.Options{RefuseSplit: true})
 	s.room = room
 	only := pipeline.Outcome{Message: s.m}
-	switch {
-	case errors.As(err, new(stepsUnavailable)):
+	if errors.As(err, new(stepsUnavailable)) {
 		return err
-	case err != nil:
-	case result.Split:
-		err = splitAtPort()
-	default:
+	}
+	if err == nil {
 		s.journal.recordCounts(s.port, result)
-		only, err = result.Only()
-		if err != nil {
+		if only, err = result.Only(); err != nil {
 			return err
 		}
 	}
@@ -90,14 +85,6 @@ func (s *portSend) runSteps(ctx context.Context, runner *stepRunner, source *Mes
 		s.journal.recordPortOutcome("dropped", s.port, result, only.Dropped)
 	}
 	return nil
-}
-
-func counterFailure(name string, err error) *pipeline.Failure {
-	return &pipeline.Failure{Step: "counter " + appname.Local(name), Reason: err.Error()}
-}
-
-func splitAtPort() *pipeline.Failure {
-	return &pipeline.Failure{Step: "steps", Reason: "the message was split, which only a receive location's steps may do"}
 }
 
 // hasOutdatedSteps reports whether the message must be processed again before its next attempt.
@@ -241,7 +228,7 @@ func (s *portSend) wantedNumbers() (wanted []*pb.Number, _ error) {
 	for _, c := range s.counters {
 		key, err := c.KeyOf(s.m)
 		if err != nil {
-			return nil, counterFailure(c.Name, err)
+			return nil, pipeline.CounterFailure(c.Name, err)
 		}
 		wanted = append(wanted, &pb.Number{Port: s.port, Counter: c.Name, Key: key})
 	}

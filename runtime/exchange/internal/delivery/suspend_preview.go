@@ -63,7 +63,7 @@ func (p *portPreview) process(ctx context.Context, m *Message, policy *ports.Pol
 	numbered.Context = maps.Clone(m.GetContext())
 	for _, c := range policy.Counters {
 		if _, err := c.KeyOf(m); err != nil {
-			return "", counterFailure(c.Name, err)
+			return "", pipeline.CounterFailure(c.Name, err)
 		}
 		numbered.Context[c.Property()] = c.Format(c.First())
 	}
@@ -73,13 +73,10 @@ func (p *portPreview) process(ctx context.Context, m *Message, policy *ports.Pol
 	if ctx.Err() != nil {
 		return "", ctx.Err()
 	}
-	result, room, err := p.runner.try(ctx, policy.Steps, numbered, pipeline.Options{})
+	result, room, err := p.runner.try(ctx, policy.Steps, numbered, pipeline.Options{RefuseSplit: true})
 	defer room.Free()
 	if err != nil {
 		return "", err
-	}
-	if result.Split {
-		return "", splitAtPort()
 	}
 	only, err := result.Only()
 	return only.Dropped, err
