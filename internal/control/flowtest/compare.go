@@ -17,8 +17,7 @@ import (
 type output struct {
 	path string
 	data []byte
-	// released is a reason as earlier versions wrote it.
-	released string
+	reasonForms
 	// notCanonical says why content that should be canonical is compared as it is.
 	notCanonical error
 }
@@ -29,8 +28,8 @@ func (o output) isReason() bool {
 
 func (o output) matches(want output) bool {
 	if o.isReason() {
-		part := bytes.TrimSpace(want.data)
-		return bytes.Contains(o.data, part) || strings.Contains(o.released, string(part))
+		text := strings.TrimSpace(string(want.data))
+		return text == o.cause || strings.Contains(string(o.data), text) || strings.Contains(o.released, text)
 	}
 	return bytes.Equal(o.data, want.data) && (o.notCanonical == nil) == (want.notCanonical == nil)
 }
@@ -39,7 +38,7 @@ func (o output) matches(want output) bool {
 func (c testCase) group(all *outputs) map[string][]output {
 	groups := map[string][]output{}
 	for _, path := range slices.Sorted(maps.Keys(all.files)) {
-		o := output{path: path, data: all.files[path], released: all.released[path]}
+		o := all.at(path)
 		port, _, _ := strings.Cut(path, "/")
 		switch {
 		case o.isReason():
@@ -96,7 +95,8 @@ func (c testCase) compare(expected, actual *outputs) (differences []string) {
 func (c testCase) difference(want, got output) string {
 	switch {
 	case want.isReason():
-		return fmt.Sprintf("different reason: %s\n  want: %s\n  got:  %s", want.path, bytes.TrimSpace(want.data), bytes.TrimSpace(got.data))
+		reason := strings.TrimSpace(got.cause + "\n        " + string(got.data))
+		return fmt.Sprintf("different reason: %s\n  want: %s\n  got:  %s", want.path, bytes.TrimSpace(want.data), reason)
 	case want.notCanonical == nil && got.notCanonical != nil:
 		return fmt.Sprintf("different: %s\n  cannot parse the output: %v", want.path, got.notCanonical)
 	case want.notCanonical != nil && got.notCanonical == nil:

@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/control/steptrial"
 )
 
 // Limits for the outputs of one test, which are compared in memory.
@@ -16,8 +19,8 @@ const (
 	maxOutputs = 100_000
 )
 
-// Directories for messages that reach no port. Their files contain the reason. Port names cannot start
-// with an underscore.
+// Directories for messages that reach no port. Their files contain the cause, or part of the reason. Port
+// names cannot start with an underscore.
 const (
 	suspendedDir = "_suspended"
 	droppedDir   = "_dropped"
@@ -28,12 +31,15 @@ type outputs struct {
 	files       map[string][]byte
 	repeats     map[string]int
 	size, limit int
-	// released has the reasons among the files as earlier versions wrote them.
-	released map[string]string
+	// reasons has the other forms of the reasons among the files.
+	reasons map[string]reasonForms
 }
 
+// reasonForms has a reason without its wording, and as earlier versions worded it.
+type reasonForms struct{ cause, released string }
+
 func newOutputs() *outputs {
-	return &outputs{files: map[string][]byte{}, repeats: map[string]int{}, limit: maxBytes, released: map[string]string{}}
+	return &outputs{files: map[string][]byte{}, repeats: map[string]int{}, limit: maxBytes, reasons: map[string]reasonForms{}}
 }
 
 func (o *outputs) add(path string, content io.Reader) error {
@@ -45,10 +51,10 @@ func (o *outputs) add(path string, content io.Reader) error {
 	return err
 }
 
-func (o *outputs) addReason(path, reason, released string) error {
+func (o *outputs) addReason(path string, from *steptrial.Output) error {
 	path = o.unusedPath(path)
-	o.released[path] = released
-	return o.add(path, strings.NewReader(reason+"\n"))
+	o.reasons[path] = reasonForms{from.Cause.String(), from.ReleasedReason()}
+	return o.add(path, strings.NewReader(from.Reason+"\n"))
 }
 
 // unusedPath numbers the outputs that repeat a name, so that none hides another.
@@ -79,8 +85,19 @@ func readOutputs(dir string) (*outputs, error) {
 	})
 }
 
-// replace makes the outputs a test's expected files. The old ones stay if a file cannot be written.
-func (o *outputs) replace(test string) error {
+func (o *outputs) at(path string) output {
+	return output{path: path, data: o.files[path], reasonForms: o.reasons[path]}
+}
+
+// record makes the outputs a test's expected files. The old ones stay if a file cannot be written.
+func (o *outputs) record(test string, old *outputs) error {
+	files := maps.Clone(o.files)
+	for path, reason := range o.reasons {
+		files[path] = []byte(reason.cause + "\n")
+		if chosen, ok := old.files[path]; ok && o.at(path).matches(old.at(path)) { // a user may have written it
+			files[path] = chosen
+		}
+	}
 	root, err := os.OpenRoot(test)
 	if err != nil {
 		return err
@@ -90,7 +107,7 @@ func (o *outputs) replace(test string) error {
 	if err := errors.Join(root.RemoveAll(temp), root.Mkdir(temp, 0o777)); err != nil {
 		return err
 	}
-	if err := writeFiles(root, temp, o.files); err != nil {
+	if err := writeFiles(root, temp, files); err != nil {
 		return errors.Join(err, root.RemoveAll(temp))
 	}
 	return errors.Join(root.RemoveAll(ExpectedDir), root.Rename(temp, ExpectedDir))

@@ -15,6 +15,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/control/steptrial"
 )
 
@@ -169,7 +170,7 @@ func (r *Runner) run(ctx context.Context, dir string, update bool, result *Resul
 		result.Problems = append(result.Problems, "not updated: the expected files were captured from another system; to replace them, remove captured from "+SettingsFile)
 	case update:
 		result.State = Updated
-		return got.replace(dir)
+		return got.record(dir, want)
 	default:
 		result.State = Failed
 	}
@@ -238,7 +239,7 @@ func (r *Runner) dispatch(ctx context.Context, o *steptrial.Output, got *outputs
 		if o.State == steptrial.Dropped {
 			dir = droppedDir
 		}
-		return got.addReason(dir+"/"+ownName(o), o.Reason, o.ReleasedReason())
+		return got.addReason(dir+"/"+ownName(o), o)
 	}
 	for _, port := range o.To {
 		t, err := r.trial(ctx, "", port)
@@ -282,6 +283,7 @@ func (r *Runner) send(ctx context.Context, port string, original, o *steptrial.O
 // refused addresses a message that a port cannot send to that port's fallback, if it has one.
 func (r *Runner) refused(port string, o steptrial.Output, why error) *steptrial.Output {
 	o.State, o.Reason, o.To = steptrial.Failed, "send port "+port+": "+why.Error(), nil
+	o.Cause = steptrial.Cause{Code: reasons.SendFailed, Port: port}
 	o.FailedInput, o.Routes = nil, nil
 	if p := r.cfg.Deployment.SendPorts[port]; p.Backup != "" {
 		o.To = []string{p.Backup}

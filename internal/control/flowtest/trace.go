@@ -43,7 +43,7 @@ func Trace(ctx context.Context, cfg steptrial.Config, dir string, options TraceO
 	_, got, err := r.play(ctx, dir)
 	run.Warnings = r.newWarnings(ctx)
 	if err == nil && options.Record {
-		err = errors.Join(r.canned.removeUnused(), got.replace(dir))
+		err = errors.Join(r.canned.removeUnused(), got.record(dir, newOutputs()))
 	}
 	if missing, ok := errors.AsType[*missingResponseError](err); ok {
 		run.Problem = missing.summary()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/route"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -44,6 +45,8 @@ type Output struct {
 	Routes []string `json:"routes,omitempty"`
 	// Step is the number of the step, from 1, if this is an intermediate result.
 	Step int `json:"step,omitempty"`
+	// Cause identifies Reason without its wording.
+	Cause Cause `json:"-"`
 	// FailedInput is the input of the step that failed a whole message.
 	FailedInput *Output `json:"-"`
 
@@ -53,6 +56,24 @@ type Output struct {
 
 	// Numbers go with the message to a port that takes over.
 	Numbers Numbers `json:"-"`
+}
+
+// Cause says where a message has failed or was dropped. Users' tests record it, so its format must not change.
+type Cause struct {
+	// Code is a reason code, or [Dropped]. Port and Step may be empty.
+	Code, Port, Step string
+}
+
+// String returns a text such as "send-failed: port erp: step 2 (xslt)".
+func (c Cause) String() string {
+	text := c.Code
+	if c.Port != "" {
+		text += ": port " + appname.Local(c.Port)
+	}
+	if c.Step != "" {
+		text += ": " + c.Step
+	}
+	return text
 }
 
 // ID returns the message ID.
@@ -92,6 +113,8 @@ type router struct {
 	to       []string
 	table    *route.Table
 	failedTo string
+	// stepFailed and noRoute are the codes with which a node would suspend a message.
+	stepFailed, noRoute string
 	// replies means that the output goes to a caller, so it needs no port.
 	replies bool
 }
@@ -100,14 +123,20 @@ func newRouter(cfg Config) (*router, error) {
 	d := cfg.Deployment
 	if cfg.Responses {
 		table, err := d.SendPorts[cfg.Port].ResponseTable()
-		return &router{table: table}, err
+		return &router{port: cfg.Port, table: table, stepFailed: reasons.ChainFailed, noRoute: reasons.ChainFailed}, err
 	}
 	if cfg.Port != "" {
-		return &router{port: appname.Qualify(d.Application, cfg.Port), to: []string{cfg.Port}, failedTo: d.SendPorts[cfg.Port].FailedTo}, nil
+		return &router{
+			port: appname.Qualify(d.Application, cfg.Port), to: []string{cfg.Port}, failedTo: d.SendPorts[cfg.Port].FailedTo,
+			stepFailed: reasons.SendFailed,
+		}, nil
 	}
 	l := d.ReceiveLocations[cfg.Location]
 	table, err := d.RouteTable()
-	return &router{location: cfg.Location, adapter: l.Adapter, to: l.To, table: table, failedTo: l.FailedTo}, err
+	return &router{
+		location: cfg.Location, adapter: l.Adapter, to: l.To, table: table, failedTo: l.FailedTo,
+		stepFailed: reasons.StepFailed, noRoute: reasons.NoRoute,
+	}, err
 }
 
 // newOutput returns an output without a destination.
@@ -134,8 +163,10 @@ func (r *router) output(from pipeline.Outcome, parts int) *Output {
 	o := newOutput(from, parts)
 	switch {
 	case o.State == Failed:
+		o.Cause = Cause{r.stepFailed, r.port, from.Failure.Step}
 		r.fail(o, o.Reason, from.Failure)
 	case o.State == Dropped:
+		o.Cause = Cause{Dropped, r.port, from.EndedBy}
 	case len(r.to) > 0:
 		o.To = r.to
 	default:
@@ -153,6 +184,7 @@ func (r *router) route(o *Output) {
 		if err != nil {
 			reason = "routing failed: " + err.Error()
 		}
+		o.Cause = Cause{Code: r.noRoute, Port: r.port}
 		r.fail(o, reason, &pipeline.Failure{Reason: reason})
 		return
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 )
 
-// rewordings restore the released wording of steps' errors. Add a row when you reword one.
+// rewordings restore the wording of steps' errors that tests recorded up to 0.7.0. Add a row when you
+// reword an error of those releases.
 var rewordings = []struct {
 	current  *regexp.Regexp
 	released string
