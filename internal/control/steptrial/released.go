@@ -26,12 +26,12 @@ func (o *Output) ReleasedReason() string {
 	if o.failure == nil || o.Reason != o.failure.Error() { // a port may have refused the message since
 		return o.Reason
 	}
-	released := pipeline.Failure{Step: o.failure.Step, Position: o.failure.Position, Reason: o.failure.Reason}
+	released := &pipeline.Failure{Step: o.failure.Step, Position: o.failure.Position, Reason: o.failure.Reason}
 	for _, r := range rewordings {
 		released.Reason = r.current.ReplaceAllString(released.Reason, r.released)
 	}
 	if o.mapping != nil {
-		released.At(o.failure.Part, o.mapping.releasedPosition(o.failure.Within, released.Reason))
+		released = released.At(o.failure.Part, o.mapping.releasedPosition(o.failure.Within, released.Reason))
 	}
 	return released.Error()
 }
