@@ -163,11 +163,15 @@ func TestAS2DiscardedMessageKeepsItsWrongMDN(t *testing.T) {
 
 // postPlain sends an unprotected message that asks for an MDN, at mdn_url if the partner has one.
 func (r *as2Rig) postPlain(t *testing.T, from, id, content string) {
+	r.postAs(t, "", from, id, content)
+}
+
+func (r *as2Rig) postAs(t *testing.T, contentType, from, id, content string) {
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+r.address, strings.NewReader(content))
 	check(t, err)
 	request.Close = true
 	request.Header = http.Header{
-		"AS2-From": {from}, "AS2-To": {"FAIRLEAD"}, "Message-ID": {id},
+		"AS2-From": {from}, "AS2-To": {"FAIRLEAD"}, "Message-ID": {id}, "Content-Type": {contentType},
 		"Disposition-Notification-To": {"x"}, "Receipt-Delivery-Option": {r.peer.Info["mdn_url"]},
 	}
 	response, err := http.DefaultClient.Do(request)
@@ -224,4 +228,21 @@ func TestAS2PendingMDNSurvivesDeploymentsAndARestart(t *testing.T) {
 	up.Store(true)
 	await.Until(t, "the MDNs are posted", func() bool { return archived("received") == 2 })
 	r.awaitMDNs(t, "sender_receipt", "MDN for <1>: processed;", 2)
+}
+
+func TestAS2AttachmentsAreReadable(t *testing.T) {
+	r := startAS2(t, "", 1)
+	location := strings.Replace(as2Location, `mdn_url: "MDN_URL"`, "allow_unsigned: true, allow_unencrypted: true", 1)
+	inbox := strings.Replace(as2Inbox, "{{filename}}", "{{mime.filename}}", 1)
+	r.deploy(t, location+"    steps: [{step: mime, with: {action: decode, split: true}}]"+inbox)
+	part := func(name, encoding, content string) string {
+		return "--b\r\nContent-Type: application/octet-stream; name=" + name + "\r\nContent-Transfer-Encoding: " + encoding + "\r\n\r\n" + content + "\r\n"
+	}
+	for id, parts := range map[string]string{
+		"<two>": part("order", "binary", "ISA*1~") + part("drawing", "base64", "JVBERi0x"),
+		"<one>": part("single", "binary", "ISA*2~"),
+	} {
+		r.postAs(t, "multipart/related; boundary=b", "async", id, parts+"--b--\r\n")
+	}
+	awaitExactly(t, r.path("in"), map[string]string{"order": "ISA*1~", "drawing": "%PDF-1", "single": "ISA*2~"})
 }

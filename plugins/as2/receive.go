@@ -181,7 +181,8 @@ func (s *source) accept(in *incoming) (receipt packedMDN, err error) {
 
 func (s *source) newRequest(in *incoming) (sdk.Request, error) {
 	payload := in.message.Payload
-	// A repeat may be signed and encrypted again, so only the document identifies it.
+	document := payload.Document()
+	// A repeat may be signed and encrypted again, so only the body identifies it.
 	fingerprint, err := cms.Digest(crypto.SHA256, smime.Open(payload.Body))
 	request := sdk.Request{
 		Key:         in.key(),
@@ -190,9 +191,9 @@ func (s *source) newRequest(in *incoming) (sdk.Request, error) {
 		Timeout:     s.props.Timeout.D(),
 		Sender:      in.request.Context(),
 		Context:     in.properties(),
-		Size:        payload.Body.Size(),
+		Size:        document.Size(),
 		Open: func(context.Context) (*sdk.Content, error) {
-			part := sdk.Part{ContentType: payload.Header.Get("Content-Type"), Reader: smime.Open(payload.Body)}
+			part := sdk.Part{ContentType: payload.Header.Get("Content-Type"), Reader: smime.Open(document)}
 			return &sdk.Content{Parts: func(yield func(sdk.Part, error) bool) { yield(part, nil) }}, nil
 		},
 	}

@@ -60,6 +60,16 @@ func FromHTTP(header http.Header, body *io.SectionReader) Entity {
 	return e
 }
 
+// Document returns a payload as it is delivered. A multipart keeps a header, because its parts cannot
+// be found without the boundary. To a reader that gets the type elsewhere, that header is a preamble.
+func (e Entity) Document() *io.SectionReader {
+	if !strings.HasPrefix(e.Header.MediaType(), "multipart/") {
+		return e.Body
+	}
+	version := parts.Field{Name: "MIME-Version", Value: "1.0"}
+	return compose(e.Body, version, parts.Field{Name: "Content-Type", Value: e.Header.Get("Content-Type")}).Whole
+}
+
 func (e Entity) transferEncoding() string {
 	return strings.ToLower(e.Header.Get("Content-Transfer-Encoding"))
 }
