@@ -127,7 +127,8 @@ func (s *source) verify(in *incoming, body *io.SectionReader) error {
 	}
 	defer s.unpacking.Release(1)
 	entity := smime.FromHTTP(in.request.Header, body)
-	m, err := in.scratch.Unpack(entity, smime.Keys{Own: s.identities, Trusted: in.partner.trusted}, s.props.MaxSize)
+	partnerKeys := smime.Keys{Own: s.identities, Trusted: in.partner.trusted, RequireEncryption: !in.partner.AllowUnencrypted}
+	m, err := in.scratch.Unpack(entity, partnerKeys, s.props.MaxSize)
 	if errors.Is(err, sdk.ErrBufferFailed) {
 		return err
 	}

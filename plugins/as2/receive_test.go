@@ -75,6 +75,13 @@ func TestRefusalsNameTheRemedy(t *testing.T) {
 	}
 }
 
+// Decompressing the message would exceed max_size, and give another refusal.
+func TestMissingEncryptionIsRefusedBeforeDecompression(t *testing.T) {
+	t.Parallel()
+	r := start(t, setup{location: tree{"max_size": 4000}, port: tree{"sign": none, "encrypt": none, "compress": true}})
+	wantError(t, r.send(strings.Repeat("x", 100_000)), true, "must be encrypted")
+}
+
 func TestFailuresInsideEncryptionLookAlike(t *testing.T) {
 	t.Parallel()
 	flip := func(offset int) func(http.Header, []byte) []byte {

@@ -62,6 +62,10 @@ func tooLarge(limit int64) *refusal {
 	return r
 }
 
+func unencrypted() *refusal {
+	return refuse(insufficientSecurity, "The message must be encrypted.", "it is not encrypted; the partner must encrypt its messages, unless you set allow_unencrypted")
+}
+
 // judge returns the reason to refuse a message after unpacking it, or nil.
 func judge(in *incoming, m *smime.Unpacked, err error) *refusal {
 	var r *refusal
@@ -89,6 +93,8 @@ func unreadable(m *smime.Unpacked, err error, own *cms.Identity) *refusal {
 		current := keys.Describe(own.Certificate)
 		return refuse(decryptionFailed, "The message is encrypted for another certificate. Use the receiver's certificate "+current+".",
 			"it is encrypted for an %v; the partner must install our certificate %s", err, current)
+	case errors.Is(err, smime.ErrUnencrypted):
+		return unencrypted()
 	case errors.Is(err, cms.ErrSignature):
 		return refuse(integrityCheckFailed, "The signature does not match the content. Send the content with Content-Transfer-Encoding: binary.",
 			"its signature does not match its content; the partner must send it as binary, and no proxy may change it")
@@ -104,7 +110,7 @@ func checkProtection(in *incoming, m *smime.Unpacked) *refusal {
 	case m.Signer == nil && !in.partner.AllowUnsigned:
 		return refuse(insufficientSecurity, "The message must be signed.", "it is not signed; the partner must sign its messages, unless you set allow_unsigned")
 	case m.Recipient == nil && !in.partner.AllowUnencrypted:
-		return refuse(insufficientSecurity, "The message must be encrypted.", "it is not encrypted; the partner must encrypt its messages, unless you set allow_unencrypted")
+		return unencrypted()
 	case m.Signer != nil && !keys.IsValid(m.Signer, time.Now()):
 		return refuse(authenticationFailed, "The certificate that signed the message is not valid now.",
 			"it is signed with certificate %s, which is not valid now; the partner must use its current one", keys.Describe(m.Signer))

@@ -19,7 +19,12 @@ const maxTrailingSpace = 256
 type Keys struct {
 	Own     []cms.Identity
 	Trusted []*x509.Certificate
+	// RequireEncryption refuses any other outermost layer before it is opened.
+	RequireEncryption bool
 }
+
+// ErrUnencrypted is the result of [Keys.RequireEncryption].
+var ErrUnencrypted = errors.New("the message is not encrypted")
 
 // Unpacked is a message without its layers. After an error, it describes how far Unpack got.
 type Unpacked struct {
@@ -88,6 +93,9 @@ func (u *unpacker) enter(layer cms.Kind, rest *io.SectionReader) error {
 	// Anyone could sign ciphertext that they have intercepted.
 	if layer == cms.Encrypted && len(u.Layers) > 0 {
 		return errors.New("encryption must be the outermost layer")
+	}
+	if u.keys.RequireEncryption && len(u.Layers) == 0 && layer != cms.Encrypted {
+		return ErrUnencrypted
 	}
 	u.Layers = append(u.Layers, layer)
 	if u.Recipient == nil {
