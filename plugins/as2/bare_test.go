@@ -94,3 +94,8 @@ func TestUnsignedContentIsConfirmedOnlyIfItIsADocument(t *testing.T) {
 		wantError(t, sending(content).send(document), true, "400")
 	}
 }
+
+func TestBase64LinesMayEndWithBlanks(t *testing.T) {
+	t.Parallel()
+	wantInEveryLayer(t, "Content-Transfer-Encoding: base64\r\n\r\nSVNB \r\nKjF+\t\r\nfg=="+strings.Repeat(" ", 5000)+"\r\n", "ISA*1~~")
+}

@@ -66,3 +66,24 @@ func TestPositiveMDNWithAnErrorStatusLeavesDoubt(t *testing.T) {
 	defer server.Close()
 	wantError(t, start(t, setup{port: tree{"url": server.URL}}).send(document), false, "probably has")
 }
+
+func TestDispositionMayHaveComments(t *testing.T) {
+	t.Parallel()
+	for disposition, positive := range map[string]bool{
+		"processed (comment)": true, "processed (in/out: 1 (of 2))": true, "processed (a)/warning (b): late": true,
+		"processed (ok)/error: " + unexpectedError: false, "failed (processed)": false, "processed (/error: x": false,
+	} {
+		if got := (mdn{disposition: disposition}).isPositive(); got != positive {
+			t.Errorf("%q: got positive: %t", disposition, got)
+		}
+	}
+	if got := (mdn{disposition: cannotDecrypt + " (no key)"}).code(); got != decryptionFailed {
+		t.Errorf("got the code %q", got)
+	}
+}
+
+func TestRefusalShowsTheErrorField(t *testing.T) {
+	t.Parallel()
+	r := start(t, setup{port: tree{"mdn": "unsigned", "id": "stranger"}, response: replace("Reporting-UA:", "Error: mailbox 7 is closed\r\nReporting-UA:")})
+	wantError(t, r.send(document), true, "mailbox 7 is closed")
+}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/lib/cms"
@@ -31,9 +32,16 @@ type mdn struct {
 	explanation string
 }
 
+var comment = regexp.MustCompile(`\((\\.|[^()\\]|\([^()]*\))*\)`)
+
+// bareDisposition returns the disposition in lower case, without comments.
+func (m mdn) bareDisposition() string {
+	return comment.ReplaceAllString(strings.ToLower(m.disposition), "")
+}
+
 // isPositive reports whether the message was processed, with a warning at most.
 func (m mdn) isPositive() bool {
-	kind, modifier, _ := strings.Cut(strings.ToLower(m.disposition), "/")
+	kind, modifier, _ := strings.Cut(m.bareDisposition(), "/")
 	modifier, _, _ = strings.Cut(modifier, ":")
 	modifier = strings.TrimSpace(modifier)
 	return strings.TrimSpace(kind) == processed && (modifier == "" || modifier == "warning")
@@ -41,7 +49,7 @@ func (m mdn) isPositive() bool {
 
 // code returns the error or warning in the disposition, such as "decryption-failed".
 func (m mdn) code() string {
-	_, code, _ := strings.Cut(strings.ToLower(m.disposition), ":")
+	_, code, _ := strings.Cut(m.bareDisposition(), ":")
 	return strings.TrimSpace(code)
 }
 
@@ -133,6 +141,9 @@ func (m *mdn) setFields(fields parts.Header) {
 	m.disposition = strings.TrimSpace(disposition)
 	m.originalID = fields.Get("Original-Message-Id")
 	m.mic = parseMIC(fields.Get("Received-Content-Mic"))
+	if cause := cmp.Or(fields.Get("Error"), fields.Get("Failure")); cause != "" {
+		m.explanation = cause + "\n" + m.explanation // an excerpt has only the start
+	}
 }
 
 // describe summarizes the MDN for the history. signer is nil without a verified signature.

@@ -11,6 +11,7 @@ import (
 	"io"
 	"mime/quotedprintable"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
@@ -89,5 +90,16 @@ func (s *Scratch) Decode(e Entity) (*io.SectionReader, error) {
 }
 
 func (s *Scratch) decodeBase64(text *io.SectionReader) (*io.SectionReader, error) {
-	return s.Copy(base64.NewDecoder(base64.StdEncoding, bufio.NewReader(Open(text))))
+	return s.Copy(base64.NewDecoder(base64.StdEncoding, withoutBlanks{bufio.NewReader(Open(text))}))
+}
+
+// withoutBlanks drops spaces and tabs, because Go's Base64 decoder skips only line endings.
+type withoutBlanks struct{ io.Reader }
+
+func (r withoutBlanks) Read(p []byte) (n int, err error) {
+	for n == 0 && err == nil && len(p) > 0 {
+		n, err = r.Reader.Read(p)
+		n = len(slices.DeleteFunc(p[:n], func(b byte) bool { return b == ' ' || b == '\t' }))
+	}
+	return n, err
 }
