@@ -1,6 +1,7 @@
 package listeners
 
 import (
+	"encoding/base64"
 	"fmt"
 	"io"
 	"net/http"
@@ -245,4 +246,31 @@ func TestAS2AttachmentsAreReadable(t *testing.T) {
 		r.postAs(t, "multipart/related; boundary=b", "async", id, parts+"--b--\r\n")
 	}
 	awaitExactly(t, r.path("in"), map[string]string{"order": "ISA*1~", "drawing": "%PDF-1", "single": "ISA*2~"})
+}
+
+func TestAS2MDNURLGetsALoginThatIsNeverShown(t *testing.T) {
+	const password = "correct-horse-battery"
+	r := startAS2(t, "", 1)
+	var up atomic.Bool
+	r.mockPeer(t, func(w http.ResponseWriter, request *http.Request) {
+		if user, got, _ := request.BasicAuth(); user != "edi" || got != password || !up.Load() {
+			http.Error(w, "denied "+got+" "+request.Header.Get("Authorization"), http.StatusUnauthorized)
+		}
+	})
+	login := `"MDN_URL", allow_unsigned: true, allow_unencrypted: true, mdn_user: edi, mdn_password: ` + password
+	r.deploy(t, strings.Replace(as2Location, `"MDN_URL"`, login, 1)+as2Inbox)
+	// Some partners repeat the login in their requests.
+	r.peer.Info["mdn_url"] = strings.Replace(r.peer.Info["url"], "://", "://edi:"+password+"@", 1)
+	r.postPlain(t, "async", "<1>", "order")
+	r.postPlain(t, "unsigned", "<2>", "order")
+	r.cli.AwaitOutput("cannot post an MDN", "status")
+	r.cli.AwaitOutput("asks for an asynchronous MDN", "status")
+	shown := r.cli.Run("status", "-o", "json") + r.cli.Run("location", "show", "partners", "-o", "json") + r.cli.Run("message", "list", "-o", "json") + string(fileBytes(t, r.Nodes[0].LogFile()))
+	for _, secret := range []string{password, base64.StdEncoding.EncodeToString([]byte("edi:" + password))} {
+		if strings.Contains(shown, secret) {
+			t.Errorf("%s is shown: %s", secret, shown)
+		}
+	}
+	up.Store(true)
+	r.awaitMDNs(t, "sender_receipt", "MDN for <1>: processed;", 1)
 }

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"crypto"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/plugins/as2/internal/keys"
+	"github.com/fairlead-io/fairlead/plugins/as2/internal/smime"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -41,6 +44,33 @@ func TestExpiredCertificateStopsThePortWithAnAlert(t *testing.T) {
 	report := adaptertest.Examine(t, adapter(), true, locationAt(adaptertest.FreeAddress(t), tree{"next_certificates": expired().crt}))
 	if got := fmt.Sprint(report); !strings.Contains(got, "next_certificates of partner ACME Inc expired on") {
 		t.Error(got)
+	}
+}
+
+func TestAllowExpiredKeepsBothDirectionsWorkingWithAnAlert(t *testing.T) {
+	t.Parallel()
+	old := tree{"id": "SHOP", "certificates": expired().crt, "allow_expired": true}
+	if _, err := start(t, setup{location: tree{"identity": expired().pem}, port: tree{"partner": old}}).exchange(document, sdk.Accepted); err != nil {
+		t.Errorf("send: %v", err)
+	}
+	report := adaptertest.Examine(t, adapter(), true, locationAt(adaptertest.FreeAddress(t), old))
+	if got := fmt.Sprint(report); !strings.Contains(got, "of partner SHOP expired on") {
+		t.Error(got)
+	}
+
+	// A port never signs with an expired identity.
+	resign := func(h http.Header, body []byte) []byte {
+		signed, _, err := smime.Sign(smime.NewEntity("text/plain", "inline", smime.Text(body)), expired().Identity, crypto.SHA256, defaultAlgorithm)
+		h.Set("Content-Type", must(signed, err).Header.Get("Content-Type"))
+		return read(signed.Body)
+	}
+	receiving := func(allow bool) *rig {
+		return start(t, setup{request: resign, port: tree{"sign": none, "encrypt": none, "mdn": none},
+			partner: tree{"certificates": expired().crt, "allow_unencrypted": true, "allow_expired": allow}})
+	}
+	wantError(t, receiving(false).send(document), true, "has expired")
+	if _, err := receiving(true).exchange(document, sdk.Accepted); err != nil {
+		t.Errorf("receive: %v", err)
 	}
 }
 

@@ -32,7 +32,7 @@ func (s *sink) confirm(out *outgoing, reply *client.Reply, scratch *smime.Scratc
 	}
 	partner := s.props.Partner.ID
 	entity := smime.FromHTTP(reply.Header, smime.Text(reply.Body))
-	opened, signatureErr := scratch.Unpack(entity, smime.Keys{Trusted: s.keys.Trusted}, maxMDNBytes)
+	opened, signatureErr := scratch.Unpack(entity, smime.Keys{Trusted: s.keys.Trusted, AllowExpired: s.props.Partner.AllowExpired}, maxMDNBytes)
 	if signatureErr == nil {
 		entity = opened.Payload
 	}
@@ -85,8 +85,8 @@ func (s *sink) checkSigner(opened *smime.Unpacked, err error) error {
 		return fmt.Errorf("its MDN cannot be verified: %w; check partner.certificates, and that no proxy changes the response", err)
 	case opened.Signer == nil:
 		return errors.New("its MDN is not signed; ask the partner to sign MDNs, or set mdn: unsigned")
-	case !keys.IsValid(opened.Signer, time.Now()):
-		return fmt.Errorf("its MDN is signed with certificate %s, which is not valid now; the partner must use its current one", keys.Describe(opened.Signer))
+	case !s.props.Partner.accepts(opened.Signer, time.Now()):
+		return fmt.Errorf("its MDN is signed with certificate %s, which is not valid now; the partner must use its current one, unless you set partner.allow_expired", keys.Describe(opened.Signer))
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"net/http"
+	"regexp"
 	"strings"
 	"time"
 	"unicode"
@@ -14,6 +15,7 @@ import (
 const maxFieldBytes = 998
 
 var (
+	urlLogin      = regexp.MustCompile(`^(\w+://)[^/]*@`)
 	nameEscaper   = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
 	nameUnescaper = strings.NewReplacer(`\\`, `\`, `\"`, `"`)
 )
@@ -25,7 +27,7 @@ type envelope struct {
 	wantsMDN, wantsSignedMDN bool
 	// micAlgorithm is the first supported one that the sender has asked for, in its spelling, or "".
 	micAlgorithm string
-	// mdnURL is set if the sender has asked for an asynchronous MDN.
+	// mdnURL is set if the sender has asked for an asynchronous MDN. It has no login, because errors show it.
 	mdnURL string
 }
 
@@ -35,7 +37,7 @@ func parseEnvelope(h http.Header) envelope {
 		to:      unquoteName(h.Get("AS2-To")),
 		id:      h.Get("Message-ID"),
 		subject: parts.Text(h.Get("Subject")),
-		mdnURL:  h.Get("Receipt-Delivery-Option"),
+		mdnURL:  urlLogin.ReplaceAllString(h.Get("Receipt-Delivery-Option"), "$1"),
 	}
 	for option := range strings.SplitSeq(h.Get("Disposition-Notification-Options"), ";") {
 		name, values, _ := strings.Cut(option, "=")

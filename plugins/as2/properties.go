@@ -1,13 +1,17 @@
 package main
 
 import (
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"mime"
 	"net/url"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/localpath"
+	"github.com/fairlead-io/fairlead/plugins/as2/internal/keys"
 	"github.com/fairlead-io/fairlead/plugins/http/client"
 	"github.com/fairlead-io/fairlead/plugins/internal/httpserver"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -35,19 +39,31 @@ type Partner struct {
 	ID               string `json:"id" jsonschema:"required,minLength=1,maxLength=128,example=ACME" jsonschema_description:"The partner's AS2 name. It is case-sensitive."`
 	Certificates     string `json:"certificates,omitempty" jsonschema_description:"The partner's certificates, as PEM, DER or .p7b. Use a reference such as ${secret:acme}. Required to verify signatures and to encrypt."`
 	NextCertificates string `json:"next_certificates,omitempty" jsonschema_description:"Further certificates, for a renewal. The partner can sign and decrypt with any that is valid."`
+	AllowExpired     bool   `json:"allow_expired,omitempty" jsonschema_description:"Keep using this partner's certificates after they have expired. The alert about the expiry stays."`
+}
+
+// accepts reports whether one of the partner's certificates may be used now.
+func (p Partner) accepts(c *x509.Certificate, now time.Time) bool {
+	if p.AllowExpired {
+		return !now.Before(c.NotBefore)
+	}
+	return keys.IsValid(c, now)
 }
 
 type sendingPartner struct {
 	Partner
-	AllowUnsigned    bool   `json:"allow_unsigned,omitempty" jsonschema_description:"Accept unsigned messages. Anyone who can reach the port can then send in this partner's name, so also set client_ca."`
-	AllowUnencrypted bool   `json:"allow_unencrypted,omitempty" jsonschema_description:"Accept unencrypted messages."`
-	MDNURL           string `json:"mdn_url,omitempty" jsonschema_description:"The only URL at which this partner may ask for an asynchronous MDN."`
+	AllowUnsigned    bool       `json:"allow_unsigned,omitempty" jsonschema_description:"Accept unsigned messages. Anyone who can reach the port can then send in this partner's name, so also set client_ca."`
+	AllowUnencrypted bool       `json:"allow_unencrypted,omitempty" jsonschema_description:"Accept unencrypted messages."`
+	MDNURL           string     `json:"mdn_url,omitempty" jsonschema_description:"The only URL at which this partner may ask for an asynchronous MDN."`
+	MDNUser          string     `json:"mdn_user,omitempty" jsonschema_description:"User name for basic authentication at mdn_url."`
+	MDNPassword      sdk.Secret `json:"mdn_password,omitempty" jsonschema_description:"Password for mdn_user."`
 }
 
 type receiveProperties struct {
 	Listen string `json:"listen" in_flight:"64" jsonschema:"required,example=:4080" jsonschema_extras:"x-fairlead-listener=address" jsonschema_description:"Address to listen on, as HOST:PORT, or :PORT for all addresses. The as2 locations of one host can share it."`
 	Path   string `json:"path" source:"true" jsonschema:"default=/*" jsonschema_extras:"x-fairlead-listener=path" jsonschema_description:"URL path, such as /as2. With /* at the end, it also matches every path below."`
 	Station
+	OtherIDs       []string         `json:"other_ids,omitempty" jsonschema_description:"Further AS2 names of yours that partners may address at this URL. They share identity."`
 	Partners       []sendingPartner `json:"partners" jsonschema:"required,minItems=1" jsonschema_description:"The partners that may send."`
 	Remember       sdk.Duration     `json:"remember" jsonschema:"default=120h" jsonschema_description:"How long a repeated Message-ID gets an MDN without being delivered again."`
 	PartnerOrder   bool             `json:"partner_order" jsonschema:"default=true" jsonschema_description:"With keep: cluster: deliver each partner's messages one at a time, in the order in which they were accepted."`
@@ -60,6 +76,10 @@ type receiveProperties struct {
 	netconf.Client
 }
 
+func (p receiveProperties) hasName(id string) bool {
+	return id == p.ID || slices.Contains(p.OtherIDs, id)
+}
+
 // Validate implements [sdk.Properties].
 func (p receiveProperties) Validate() error {
 	errs := []error{
@@ -68,6 +88,7 @@ func (p receiveProperties) Validate() error {
 		errors.Join(p.CertificateProblems()...),
 		errors.Join(p.Client.Problems()...),
 		p.Station.problems(),
+		problemIf(slices.ContainsFunc(p.OtherIDs, func(id string) bool { return !isName(id) }), "other_ids", nameRule),
 		problemIf(p.Remember <= 0, "remember", "must be greater than 0"),
 		problemIf(p.ReadTimeout <= 0, "read_timeout", "must be greater than 0"),
 		problemIf(p.Timeout <= 0, "timeout", "must be greater than 0"),
@@ -78,7 +99,9 @@ func (p receiveProperties) Validate() error {
 			partner.problemIf(!isName(partner.ID), "id "+nameRule),
 			partner.problemIf(seen[partner.ID], "id is listed twice; for a second certificate, use next_certificates"),
 			partner.problemIf(partner.Certificates == "" && !partner.AllowUnsigned, "certificates is required, unless allow_unsigned is set"),
-			partner.problemIf(partner.MDNURL != "" && !isMDNURL(partner.MDNURL), "mdn_url must be an http:// or https:// URL without a login or placeholders"),
+			partner.problemIf(partner.MDNURL != "" && !isMDNURL(partner.MDNURL), "mdn_url must be an http:// or https:// URL without placeholders; put a login into mdn_user and mdn_password"),
+			partner.problemIf(partner.MDNUser != "" && partner.MDNURL == "", "mdn_user has no effect without mdn_url"),
+			partner.problemIf(partner.MDNPassword != "" && partner.MDNUser == "", "mdn_password has no effect without mdn_user"),
 		)
 		seen[partner.ID] = true
 	}

@@ -107,8 +107,8 @@ const maxDrainBytes = 16 << 20
 // identify finds the partner, and checks the headers against its settings.
 func (s *source) identify(in *incoming) error {
 	p := s.partners[in.from]
-	if p == nil || in.to != s.props.ID {
-		return unknownNames(in.envelope, s.props.ID)
+	if p == nil || !s.props.hasName(in.to) {
+		return unknownNames(in.envelope, s.props)
 	}
 	in.partner = p
 	in.signer = new(keys.Signer(s.identities, time.Now()))
@@ -127,7 +127,10 @@ func (s *source) verify(in *incoming, body *io.SectionReader) error {
 	}
 	defer s.unpacking.Release(1)
 	entity := smime.FromHTTP(in.request.Header, body)
-	partnerKeys := smime.Keys{Own: s.identities, Trusted: in.partner.trusted, RequireEncryption: !in.partner.AllowUnencrypted}
+	partnerKeys := smime.Keys{
+		Own: s.identities, Trusted: in.partner.trusted,
+		AllowExpired: in.partner.AllowExpired, RequireEncryption: !in.partner.AllowUnencrypted,
+	}
 	m, err := in.scratch.Unpack(entity, partnerKeys, s.props.MaxSize)
 	if errors.Is(err, sdk.ErrBufferFailed) {
 		return err

@@ -44,6 +44,20 @@ func TestRepeatHasTheSameKeyAndFingerprint(t *testing.T) {
 	}
 }
 
+func TestLocationAnswersToEachOfItsNames(t *testing.T) {
+	t.Parallel()
+	requestKeys := map[string]bool{}
+	for _, name := range []string{"SHOP", "OUTLET"} {
+		r := start(t, setup{location: tree{"other_ids": []string{"OUTLET"}}, port: tree{"partner": tree{"id": name, "certificates": shop().crt}}})
+		got, err := r.exchange(document, sdk.Accepted)
+		if err != nil || got.Context[toProperty] != name || requestKeys[got.Key] {
+			t.Errorf("%s: got %+v, %v", name, got, err)
+		}
+		requestKeys[got.Key] = true
+	}
+	wantError(t, start(t, setup{location: tree{"id": "STORE", "other_ids": []string{"OUTLET"}}}).send(document), true, unknownPartner)
+}
+
 func TestOnlyAnAcceptedMessageGetsAPositiveMDN(t *testing.T) {
 	t.Parallel()
 	for outcome, want := range map[sdk.Outcome]string{sdk.Rejected: "was rejected", sdk.Conflict: "already used", sdk.Unavailable: "503", sdk.Undecided: "504"} {

@@ -42,10 +42,10 @@ func refuse(code, forSender, forOperator string, args ...any) *refusal {
 
 func (r *refusal) Error() string { return r.forOperator }
 
-func unknownNames(e envelope, own string) *refusal {
+func unknownNames(e envelope, own receiveProperties) *refusal {
 	const forSender = "The receiver does not know this pair of AS2-From and AS2-To. Check both names, including their case."
-	if e.to != own {
-		return refuse(unknownPartner, forSender, "it is addressed to %.128q, but id is %q; the sender must correct our AS2 name", e.to, own)
+	if !own.hasName(e.to) {
+		return refuse(unknownPartner, forSender, "it is addressed to %.128q, but id is %q; the sender must correct our AS2 name, unless you add it to other_ids", e.to, own.ID)
 	}
 	return refuse(unknownPartner, forSender, "the sender is not in partners; add it, or have it correct its AS2 name")
 }
@@ -93,6 +93,9 @@ func unreadable(m *smime.Unpacked, err error, own *cms.Identity) *refusal {
 		current := keys.Describe(own.Certificate)
 		return refuse(decryptionFailed, "The message is encrypted for another certificate. Use the receiver's certificate "+current+".",
 			"it is encrypted for an %v; the partner must install our certificate %s", err, current)
+	case errors.As(err, new(cms.ExpiredError)):
+		return refuse(authenticationFailed, "The certificate that signed the message has expired.",
+			"%v; the partner must use its current one, unless you set allow_expired", err)
 	case errors.Is(err, smime.ErrUnencrypted):
 		return unencrypted()
 	case errors.Is(err, cms.ErrSignature):
@@ -111,9 +114,9 @@ func checkProtection(in *incoming, m *smime.Unpacked) *refusal {
 		return refuse(insufficientSecurity, "The message must be signed.", "it is not signed; the partner must sign its messages, unless you set allow_unsigned")
 	case m.Recipient == nil && !in.partner.AllowUnencrypted:
 		return unencrypted()
-	case m.Signer != nil && !keys.IsValid(m.Signer, time.Now()):
+	case m.Signer != nil && !in.partner.accepts(m.Signer, time.Now()):
 		return refuse(authenticationFailed, "The certificate that signed the message is not valid now.",
-			"it is signed with certificate %s, which is not valid now; the partner must use its current one", keys.Describe(m.Signer))
+			"it is signed with certificate %s, which is not valid now; the partner must use its current one, unless you set allow_expired", keys.Describe(m.Signer))
 	case len(m.Layers) == 0 && coding != "" && coding != "identity": // the encoded bytes would be delivered
 		return refuse(unexpectedError, "Content-Encoding is not supported. Use AS2 compression.", "it has a Content-Encoding; the partner must use AS2 compression instead")
 	case m.Payload.Header.MediaType() == "multipart/report":

@@ -75,7 +75,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 // deliverInTurn makes one attempt. It leaves the next certificate to the runtime's retry, because the
 // runtime must record a refusal before the Message-ID changes.
 func (s *sink) deliverInTurn(ctx context.Context, m *sdk.Message, a attempt) error {
-	recipients := keys.Recipients(s.keys.Trusted, a.now)
+	recipients := keys.Recipients(s.usable(a.now))
 	if len(recipients) < 2 || s.props.Encrypt == none {
 		a.recipients = recipients
 		return s.deliver(ctx, m, a)
@@ -155,16 +155,21 @@ func (s *sink) exchange(ctx context.Context, key deliveryKey, out *outgoing, scr
 	return s.confirm(out, reply, scratch)
 }
 
+// usable returns the partner's certificates that may be used now.
+func (s *sink) usable(now time.Time) []*x509.Certificate {
+	return slices.DeleteFunc(slices.Clone(s.keys.Trusted), func(c *x509.Certificate) bool { return !s.props.Partner.accepts(c, now) })
+}
+
 // checkCertificates returns the reason why no message can be sent, or nil.
 func (s *sink) checkCertificates(now time.Time) error {
 	own := keys.Signer(s.keys.Own, now).Certificate
-	isValid := func(c *x509.Certificate) bool { return keys.IsValid(c, now) }
+	usable := s.usable(now)
 	switch {
-	case s.props.Sign != none && !isValid(own):
+	case s.props.Sign != none && !keys.IsValid(own, now):
 		return fmt.Errorf("our certificate %s is not valid now; replace identity, and give %s the new certificate", keys.Describe(own), s.props.Partner.ID)
-	case s.props.Encrypt != none && len(keys.Recipients(s.keys.Trusted, now)) == 0,
-		s.props.MDN == mdnSigned && !slices.ContainsFunc(s.keys.Trusted, isValid):
-		return fmt.Errorf("partner.certificates has no RSA certificate that is valid now; ask %s for its current one", s.props.Partner.ID)
+	case s.props.Encrypt != none && len(keys.Recipients(usable)) == 0,
+		s.props.MDN == mdnSigned && len(usable) == 0:
+		return fmt.Errorf("partner.certificates has no RSA certificate that is valid now; ask %s for its current one, or set partner.allow_expired", s.props.Partner.ID)
 	}
 	return nil
 }

@@ -100,6 +100,11 @@ func (s *source) newPartner(ctx context.Context, settings sendingPartner) (*part
 		return p, nil
 	}
 	connection := client.Connection{Auth: none, Client: s.props.Client}
+	if p.MDNUser != "" {
+		connection.Auth = "basic"
+		connection.User = p.MDNUser
+		connection.Password = p.MDNPassword
+	}
 	c, err := client.New(ctx, client.Config{URL: p.MDNURL, Timeout: s.props.Timeout, Connection: connection}, s.Env)
 	if err != nil {
 		return nil, err

@@ -17,6 +17,9 @@ import (
 // ErrSignature means that a signature does not match its content or its certificate.
 var ErrSignature = errors.New("the signature is invalid")
 
+// ExpiredError comes with a correct signature that was made after its certificate had expired.
+type ExpiredError struct{ error }
+
 // Signature describes a verified signature.
 type Signature struct {
 	Signer *x509.Certificate
@@ -134,8 +137,13 @@ func (s signerInfo) verifies(c *x509.Certificate, digest []byte) bool {
 func (s signerInfo) checkTime(c *x509.Certificate) error {
 	var at time.Time
 	_, err := asn1.Unmarshal(s.attribute(oidSigningTime).encoding(), &at)
-	if err == nil && (at.Before(c.NotBefore) || at.After(c.NotAfter)) {
-		return fmt.Errorf("certificate %q was not valid at the signing time, %s", c.Subject, at.UTC().Format(time.RFC3339))
+	outside := at.Before(c.NotBefore) || at.After(c.NotAfter)
+	if err != nil || !outside {
+		return nil
 	}
-	return nil
+	err = fmt.Errorf("certificate %q was not valid at the signing time, %s", c.Subject, at.UTC().Format(time.RFC3339))
+	if at.After(c.NotAfter) {
+		return ExpiredError{err}
+	}
+	return err
 }

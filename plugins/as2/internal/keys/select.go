@@ -29,13 +29,13 @@ func Signer(identities []cms.Identity, now time.Time) cms.Identity {
 	return identities[0]
 }
 
-// Recipients returns the valid certificates to encrypt for. It omits those that are meant only for
+// Recipients returns the certificates to encrypt for. It omits those that are meant only for
 // signing, unless there are no others.
-func Recipients(all []*x509.Certificate, now time.Time) (recipients []*x509.Certificate) {
+func Recipients(all []*x509.Certificate) (recipients []*x509.Certificate) {
 	var signing []*x509.Certificate
 	for _, c := range all {
 		switch {
-		case !IsValid(c, now), c.PublicKeyAlgorithm != x509.RSA:
+		case c.PublicKeyAlgorithm != x509.RSA:
 		case c.KeyUsage == 0, c.KeyUsage&x509.KeyUsageKeyEncipherment != 0:
 			recipients = append(recipients, c)
 		default:

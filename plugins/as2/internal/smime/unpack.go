@@ -19,6 +19,8 @@ const maxTrailingSpace = 256
 type Keys struct {
 	Own     []cms.Identity
 	Trusted []*x509.Certificate
+	// AllowExpired accepts a signature that was made after its certificate had expired.
+	AllowExpired bool
 	// RequireEncryption refuses any other outermost layer before it is opened.
 	RequireEncryption bool
 }
@@ -153,6 +155,9 @@ func (u *unpacker) openDetached(e Entity) (*io.SectionReader, error) {
 
 func (u *unpacker) verify(m *cms.Message, data, content *io.SectionReader) error {
 	signature, err := m.Verify(Open(content), u.keys.Trusted)
+	if u.keys.AllowExpired && errors.As(err, new(cms.ExpiredError)) {
+		err = nil
+	}
 	if err == nil {
 		u.Evidence = Evidence{content, data, signature}
 	}
