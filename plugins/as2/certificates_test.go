@@ -74,6 +74,13 @@ func TestAllowExpiredKeepsBothDirectionsWorkingWithAnAlert(t *testing.T) {
 	}
 }
 
+func TestPortsShareAParsedIdentity(t *testing.T) {
+	text := shop().pem
+	if first, second := must(keys.ParseIdentity(text, "")), must(keys.ParseIdentity(text, "")); first.Key != second.Key {
+		t.Error("the identity was parsed twice")
+	}
+}
+
 // shell runs a script that needs OpenSSL.
 func shell(t *testing.T, dir, script string) string {
 	t.Helper()

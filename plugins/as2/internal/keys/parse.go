@@ -12,7 +12,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/youmark/pkcs8"
 	"software.sslmate.com/src/go-pkcs12"
 
@@ -22,8 +24,23 @@ import (
 
 var errFormat = errors.New("is neither PEM nor a DER, .p7b or .pfx file; use a reference to the file's content, such as ${secret:NAME} or ${file:/path}")
 
-// ParseIdentity returns the private key in a file, with its certificate.
+const maxCachedIdentities = 32
+
+type identityFile struct{ text, password string }
+
+// identities saves work for the hundreds of ports that may share one, because a password is slow to check by design.
+var identities, _ = lru.New[identityFile, func() (cms.Identity, error)](maxCachedIdentities) // the size is valid
+
+// ParseIdentity returns the private key in a file, with its certificate. Callers must not modify them.
 func ParseIdentity(text, password string) (cms.Identity, error) {
+	once := sync.OnceValues(func() (cms.Identity, error) { return parseIdentity(text, password) })
+	if earlier, found, _ := identities.PeekOrAdd(identityFile{text, password}, once); found {
+		return earlier()
+	}
+	return once()
+}
+
+func parseIdentity(text, password string) (cms.Identity, error) {
 	f, err := parse(text, password)
 	if err != nil {
 		return cms.Identity{}, err
