@@ -1,6 +1,7 @@
 package transform
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -20,6 +21,8 @@ type settings struct {
 	Program     string            `json:"program,omitempty" jsonschema_description:"The jq program. Either program or program_file is required."`
 	ProgramFile string            `json:"program_file,omitempty" jsonschema_description:"File with the jq program. List it under the step's files."`
 	Tables      map[string]string `json:"tables,omitempty" jsonschema_description:"Lookup tables by name. Each is a .json file with an object, or a .csv file whose first column is the key. List them under the step's files."`
+	// InlineTables keeps values as JSON, so that numbers stay exact.
+	InlineTables map[string][]map[string]json.RawMessage `json:"inline_tables,omitempty" jsonschema_description:"Lookup tables by name that are written here. Each is a list of objects, whose member key is a unique string."`
 
 	Input    string `json:"input,omitempty" jsonschema:"enum=document,enum=lines,enum=array" jsonschema_description:"What the program runs on: the whole document, each value of JSON Lines, or each item of an array. Default: lines if the content type or file extension indicates JSON Lines, otherwise document."`
 	Output   string `json:"output,omitempty" jsonschema:"enum=document,enum=lines,enum=array,enum=text,enum=base64" jsonschema_description:"How results are written: exactly one as a document, as JSON Lines, as an array, strings as lines of text, or exactly one base64 string as the bytes that it encodes. Default: the same as input."`
@@ -86,13 +89,24 @@ func (s settings) setup(files map[string][]byte) (setup, error) {
 		problems = append(problems, sdk.PropertyErrorf(property, "%slists unsorted keys, but key_order: inferred sorts values by key, so a header may not match its rows; select values by name, or set key_order: written",
 			checkwarning.Prefix))
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.Tables)) {
-		if c.Tables[name], err = readTable(files, s.Tables[name], s.Strict); err == nil {
-			err = program.AddTable(name, c.Tables[name])
+	add := func(property, name string, table []byte, err error) {
+		if _, exists := c.Tables[name]; exists {
+			err = errors.New("is also listed under tables; rename one")
+		}
+		if c.Tables[name] = table; err == nil {
+			err = program.AddTable(name, table)
 		}
 		if err != nil {
-			problems = append(problems, &sdk.PropertyError{Property: "tables." + name, Problem: err.Error()})
+			problems = append(problems, &sdk.PropertyError{Property: property + "." + name, Problem: err.Error()})
 		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Tables)) {
+		table, err := readTable(files, s.Tables[name], s.Strict)
+		add("tables", name, table, err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.InlineTables)) {
+		table, err := inlineTable(s.InlineTables[name])
+		add("inline_tables", name, table, err)
 	}
 	return c, errors.Join(problems...)
 }

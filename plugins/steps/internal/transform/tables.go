@@ -2,6 +2,7 @@ package transform
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -23,6 +24,22 @@ func readTable(files map[string][]byte, name string, skipSpaces bool) ([]byte, e
 		return csvTable(content, skipSpaces)
 	}
 	return nil, fmt.Errorf("%s must be a .json, .csv or .tsv file", name)
+}
+
+// inlineTable maps the key of each entry to the entry.
+func inlineTable(entries []map[string]json.RawMessage) ([]byte, error) {
+	table := map[string]any{}
+	for i, entry := range entries {
+		var key string
+		if err := json.Unmarshal(entry["key"], &key); err != nil || key == "" {
+			return nil, fmt.Errorf("entry %d needs a key that is a string; put a number in quotes", i+1)
+		}
+		if table[key] != nil {
+			return nil, fmt.Errorf("two entries have the key %q; change one", key)
+		}
+		table[key] = entry
+	}
+	return json.Marshal(table)
 }
 
 // csvTable maps the value in each row's first column to the row.

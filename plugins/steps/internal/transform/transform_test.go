@@ -61,6 +61,7 @@ func TestResults(t *testing.T) {
 		{`[$context["custom.shop"], $filename, $record]`, "input: lines", "\ufeff1\r\n\r\n2", `["north","a.json",1]` + "\n" + `["north","a.json",2]`},
 		{`[now, (now | strflocaltime("%d %H")), env, $context["fairlead.redelivered"]]`, "", "1", `[1772407800.5,"01 23",{},null]`},
 		{`[lookup("units"; "01", 2).name, lookup("vat"; "DE", "XX"), lookup("vat"; "FR"; .), ($tables | keys)]`, tables, "7", `["piece","box",{"rate":0.190,"id":1},null,7,["units","vat"]]`},
+		{`lookup("p"; .)`, `inline_tables: {p: [{key: a}, {key: "01", id: 9007199254740993, name: 'O"Brien'}]}`, `"01"`, `{"id":9007199254740993,"key":"01","name":"O\"Brien"}`},
 		{`[decimal_mul(.; 3), decimal_add(0.10; "0.2"), decimal_sub(1; .), decimal_div(.; 3; 2), decimal_cmp(.; 19.900000000000000001)]`, "", "19.90", "[59.70,0.30,-18.90,6.63,-1]"},
 		{`[decimal_sum, (.[0] | decimal, decimal_round(2), decimal_round(2; "half_even")), -1.50]`, "", `["01.005", 2]`, "[3.005,1.005,1.01,1.00,-1.50]"},
 		{`[order_keys(["c", "x"]), ., required(.a)]`, "", `{"b":1,"a":false,"c":3}`, `[{"c":3,"b":1,"a":false},{"b":1,"a":false,"c":3},false]`},
@@ -115,6 +116,9 @@ func TestInvalidSettings(t *testing.T) {
 		{`include "map"; .`, "", "module"},
 		{"", "program_file: other.jq", "not listed"},
 		{".", "tables: {a: twice.csv}", "on line 2 and on line 3"},
+		{".", "inline_tables: {a: [{key: x}, {key: 7}]}", "entry 2 needs a key that is a string"},
+		{".", "inline_tables: {a: [{key: x}, {key: x}]}", `two entries have the key "x"`},
+		{".", tables + ", inline_tables: {vat: []}", "also listed under tables"},
 	} {
 		if _, err := open(t, c.program, c.settings); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q %s: got %v, want %q", c.program, c.settings, err, c.want)
