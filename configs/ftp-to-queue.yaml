@@ -14,6 +14,9 @@ defaults: "0.8"
 # Values to use as ${var:NAME}. A values file can override them for each environment.
 # variables: {server: ftp.test.example}
 
+# Rows for which an entry with "for_each: suppliers" is repeated: see docs/how-to/tables.md.
+# tables: {suppliers: {defaults: {user: orders}, rows: {acme: {server: ftp.acme.example}}}}
+
 # Relative local paths in endpoints start here. Default: such paths must be absolute.
 # base_directory: /srv/orders
 

@@ -128,6 +128,7 @@ var flagCases = []flagCase{
 	{command: "host drill", args: "intake", effects: map[string]string{"--move": `"move":true`}},
 	{command: "deployment rollback", args: "6", effects: map[string]string{"--dry-run": `"dry_run":true`}},
 	{command: "validate", args: "hosts.yaml", effects: map[string]string{"--values=missing.yaml": "missing.yaml", "--set=hosts.edi.bogus=1": "bogus"}},
+	{command: "expand", args: "hosts.yaml", effects: map[string]string{"--values=missing.yaml": "missing.yaml", "--set=hosts.edi.bogus=1": "bogus"}},
 	{command: "validate", args: "hosts.yaml values.yaml", effects: map[string]string{"--together": "hosts.yaml + values.yaml"}},
 	{command: "validate", args: "app.yaml", effects: map[string]string{"--live": "is not installed"}},
 	{command: "validate", args: "${APP} --live --adapters=${ADAPTERS} --only=in,out", setup: withFileAdapter, effects: map[string]string{

@@ -14,6 +14,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 // Short names, such as erp for orders.erp, are resolved here and not by the node. The API stays
@@ -158,7 +159,13 @@ func (r *nameResolver) defaultMayHaveHad(kind, name string, history []api.Deploy
 			return false
 		}
 		file, err := client.DeploymentFile(ctx, d.Version)
-		return err != nil || mayDeclare(file.Source, kind, name)
+		if err != nil {
+			return true
+		}
+		if expanded, err := config.Expand(file.Name, []byte(file.Source)); err == nil {
+			return mayDeclare(string(expanded), kind, name)
+		}
+		return mayDeclare(file.Source, kind, name)
 	})
 }
 

@@ -46,7 +46,7 @@ func run(ctx context.Context) error {
 func schemas() map[string]func() ([]byte, error) {
 	return map[string]func() ([]byte, error){
 		"node.json":       config.NodeSchema,
-		"deployment.json": config.DeploymentSchema,
+		"deployment.json": editorSchema,
 		repository + "/docs/reference/configuration.md": reference,
 	}
 }

@@ -4,7 +4,6 @@ package combinations
 
 import (
 	"encoding/json"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
+	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 // excluded lists the keys that the generator never produces, by reason. Each entry is a regular
@@ -42,6 +42,9 @@ var excluded = map[string][]string{
 	},
 	"parsing replaces it with plain values; integration/develop tests it": {
 		`variables(\..*)?|base_directory`,
+	},
+	"parsing replaces it with ordinary entries; runtime/config and integration/listeners test it": {
+		`tables(\..*)?|.*\.for_each`,
 	},
 	"it closes a window or skips a cron time, which scenarios do without depending on the date": {
 		`(hosts\.\*\.failback|receive_locations\.\*\.schedule|send_ports\.\*(\.batch)?)\.holidays`,
@@ -164,7 +167,7 @@ var ofAdapter = regexp.MustCompile(`^\(?(` + strings.Join(usedAdapters, "|") + `
 const coverageSeeds = 2000
 
 func TestEveryDeploymentKeyIsGeneratedOrExcluded(t *testing.T) {
-	file, err := os.ReadFile(filepath.Join("..", "..", "configs", "schema", "deployment.json"))
+	file, err := config.DeploymentSchema()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,6 +38,15 @@ type keySchema struct {
 	Items                *keySchema            `json:"items"`
 	Enum                 []string              `json:"enum"`
 	Required             []string              `json:"required"`
+	// AnyOf starts with the key's own values, if a substitution can stand for them.
+	AnyOf []keySchema `json:"anyOf"`
+}
+
+func (s *keySchema) values() []string {
+	if len(s.AnyOf) > 0 {
+		return s.AnyOf[0].Enum
+	}
+	return s.Enum
 }
 
 // compare reports incompatible changes from s to now, and returns the number of keys compared.
@@ -48,8 +57,8 @@ func (s *keySchema) compare(t *testing.T, at string, now *keySchema) (compared i
 			t.Errorf("%s: %s is now required", at, key)
 		}
 	}
-	for _, value := range s.Enum {
-		if len(now.Enum) > 0 && !slices.Contains(now.Enum, value) {
+	for _, value := range s.values() {
+		if len(now.values()) > 0 && !slices.Contains(now.values(), value) {
 			t.Errorf("%s: the value %s was removed", at, value)
 		}
 	}

@@ -79,7 +79,7 @@ func (q qualifier) host(h Host) Host {
 }
 
 func (q qualifier) location(l ReceiveLocation) ReceiveLocation {
-	for _, name := range []*string{&l.Host, &l.Claims, &l.FailedTo, &l.ReplyFrom} {
+	for _, name := range []*string{&l.NamePattern, &l.Host, &l.Claims, &l.FailedTo, &l.ReplyFrom} {
 		*name = q.name(*name)
 	}
 	if application, name, ok := strings.Cut(l.Was, "."); ok {
@@ -93,7 +93,7 @@ func (q qualifier) location(l ReceiveLocation) ReceiveLocation {
 }
 
 func (q qualifier) port(p SendPort) SendPort {
-	for _, name := range []*string{&p.Host, &p.Backup, &p.ClaimCheck.Port, &p.FailedTo, &p.Batch.Store} {
+	for _, name := range []*string{&p.NamePattern, &p.Host, &p.Backup, &p.ClaimCheck.Port, &p.FailedTo, &p.Batch.Store} {
 		*name = q.name(*name)
 	}
 	p.Counters = mapItems(p.Counters, q.name)

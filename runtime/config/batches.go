@@ -47,17 +47,6 @@ func (q qualifier) batchStore(adapter string, endpoint map[string]any) map[strin
 	return endpoint
 }
 
-// relocation maps the path of a generated value to its path in the file.
-type relocation struct {
-	generated keyPath
-	written   string
-}
-
-// relocate records that a generated value is at a path of keys in the file.
-func (d *document) relocate(generated, written keyPath) {
-	d.relocations = append(d.relocations, relocation{generated, d.format(written)})
-}
-
 // expandBatches rewrites the tree, and returns the names of the ports that it has expanded.
 func (d *document) expandBatches() (expanded []string) {
 	ports := d.root.child("send_ports")
@@ -113,7 +102,7 @@ func (d *document) feedersIgnoreRecords(port string) (found bool) {
 func (d *document) expandBatch(name string) {
 	ports := d.root.child("send_ports")
 	port := ports.child(name)
-	batch := d.inheritFormat(name, name+batchconfig.SenderSuffix)
+	batch := d.inheritFormat(name)
 	scalar := func(v any) *tree { return &tree{key: batch.key, at: batch.where(), value: v} }
 	locationName, senderName := name+batchconfig.LocationSuffix, name+batchconfig.SenderSuffix
 
@@ -151,44 +140,18 @@ func (d *document) expandBatch(name string) {
 		}
 	}
 
+	at := keyPath{"send_ports", name}
+	for _, endpoint := range []*tree{gatherer, location} {
+		d.relocate(endpoint.child("endpoint"), at.with("batch"))
+		d.relocate(endpoint.child("adapter"), at.with("batch"))
+	}
+	d.relocate(location, at)
+	d.relocate(sender, at)
+	d.relocate(sender.child("steps"), at.with("batch", "steps"))
+	d.relocate(sender.child("counters"), at.with("batch", "counters"))
+
 	ports.set(name, gatherer)
 	ports.set(senderName, sender)
 	d.root.set("receive_locations", cmp.Or(d.root.child("receive_locations"), batch.only()))
 	d.root.child("receive_locations").set(locationName, location)
-
-	at, from, to := keyPath{"send_ports", name}, keyPath{"receive_locations", locationName}, keyPath{"send_ports", senderName}
-	for _, endpoint := range []keyPath{at, from} {
-		d.relocate(endpoint.with("endpoint"), at.with("batch"))
-		d.relocate(endpoint.with("adapter"), at.with("batch"))
-	}
-	d.relocate(from, at)
-	d.relocate(to.with("steps"), at.with("batch", "steps"))
-	d.relocate(to.with("counters"), at.with("batch", "counters"))
-	d.relocate(to, at)
-}
-
-// only returns a mapping with some of the keys. It is a copy, because YAML aliases share their trees.
-func (t *tree) only(keys ...string) *tree {
-	c := newMap(t.at)
-	c.key = t.key
-	for _, key := range t.keys {
-		if slices.Contains(keys, key) {
-			c.set(key, t.fields[key])
-		}
-	}
-	return c
-}
-
-func (t *tree) without(keys ...string) *tree {
-	return t.only(slices.DeleteFunc(slices.Clone(t.keys), func(key string) bool { return slices.Contains(keys, key) })...)
-}
-
-// render formats a path for display, as it is in the file.
-func (d *document) render(p keyPath) string {
-	for _, r := range d.relocations {
-		if len(p) >= len(r.generated) && slices.Equal(p[:len(r.generated)], r.generated) {
-			return r.written + strings.TrimPrefix(d.format(p), d.format(r.generated))
-		}
-	}
-	return d.format(p)
 }

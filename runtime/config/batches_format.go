@@ -112,8 +112,8 @@ func hasStepNamed(steps []*tree, name string) bool {
 }
 
 // inheritFormat returns a port's batch section, completed with the format of the port's steps.
-// Batches are stored as UTF-8, so another encoding becomes a first step of the port named sender.
-func (d *document) inheritFormat(name, sender string) *tree {
+// Batches are stored as UTF-8, so another encoding becomes their first step.
+func (d *document) inheritFormat(name string) *tree {
 	at := keyPath{"send_ports", name}
 	port := d.root.descend(at)
 	batch := port.child("batch").without("own_format")
@@ -149,11 +149,9 @@ func (d *document) inheritFormat(name, sender string) *tree {
 	step.set("with", with)
 	batch.set("steps", &tree{kind: listKind, at: batch.where(), items: append([]*tree{step}, own...)})
 
-	generated := keyPath{"send_ports", sender, "steps"}
-	d.relocate(generated.with("0"), at.with("steps"))
-	for i := range own {
-		written := fmt.Sprintf("%s.batch.steps[%d]", d.format(at), i)
-		d.relocations = append(d.relocations, relocation{generated.with(strconv.Itoa(i + 1)), written})
+	d.relocate(step, at.with("steps"))
+	for i, step := range own {
+		d.relocate(step, at.with("batch", "steps", strconv.Itoa(i)))
 	}
 	return batch
 }

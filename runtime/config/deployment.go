@@ -24,6 +24,7 @@ type Deployment struct {
 	Counters         map[string]Counter         `json:"counters,omitempty" jsonschema_description:"Counters by name, for control numbers and file sequence numbers. Send ports list the ones that they use."`
 	Adapters         map[string]AdapterPin      `json:"adapters,omitempty" jsonschema_description:"Allowed binaries by adapter name. A node with a different binary cannot own a host that uses the adapter. Adapters that are not listed are not restricted."`
 	Notify           ApplicationNotify          `json:"notify,omitzero" jsonschema_description:"Recipients of this application's alerts: email addresses, a webhook, or both. The cluster's recipients also get these alerts. fairlead dev and fairlead test send nothing."`
+	Tables           map[string]Table           `json:"tables,omitempty" jsonschema_description:"Tables by name. A location, port, route, counter or list entry with for_each is repeated for each row of one. fairlead expand prints the result."`
 
 	// Variables and BaseDirectory exist only in the file. Parsing applies them and leaves them empty.
 	Variables     map[string]any `json:"variables,omitempty" jsonschema_description:"Variables by name, with their defaults. Any value except application can use one as ${var:NAME}. Override them with --values or --set; a variable without a default must be set that way."`
@@ -97,6 +98,7 @@ type ReceiveLocation struct {
 	FailedTo    string         `json:"failed_to,omitempty" jsonschema_description:"Send port that gets a message, with the error as properties, when a step or routing fails on it. Default: the message is suspended."`
 	ReplyFrom   string         `json:"reply_from,omitempty" jsonschema_description:"Send port whose response goes back to the sender of each request. Only for adapters that listen, such as http."`
 	SettleAfter string         `json:"settle_after,omitempty" jsonschema:"enum=chain,enum=call" defaults:"0.6=chain" jsonschema_description:"When an item whose port responds leaves its source, or its sender is answered. With chain, that is once all results are delivered. With call, it is once the first response is stored; the response then continues by itself. Default: \"chain\", but \"call\" for a waiting sender or a row that can change."`
+	Repetition
 
 	minInFlight     int
 	inFlightReason  string
@@ -126,6 +128,7 @@ type Route struct {
 	Name string   `json:"name,omitempty" jsonschema_description:"Name shown in output and in deployment diffs."`
 	When string   `json:"when,omitempty" jsonschema_description:"CEL condition on location, adapter and context, such as location == \"orders\" && context[\"ftp.name\"].endsWith(\".edi\"). Default: every message."`
 	To   []string `json:"to" jsonschema:"required,minItems=1" jsonschema_description:"Send ports that get the matching messages."`
+	Repetition
 }
 
 // SendPort is one destination endpoint.
@@ -156,6 +159,7 @@ type SendPort struct {
 	ResponseSteps  []Step  `json:"response_steps,omitempty" jsonschema_description:"Processing steps that run in order on every response, before it is routed or returned to a caller. At most 32. They can split it, and can read the message as it was before the port's steps."`
 	ResponseRoutes []Route `json:"response_routes,omitempty" jsonschema_description:"Routes for this port's responses, in addition to response_to. A response that reaches no port and no caller is suspended."`
 	ResponseKeeps  string  `json:"response_keeps,omitempty" jsonschema:"enum=all,enum=custom" defaults:"0.6=all,legacy" jsonschema_description:"Which of a message's properties its response keeps. With all, it keeps those of the source and the steps, except for a caller's credentials. With custom, it keeps only the file name, custom properties and counters. Default: custom."`
+	Repetition
 
 	defaultInFlight bool // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
 }

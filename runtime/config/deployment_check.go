@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -104,12 +103,6 @@ func (c *deploymentCheck) list(section, name, key string) []string {
 		out[i], _ = item.(string)
 	}
 	return out
-}
-
-// formatPosition formats a path with its file position, for findings that refer to a second place.
-func (c *deploymentCheck) formatPosition(p keyPath) string {
-	at := c.clamp(c.place(p, true))
-	return fmt.Sprintf("%s (%s:%d:%d)", c.render(p), c.file, at.line, at.column)
 }
 
 func (c *deploymentCheck) rules() {

@@ -20,7 +20,7 @@ func TestInvalidDeployments(t *testing.T) {
 		{"key of the schedule beside it", "to: [erp]", "to: [erp]\n    every: 5s", []string{
 			`app.yaml:10:5: receive_locations.orders.every: unknown key; it belongs under schedule`}},
 		{"property of the adapter beside endpoint", "to: [erp]", "to: [erp]\n    directory: /out", []string{
-			`app.yaml:10:5: receive_locations.orders.directory: unknown key; known keys: adapter, attention_after, claims, delivery, description, enabled, endpoint, expect, failed_to, host, keep, max_in_flight, on_bad_part, on_failure, order_by, ordered, record_order, reply_from, schedule, settle_after, source, start, steps, to, track, was; the adapter's own properties belong under endpoint`}},
+			`app.yaml:10:5: receive_locations.orders.directory: unknown key; known keys: adapter, attention_after, claims, delivery, description, enabled, endpoint, expect, failed_to, for_each, host, keep, max_in_flight, on_bad_part, on_failure, order_by, ordered, record_order, reply_from, schedule, settle_after, source, start, steps, to, track, was; the adapter's own properties belong under endpoint`}},
 		{"wrong types", "clustered: true", `clustered: yes, drain_timeout: 30, group: 7`, []string{
 			`app.yaml:2:23: hosts.intake.clustered: is the string "yes", want true or false; use true without quotes`,
 			`app.yaml:2:43: hosts.intake.drain_timeout: is the number 30, want a duration such as 30s or 5m; add the unit, as in 30s`,

@@ -175,11 +175,9 @@ func (d *Deployment) stored(source []byte) (int, error) {
 func megabytes(n int) string { return fmt.Sprintf("%.1f MB", float64(n)/1e6) }
 
 func readDeployment(name string, data []byte, facts Facts, s *schema) *deploymentCheck {
-	d := &document{file: name, minimal: "at least hosts, receive_locations and send_ports; to run nothing, use hosts: {}"}
-	d.parse(data)
+	d := readExpanded(name, data)
 	var batchPorts []string
 	if d.root != nil {
-		d.expandVariables()
 		d.normalize(d.root, nil)
 		d.root.fill(s.raw)
 		d.addDefaultHost()
@@ -272,6 +270,7 @@ func (c *deploymentCheck) typed() (*Deployment, error) {
 		d.StepAdapters = stepAdapters
 	}
 	d.resetInFlight(c.unsetInFlight())
+	c.markRepetitions(&d)
 	return &d, nil
 }
 

@@ -133,6 +133,9 @@ type comparison struct {
 // entry compares two hosts, locations or ports of one name.
 func (c *comparison) entry(of, section string, was, is map[string]any) {
 	for _, key := range unionKeys(was, is) {
+		if key == forEachKey || key == "name_pattern" { // they say only how the entry was written
+			continue
+		}
 		if slices.Contains(stepKeys, key) {
 			c.steps(of+": "+strings.ReplaceAll(strings.TrimSuffix(key, "steps"), "_", " "), was[key], is[key])
 			continue

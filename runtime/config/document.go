@@ -29,9 +29,8 @@ type document struct {
 	findings Findings
 	errors   int // among the findings
 	// wide caches the character counts of long lines, by line number.
-	wide map[int]int
-	// relocations has the values that expandBatches has moved. The first match applies.
-	relocations []relocation
+	wide       map[int]int
+	tableNames []string
 	// ownFormats lists the ports whose batch section has own_format.
 	ownFormats []string
 }
@@ -78,14 +77,18 @@ func (d *document) keyErrorf(p keyPath, remedy, problem string, args ...any) {
 }
 
 func (d *document) add(s Severity, p keyPath, atKey bool, problem, remedy string) {
-	f := Finding{Severity: s, File: d.file, Path: d.render(p), Problem: problem, Remedy: remedy}
+	d.found(d.newFinding(s, p, atKey, problem, remedy))
+}
+
+func (d *document) newFinding(s Severity, p keyPath, atKey bool, problem, remedy string) Finding {
+	f := Finding{Severity: s, File: d.file, Path: d.render(p), Problem: problem, Remedy: remedy, row: d.rowAt(p)}
 	if origin, ok := d.origin(p); ok {
 		f.File = origin
 	} else if d.root != nil {
 		at := d.clamp(d.place(p, atKey))
 		f.Line, f.Column = at.line, at.column
 	}
-	d.found(f)
+	return f
 }
 
 func (d *document) found(f Finding) {

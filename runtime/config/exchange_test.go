@@ -109,7 +109,7 @@ func TestInvalidRoutesSchedulesAndOrdering(t *testing.T) {
 		{"port of a route", "", "", `- {to: [erq]}`, []string{
 			`app.yaml:11:11: routes[0].to[0]: there is no send port "erq"; did you mean erp?`}},
 		{"key of a route", "", "", `- {if: 'true', to: [erp]}`, []string{
-			`app.yaml:11:6: routes[0].if: unknown key; known keys: name, to, when`}},
+			`app.yaml:11:6: routes[0].if: unknown key; known keys: for_each, name, to, when`}},
 		{"location of a route", "", "", `- {when: 'location == "ordrs"', to: [erp]}`, []string{
 			`app.yaml:8:3: warning: send_ports.two: nothing is sent to this port; add it to a location's to list or to a route, or remove it`,
 			`app.yaml:11:12: warning: routes[0].when: there is no receive location "ordrs": the route matches nothing; did you mean orders?`}},

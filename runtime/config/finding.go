@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 )
 
 // Severity determines whether a finding makes a file unusable.
@@ -35,6 +37,9 @@ type Finding struct {
 	// Unlisted is the number of omitted findings. It is set only on the last finding of a
 	// truncated list.
 	Unlisted int `json:"unlisted,omitempty"`
+
+	// row cites the table's row that the finding is about, until listed moves it into Problem.
+	row string
 }
 
 // String returns "file:line:column: path: problem; remedy".
@@ -92,7 +97,7 @@ func (fs Findings) Errors() (n int) {
 
 // listed returns the findings to report: sorted, and truncated to maxListed.
 func (fs Findings) listed() Findings {
-	fs = fs.sorted()
+	fs = fs.withRows().sorted()
 	if len(fs) <= maxListed {
 		return fs
 	}
@@ -113,6 +118,33 @@ func (fs Findings) listed() Findings {
 	rest.Problem = "has " + strconv.Itoa(rest.Unlisted) + " more " + map[Severity]string{Error: "problems", Warning: "warnings"}[rest.Severity]
 	rest.Remedy = "fix the ones above first"
 	return append(first, rest)
+}
+
+// withRows names the row in each finding about a repeated entry. A mistake that several rows have in
+// common becomes one finding.
+func (fs Findings) withRows() Findings {
+	rows := map[Finding][]string{}
+	out := slices.Clone(fs)
+	for i, f := range fs {
+		out[i].row = ""
+		if f.row != "" {
+			rows[out[i]] = append(rows[out[i]], f.row)
+		}
+	}
+	for common, cited := range rows {
+		slices.Sort(cited)
+		rows[common] = slices.Compact(cited)
+	}
+	for i, f := range out {
+		switch cited := rows[f]; len(cited) {
+		case 0:
+		case 1:
+			out[i].Problem = "for " + cited[0] + ": " + f.Problem
+		default:
+			out[i].Problem = "for " + cited[0] + " and " + humanize.Plural(len(cited)-1, "other row") + ": " + f.Problem
+		}
+	}
+	return out
 }
 
 // sorted returns the findings by position, without duplicates.

@@ -37,6 +37,7 @@ func checkPlaces(t *testing.T, name string, data []byte, err error) {
 
 func FuzzParseDeployment(f *testing.F) {
 	f.Add(file(goodDeployment), uint8(0))
+	f.Add(file(customersTable+customersFlow), uint8(0))
 	f.Add([]byte(`{"hosts": {"a": {"clustered": 1}}, "routes": [], "x": 1e999}`), uint8(1))
 	f.Add([]byte("[hosts.a]\nclustered = 1979-05-27\n[[routes]]\na.b = {c = [1, 2]}\n"), uint8(2))
 	f.Add([]byte("hosts: &a\n  <<: [*a, {x: 1}]\n  ? [k]\n  : v\n"), uint8(0))

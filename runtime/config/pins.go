@@ -16,12 +16,10 @@ func PinsIn(name string, source []byte) Pins {
 	if !bytes.Contains(source, []byte("sha256")) {
 		return nil
 	}
-	d := &document{file: name}
-	d.parse(source)
+	d := readExpanded(name, source)
 	if d.root == nil {
 		return nil
 	}
-	d.expandVariables()
 	plain, _ := d.root.plain().(map[string]any)
 	section := object(plain, "adapters")
 	pins := Pins{}

@@ -24,6 +24,9 @@ func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byt
 		return nil, d.findings.listed()
 	}
 	d.expandVariables() // only its use shows whether a value is secret
+	if d.expandTables(); d.root == nil {
+		return nil, d.findings.listed()
+	}
 	plain, _ := d.root.plain().(map[string]any)
 	c := comparison{adapters: adapters, schemas: map[string]*schema{}}
 	for _, section := range []string{"receive_locations", "send_ports"} {

@@ -38,6 +38,9 @@ type tree struct {
 	value   any // of a scalar: string, bool, int64, uint64, float64 or nil
 	// written is the original spelling of a value that is not a string, such as 0640 for 416.
 	written string
+	// movedFrom is the path in the file of a value that a table or batch has put elsewhere.
+	movedFrom  string
+	repetition *repetition
 }
 
 func newMap(at position) *tree {
@@ -179,6 +182,22 @@ func positionOf(data []byte, offset int) position {
 func (t *tree) remove(key string) {
 	delete(t.fields, key)
 	t.keys = slices.DeleteFunc(t.keys, func(k string) bool { return k == key })
+}
+
+// only returns a mapping with some of the keys. It is a copy, because YAML aliases share their trees.
+func (t *tree) only(keys ...string) *tree {
+	c := newMap(t.at)
+	c.key, c.movedFrom, c.repetition = t.key, t.movedFrom, t.repetition
+	for _, key := range t.keys {
+		if slices.Contains(keys, key) {
+			c.set(key, t.fields[key])
+		}
+	}
+	return c
+}
+
+func (t *tree) without(keys ...string) *tree {
+	return t.only(slices.DeleteFunc(slices.Clone(t.keys), func(key string) bool { return slices.Contains(keys, key) })...)
 }
 
 // copyTo returns a deep copy whose values all have the given position.

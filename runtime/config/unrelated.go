@@ -40,13 +40,33 @@ func IsUnrelatedFile(path string) bool {
 		return false
 	}
 	data = UTF8(data)
+	if hasTableRows(path, data) {
+		return false
+	}
 	// CI pipelines have variables too, so that key decides nothing.
 	keys := slices.DeleteFunc(topLevelKeys(path, data), func(key string) bool { return key == variablesKey })
 	known := append(sortedKeys(object(s.raw, "properties")), "<<") // a YAML merge can supply any key
-	// Other tools have defaults too, so that key counts only with a version.
-	known = slices.DeleteFunc(known, func(key string) bool { return key == defaults.Key })
+	// Other tools have defaults and tables too, so those keys count only with a version or rows.
+	known = slices.DeleteFunc(known, func(key string) bool { return key == defaults.Key || key == tablesKey })
 	hasDeploymentKey := slices.ContainsFunc(keys, func(key string) bool { return didYouMean(key, known) != "" })
 	return len(keys) > 0 && !hasDeploymentKey && !entryKey.Match(data) && !defaultsLine.Match(data)
+}
+
+// hasTableRows reports whether a file has a mapping at tables.NAME.rows.
+func hasTableRows(path string, data []byte) bool {
+	if !bytes.Contains(data, []byte(rowsKey)) {
+		return false
+	}
+	d := &document{file: path}
+	if d.parse(data); d.root == nil || d.root.child(tablesKey) == nil {
+		return false
+	}
+	for _, table := range d.root.child(tablesKey).fields {
+		if rows := table.child(rowsKey); rows != nil && rows.kind == mapKind {
+			return true
+		}
+	}
+	return false
 }
 
 // IsEmptyFile reports whether a file has nothing but comments and white space. It may be a

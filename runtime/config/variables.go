@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -43,17 +42,13 @@ func (d *document) expandVariables() {
 		switch at := (keyPath{variablesKey, name}); {
 		case !variableName.MatchString(name):
 			d.keyErrorf(at, "use only letters, digits and underscores", "%s is not a valid variable name", quoted(name))
-		case usesVariable(e.declared.fields[name]):
+		case mentions(e.declared.fields[name], variableUse):
 			d.errorf(at, "combine the variables where they are used", "cannot refer to another variable")
 		case !e.used[name] && !d.failed():
 			d.add(Warning, at, true, "is not used", "refer to it as ${var:"+name+"}, or remove it")
 		}
 	}
 	d.root.remove(variablesKey)
-}
-
-func usesVariable(t *tree) bool {
-	return slices.ContainsFunc(variableUse.FindAllString(fmt.Sprint(t.plain()), -1), func(use string) bool { return !isEscaped(use) })
 }
 
 func isEscaped(use string) bool { return strings.HasPrefix(use, "$$") }
@@ -84,10 +79,7 @@ func (e *expansion) expand(t *tree, p keyPath) *tree {
 			e.refuse(p, "use it as the whole value", "%s is %s and cannot be part of a string", use, describe(v.plain(), ""))
 			return use
 		}
-		if s, ok := v.value.(string); ok {
-			return s
-		}
-		return cmp.Or(v.written, fmt.Sprint(v.value))
+		return v.text()
 	})
 	return t
 }

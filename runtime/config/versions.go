@@ -80,8 +80,15 @@ var keyVersions = []keyVersion{
 	{8, "send_ports.*.on_failure", "suspend hold"},
 	{8, "send_ports.*.response_keeps", "all custom"},
 	{8, "send_ports.*.implicit_overwrite", "warn refuse"},
-	{8, "send_ports.*.batch", "own_format"}, // never stored
-	{6, "", "variables base_directory"},     // never stored
+	{8, "", "tables"},
+	{8, "tables.*", "defaults rows"}, // never stored
+	{8, "receive_locations.*", "for_each"},
+	{8, "send_ports.*", "for_each"},
+	{8, "routes.*", "for_each"},
+	{8, "send_ports.*.response_routes.*", "for_each"}, // never stored
+	{8, "counters.*", "for_each"},                     // never stored
+	{8, "send_ports.*.batch", "own_format"},           // never stored
+	{6, "", "variables base_directory"},               // never stored
 }
 
 type keyVersion struct {

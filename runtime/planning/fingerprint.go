@@ -47,7 +47,7 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64, n N
 	for _, l := range g.Locations {
 		for _, name := range reach(l.Name) {
 			if p := d.SendPorts[name]; g.PortFingerprints[name] == "" {
-				p.Description = ""
+				p.Description, p.Repetition = "", config.Repetition{}
 				g.PortFingerprints[name] = hash(p, secretsOf(p.Endpoint, secrets), g.PortSteps[name].fingerprint()+g.ResponseSteps[name].fingerprint())
 			}
 		}
@@ -57,7 +57,7 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64, n N
 func locationFingerprint(l config.ReceiveLocation, planned *exchange.Location, secrets map[string]uint64, steps *Steps) string {
 	l.Attention, l.Expect, l.Was = 0, nil, "" // the running location does not use them
 	l.Start = ""
-	l.Description = ""
+	l.Description, l.Repetition = "", config.Repetition{}
 	return hash(planned.Name, l, planned.Record, planned.HoldsClaims, secrets, steps.fingerprint())
 }
 

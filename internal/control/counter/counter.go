@@ -35,6 +35,8 @@ type Settings struct {
 	Digits int    `json:"digits,omitempty" jsonschema:"minimum=1,maximum=15" jsonschema_description:"Pads numbers with leading zeros to this length. Default: no padding."`
 	Max    int64  `json:"max,omitempty" jsonschema:"minimum=1,maximum=999999999999999" jsonschema_description:"Largest number. Once it is used, messages are suspended and an alert is raised. Default: the largest number that fits in digits, or in 15 digits."`
 	Wrap   bool   `json:"wrap,omitempty" jsonschema_description:"If true, a sequence continues with 1 after max, so numbers repeat. Default: false."`
+	// ForEach exists only in the file. Parsing repeats the counter and leaves it empty.
+	ForEach string `json:"for_each,omitempty" jsonschema_description:"Table for each of whose rows this counter is repeated, with the row's key appended to its name. Its values can contain ${row} for that key, and ${row:COLUMN}."`
 }
 
 // First returns the first number of a new sequence.

@@ -21,12 +21,28 @@ var releasesWithout = map[string][]string{
 	"0.8": {"0.5.0-dev", "0.6.0-dev", "0.7.0-dev"},
 }
 
-// checkDefaultsSupport refuses a defaults line that a node or adapter lacks. An old adapter would
-// either reject the new settings or run without them.
-func (dp *Deployer) checkDefaultsSupport(d *config.Deployment) error {
-	if releasesWithout[d.Defaults] == nil {
+// releaseOfTables came without a new ledger version too.
+const releaseOfTables = "0.8"
+
+// checkReleases refuses what a node or adapter lacks. An old adapter would either reject the settings of
+// a defaults line or run without them. An old node could neither redact a file with tables nor roll back to it.
+func (dp *Deployer) checkReleases(d *config.Deployment) error {
+	if releasesWithout[d.Defaults] != nil {
+		subject := fmt.Sprintf("%s: %q needs release %[2]s.0 or later", defaults.Key, d.Defaults)
+		outdated := func(session *pb.Session) []string { return outdatedPrograms(d, session) }
+		if err := dp.refuseOutdated(subject, "use an earlier version of the defaults", outdated); err != nil {
+			return err
+		}
+	}
+	if len(d.Tables) == 0 {
 		return nil
 	}
+	outdated := func(session *pb.Session) []string { return outdatedNode(releaseOfTables, session) }
+	return dp.refuseOutdated("tables need release "+releaseOfTables+".0 or later", "deploy the output of `fairlead expand`", outdated)
+}
+
+// refuseOutdated returns an error if outdatedOn finds a program on any node.
+func (dp *Deployer) refuseOutdated(subject, alternative string, outdatedOn func(*pb.Session) []string) error {
 	servers, err := dp.cfg.Ledger.Servers()
 	if err != nil {
 		return api.Unavailable("cannot list the cluster's nodes: %v; nothing was changed: try again", err)
@@ -34,15 +50,14 @@ func (dp *Deployer) checkDefaultsSupport(d *config.Deployment) error {
 	var outdated []string
 	dp.cfg.Ledger.View(func(s *pb.State) {
 		for _, server := range servers {
-			outdated = append(outdated, outdatedPrograms(d, lastSession(s, server.Node))...)
+			outdated = append(outdated, outdatedOn(lastSession(s, server.Node))...)
 		}
 	})
 	if len(outdated) == 0 {
 		return nil
 	}
 	slices.Sort(outdated)
-	return api.Conflict("%s: %q needs release %[2]s.0 or later, but %s; nothing was changed: upgrade first, or use an earlier version of the defaults",
-		defaults.Key, d.Defaults, strings.Join(outdated, ", "))
+	return api.Conflict("%s, but %s; nothing was changed: upgrade first, or %s", subject, strings.Join(outdated, ", "), alternative)
 }
 
 // lastSession returns a node's latest session or nil. An expired one counts, because the node may return.
@@ -55,13 +70,17 @@ func lastSession(s *pb.State, node string) (last *pb.Session) {
 	return last
 }
 
-func outdatedPrograms(d *config.Deployment, session *pb.Session) (outdated []string) {
-	old := releasesWithout[d.Defaults]
-	if slices.Contains(old, session.GetVersion()) {
+func outdatedNode(release string, session *pb.Session) []string {
+	if slices.Contains(releasesWithout[release], session.GetVersion()) {
 		return []string{fmt.Sprintf("node %s runs %s", session.GetNode(), session.GetVersion())}
 	}
-	if session.GetRole() == "witness" {
-		return nil
+	return nil
+}
+
+func outdatedPrograms(d *config.Deployment, session *pb.Session) (outdated []string) {
+	old := releasesWithout[d.Defaults]
+	if node := outdatedNode(d.Defaults, session); node != nil || session.GetRole() == "witness" {
+		return node
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.HostsByAdapter())) {
 		version := ledger.AdapterOn(session, name, d.Adapters[name].SHA256).GetVersion()
@@ -72,13 +91,17 @@ func outdatedPrograms(d *config.Deployment, session *pb.Session) (outdated []str
 	return outdated
 }
 
-// downgradeWarnings covers an application that moves to such defaults, because the ledger does not
-// keep the previous release out.
+// downgradeWarnings covers an application that moves to such defaults or to tables, because the ledger
+// does not keep the previous release out.
 func downgradeWarnings(before, after *config.Deployment) []string {
-	if after.Defaults == before.Defaults || releasesWithout[after.Defaults] == nil {
-		return nil
+	const warning = "warning: earlier releases lack %s; roll this deployment back before you return to one"
+	switch {
+	case after.Defaults != before.Defaults && releasesWithout[after.Defaults] != nil:
+		return []string{fmt.Sprintf(warning, "the defaults of "+after.Defaults)}
+	case len(before.Tables) == 0 && len(after.Tables) > 0 && after.Defaults != releaseOfTables:
+		return []string{fmt.Sprintf(warning, "tables")}
 	}
-	return []string{fmt.Sprintf("warning: earlier releases lack the defaults of %s; roll this deployment back before you return to one", after.Defaults)}
+	return nil
 }
 
 // retentionWarnings covers an application that returns to defaults that release 0.6.0 has, which is the

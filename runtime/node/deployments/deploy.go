@@ -112,7 +112,7 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 		return nil, api.Unavailable("%v", dp.cfg.NoLeader())
 	}
 	dp.cfg.Peers.AwaitUpgrade(ctx)
-	dp.cfg.Secrets.Await(ctx, r.Source)
+	dp.awaitSecrets(ctx, r.Name, r.Source)
 	dp.awaitBase(ctx, r.Base)
 	d, err := dp.admit(ctx, r, from)
 	if err != nil {
@@ -122,7 +122,7 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 		return nil, err
 	}
 	dp.prepareUnpinned(ctx, d)
-	if err := dp.checkDefaultsSupport(d); err != nil {
+	if err := dp.checkReleases(d); err != nil {
 		return nil, err
 	}
 	ch := &change{request: r, origin: from, written: d, qualified: d.Qualified()}
@@ -152,6 +152,13 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 		reply.Warnings = append(reply.Warnings, dp.lateBatches(ctx, ch)...)
 	}
 	return reply, nil
+}
+
+// awaitSecrets expands the file first, because a secret's name may contain a row's key or a variable.
+func (dp *Deployer) awaitSecrets(ctx context.Context, name, source string) {
+	if expanded, err := config.Expand(name, []byte(source)); err == nil { // validation reports the error
+		dp.cfg.Secrets.Await(ctx, string(expanded))
+	}
 }
 
 // admit parses a request's file, if the caller may deploy it.

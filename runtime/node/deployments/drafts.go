@@ -107,7 +107,7 @@ func (dp *Deployer) DraftEndpoint(ctx context.Context, r api.DraftTestRequest) (
 	if err := dp.authorize(ctx, application, nil); err != nil {
 		return nil, err
 	}
-	dp.cfg.Secrets.Await(ctx, r.Source)
+	dp.awaitSecrets(ctx, r.Name, r.Source)
 	pins := config.PinsIn(cmp.Or(r.Name, "deployment.yaml"), []byte(r.Source))
 	dp.prepareAdapters(ctx, pins)
 	f, end := dp.facts(ctx, dp.cfg.Adapters.With, pins)
