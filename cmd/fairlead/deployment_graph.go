@@ -44,6 +44,8 @@ rates and backlogs. A filter keeps what it matches, everything that feeds it, an
 					}
 					if byHost {
 						g = g.ByHost()
+					} else {
+						g = g.Folded()
 					}
 					if format == "mermaid" {
 						return diagram{format, g.Mermaid()}, nil

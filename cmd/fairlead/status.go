@@ -22,8 +22,10 @@ func newStatusCommand(c *cli) *cobra.Command {
 	var watch bool
 	var interval time.Duration
 	cmd := &cobra.Command{
-		Use:     "status",
-		Short:   "Show alerts, host ownership and endpoint health",
+		Use:   "status",
+		Short: "Show alerts, host ownership and endpoint health",
+		Long: `Show alerts, host ownership and endpoint health. The healthy endpoints that one entry repeats for the rows
+of a table share a line, such as to-*(30). 'fairlead location list' and 'fairlead port list' show each of them.`,
 		Example: "  fairlead status\n  fairlead status -c node.yaml --watch",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -129,7 +131,7 @@ func renderStatus(p *page, s *api.Status) {
 	renderQueues(p, s.Nodes)
 
 	rows = nil
-	for _, l := range s.ReceiveLocations {
+	for _, l := range foldLocations(s) {
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, {text: nodesOfLocation(l.Node, l.Nodes)}, state(l.State),
 			count(l.Received, plain), count(l.InFlight, plain), count(l.InDoubt, warn), count(l.Suspended, warn),
 			{text: p.fit(l.LastItem, 32)}, {cmp.Or(l.LastError, l.Note), warn}, backlogCell(l.Undelivered, l.BacklogUnknown)})
@@ -139,7 +141,7 @@ func renderStatus(p *page, s *api.Status) {
 	renderUnstable(p, s.ReceiveLocations)
 
 	rows = nil
-	for _, l := range s.SendPorts {
+	for _, l := range foldPorts(s) {
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, state(l.State),
 			count(l.Sent, plain), count(l.Retrying, warn), {l.LastError, warn}, backlogCell(cmp.Or(l.Waiting, l.Retrying), l.BacklogUnknown)})
 	}

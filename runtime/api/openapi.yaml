@@ -5622,6 +5622,9 @@ components:
         description:
           type: string
           description: '`description` is the deployment''s note for operators.'
+        name_pattern:
+          type: string
+          description: '`name_pattern` is set if the deployment repeats the endpoint for the rows of a table. It is the name with * in place of the row''s key.'
         nodes:
           items: {type: string}
           type: array
@@ -6242,6 +6245,9 @@ components:
         description:
           type: string
           description: '`description` is the deployment''s note for operators.'
+        name_pattern:
+          type: string
+          description: '`name_pattern` is set if the deployment repeats the endpoint for the rows of a table. It is the name with * in place of the row''s key.'
         state:
           type: string
           description: '`state` is ready, backing-off, stopped or outside-window.'
@@ -7485,6 +7491,13 @@ components:
         files:
           $ref: '#/components/schemas/StepFiles'
           description: '`steps` has the YAML of each selected step, and `files` the files that they list.'
+        path:
+          items: {type: string}
+          type: array
+          description: '`path` is where the file has those steps. For an endpoint that is repeated for the rows of a table, it has the name of the original entry.'
+        note:
+          type: string
+          description: '`note` tells the user how a table affects those steps.'
       type: object
       required: [version]
       description: Workbench has what a user can choose and edit in the workbench.
@@ -7638,7 +7651,7 @@ components:
         path:
           items: {type: string}
           type: array
-          description: '`path` is that of the steps in the deployment file.'
+          description: '`path` is that of the steps in the deployment, with its tables expanded.'
         called:
           type: boolean
           description: '`called` is set for a port whose responses are used.'

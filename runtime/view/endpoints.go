@@ -61,7 +61,7 @@ func locationStatuses(state *pb.State, plan *deployed.Version, reports map[strin
 		}
 		st.KeptOn = addKept(st.KeptOn, record, reports)
 		st.Name, st.Host, st.Adapter, st.Disabled = name, l.Host, l.Adapter, !l.Enabled
-		st.Description = l.Description
+		st.Description, st.NamePattern = l.Description, l.NamePattern
 		st.Stopped = planning.EndpointStopped(state, name, true)
 		st.Warning, st.WarningCodes = warningOf(reports, name, true)
 		st.Source = state.GetRecords()[record].GetSource()
@@ -120,7 +120,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 	counters := counterStatuses(state)
 	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		p := d.SendPorts[name]
-		st := api.PortStatus{Name: name, Host: p.Host, Adapter: p.Adapter, Description: p.Description}
+		st := api.PortStatus{Name: name, Host: p.Host, Adapter: p.Adapter, Description: p.Description, NamePattern: p.NamePattern}
 		for _, node := range slices.Sorted(maps.Keys(reports)) {
 			st = addPort(st, reports[node].Ports[name])
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"html/template"
 	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/control/flowgraph"
@@ -23,13 +24,13 @@ func (r *request) portRow(p *api.PortStatus) row[api.PortStatus] {
 
 func locationsPage(r *request) (string, any, error) {
 	return "Receive locations", listOf(r, r.status.ReceiveLocations, r.locationRow, func(l *api.LocationStatus) []string {
-		return []string{l.Name, l.Adapter, l.State, l.Host, l.LastError, l.LastItem, l.Source, l.Description}
+		return []string{l.Name, l.Adapter, l.State, l.Host, l.LastError, l.LastItem, l.Source, l.Description, l.NamePattern}
 	}), nil
 }
 
 func portsPage(r *request) (string, any, error) {
 	return "Send ports", listOf(r, r.status.SendPorts, r.portRow, func(p *api.PortStatus) []string {
-		return []string{p.Name, p.Adapter, p.State, p.Host, p.LastError, p.Description}
+		return []string{p.Name, p.Adapter, p.State, p.Host, p.LastError, p.Description, p.NamePattern}
 	}), nil
 }
 
@@ -48,6 +49,8 @@ type endpointView[T any] struct {
 	Counters             []*apitypes.Counter
 	// BatchPort is the port whose batch section defines this endpoint, or "".
 	BatchPort string
+	// Entry is the path of the editor's page, below /edit.
+	Entry string
 }
 
 // omit removes the settings that have the given values.
@@ -84,10 +87,11 @@ func locationPage(r *request) (string, any, error) {
 		Charts: r.charts(api.TrafficReader.LocationTraffic, l.Name, l.Host),
 		Export: r.exportFormOf("location", l.Name),
 	}}
-	v.Properties, v.Settings = settingsOf(deployed.Endpoint), settingsOf(deployed, "description", "endpoint", "steps")
+	v.Properties, v.Settings = settingsOf(deployed.Endpoint), settingsOf(deployed, "description", "name_pattern", "endpoint", "steps")
 	v.Processing = processingOf(deployed.Steps, deployed.FailedTo)
 	v.omit(r.deployment().impliedSwitches[appname.Of(l.Name)])
 	v.BatchPort = r.deployment().BatchPortOf(l.Name, true)
+	v.Entry = entryOf("location", l.Name, l.NamePattern, v.BatchPort)
 	v.Processing.FailsPart = deployed.OnBadPart == "fail_part"
 	if l.State == "stopped" && !l.Stopped && l.LastError != "" && r.mayOperate(l.Host, l.Name) {
 		v.Release = extra(r, func(b api.ReleasePreviewer, ctx context.Context) (*api.ReleasePreview, error) {
@@ -113,13 +117,25 @@ func portPage(r *request) (string, any, error) {
 		Flows:      r.diagram(flowgraph.Filter{Focus: flowgraph.Port + "/" + p.Name}),
 		Charts:     r.charts(api.TrafficReader.PortTraffic, p.Name, p.Host),
 		Export:     r.exportFormOf("port", p.Name),
-		Properties: settingsOf(deployed.Endpoint), Settings: settingsOf(deployed, "description", "endpoint", "steps", "response_steps", "batch"),
+		Properties: settingsOf(deployed.Endpoint), Settings: settingsOf(deployed, "description", "name_pattern", "endpoint", "steps", "response_steps", "batch"),
 		Batches: r.batchesOf(p), BatchPort: r.deployment().BatchPortOf(p.Name, false),
 		Counters:   r.counters(deployed.Counters),
 		Processing: processingOfPort(deployed),
 	}
 	v.omit(r.deployment().impliedSwitches[appname.Of(p.Name)])
+	v.Entry = entryOf("port", p.Name, p.NamePattern, v.BatchPort)
 	return p.Name, v, nil
+}
+
+// entryOf returns the path of the entry in the file that defines an endpoint.
+func entryOf(kind, name, pattern, batchPort string) string {
+	if batchPort != "" {
+		kind, name = "port", batchPort
+	}
+	if original, _, isRepeated := strings.Cut(pattern, "-*"); isRepeated {
+		name = original
+	}
+	return pathOf(kind, name)
 }
 
 // member is a location or port on the page of the host that runs it.

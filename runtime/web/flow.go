@@ -56,13 +56,14 @@ func flowPage(r *request) (string, any, error) {
 		v.Hosts = append(v.Hosts, h.Name)
 	}
 	g := r.graph().Select(flowgraph.Filter{Application: r.application()}).Select(v.Filter)
-	byHost := r.query.Get("view") == "hosts" || r.query.Get("view") == "" && len(g.Nodes) > maxDetailed
+	shown := g.Folded()
+	byHost := r.query.Get("view") == "hosts" || r.query.Get("view") == "" && len(shown.Nodes) > maxDetailed
 	if byHost {
-		g = g.ByHost()
+		shown = g.ByHost()
 	}
 	v.Filtered = v.Filter != flowgraph.Filter{}
 	v.Views = []tab{{"Endpoints", r.link("view", "endpoints", "page", ""), !byHost}, {"By host", r.link("view", "hosts", "page", ""), byHost}}
-	flows, pager := paginate(r, g.Flows(), shownFlows)
+	flows, pager := paginate(r, shown.Flows(), shownFlows)
 	v.Flows, v.Pager = draw(flows), pager
 	return "Flow", v, nil
 }
@@ -104,10 +105,10 @@ func (r *request) graph() *flowgraph.Graph {
 // diagram draws a part of the deployment for an object's page.
 func (r *request) diagram(f flowgraph.Filter) []template.HTML {
 	g := r.graph().Select(f)
-	if len(g.Nodes) > maxDetailed {
-		g = g.ByHost()
+	if folded := g.Folded(); len(folded.Nodes) <= maxDetailed {
+		return draw(folded.Flows())
 	}
-	return draw(g.Flows())
+	return draw(g.ByHost().Flows())
 }
 
 func draw(flows []*flowgraph.Flow) []template.HTML {
@@ -119,6 +120,9 @@ func draw(flows []*flowgraph.Flow) []template.HTML {
 }
 
 func linkTo(n *flowgraph.Node) string {
+	if n.Copies > 0 {
+		return "/" + n.Kind + "s?" + url.Values{"find": {n.Title}}.Encode()
+	}
 	switch n.Kind {
 	case flowgraph.Route:
 		return "/routes?only=" + n.Name

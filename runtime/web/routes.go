@@ -51,7 +51,7 @@ func routesPage(r *request) (string, any, error) {
 		if application != r.editedApplication() || r.application() != "" {
 			edit = inApplication(edit, application)
 		}
-		if (only == "" || only == strconv.Itoa(i)) && contains(v.Find, route.Name, route.When, strings.Join(route.To, "\n")) {
+		if (only == "" || only == strconv.Itoa(i)) && contains(v.Find, route.Name, route.NamePattern, route.When, strings.Join(route.To, "\n")) {
 			v.Routes = append(v.Routes, numberedRoute{route, i, edit})
 		}
 	}

@@ -87,19 +87,8 @@ func reach(from []*Node, along ...adjacency) map[*Node]bool {
 func (g *Graph) ByHost() *Graph {
 	out := &Graph{}
 	groups := g.hostNodes(out)
-	edges := map[[2]*Node]*Edge{}
-	join := func(from, to *Node, e *Edge) {
-		key := [2]*Node{groups[from], groups[to]}
-		if key[0] == key[1] {
-			return
-		}
-		if edges[key] == nil {
-			edges[key] = &Edge{From: key[0], To: key[1], Label: e.Label}
-			out.Edges = append(out.Edges, edges[key])
-		}
-		edges[key].PerMinute += e.PerMinute
-		edges[key].Waiting += e.Waiting
-	}
+	edges := edgeSums{}
+	join := func(from, to *Node, e *Edge) { edges.add(out, edgeKey{from: groups[from], to: groups[to]}, e) }
 	_, previous := g.neighbors()
 	for _, e := range g.Edges {
 		switch {

@@ -44,6 +44,12 @@ type Node struct {
 	Health      health.Health
 	// Steps describes each processing step of a location or port.
 	Steps []string
+	// Copies is the number of nodes that this one stands for in a [Graph.Folded], or 0. Name is then
+	// that of the first.
+	Copies int
+
+	// pattern is as in [config.Repetition]. application tells apart equal patterns of routes.
+	pattern, application string
 }
 
 // ID identifies the node in its graph, such as "port/erp".
@@ -123,18 +129,20 @@ func (b *builder) connect(from, to *Node, e Edge) {
 
 func (b *builder) addEndpoints() {
 	x := health.NewIndex(b.Status)
-	add := func(kind, name, adapter, host string, h health.Health, steps []config.Step) {
-		b.add(&Node{Kind: kind, Name: name, Title: name, Detail: adapter + " " + kind, Host: host, Owner: x.Owner(host), Health: h, Steps: describeSteps(steps)})
+	add := func(kind, name, adapter, host string, h health.Health, steps []config.Step) *Node {
+		return b.add(&Node{Kind: kind, Name: name, Title: name, Detail: adapter + " " + kind, Host: host, Owner: x.Owner(host), Health: h, Steps: describeSteps(steps)})
 	}
 	for i := range b.Status.ReceiveLocations {
 		l := &b.Status.ReceiveLocations[i]
 		b.locations[l.Name] = l
-		add(Location, l.Name, l.Adapter, l.Host, x.Location(l), b.Deployment.ReceiveLocations[l.Name].Steps)
+		n := add(Location, l.Name, l.Adapter, l.Host, x.Location(l), b.Deployment.ReceiveLocations[l.Name].Steps)
+		n.pattern = l.NamePattern
 	}
 	for i := range b.Status.SendPorts {
 		p := &b.Status.SendPorts[i]
 		b.ports[p.Name] = p
-		add(Port, p.Name, p.Adapter, p.Host, x.Port(p), b.Deployment.SendPorts[p.Name].Steps)
+		n := add(Port, p.Name, p.Adapter, p.Host, x.Port(p), b.Deployment.SendPorts[p.Name].Steps)
+		n.pattern = p.NamePattern
 	}
 }
 
@@ -201,6 +209,7 @@ func (b *builder) addRoutes() {
 	for i, r := range b.Deployment.Routes {
 		only := r.OnlyLocation()
 		n := b.add(&Node{Kind: Route, Name: strconv.Itoa(i), Title: cmp.Or(r.Name, fmt.Sprintf("route %d", i+1)), Detail: cmp.Or(r.When, "every message")})
+		n.pattern, n.application = r.NamePattern, r.Application()
 		for _, port := range r.To {
 			b.connect(n, b.node(Port, port), Edge{PerMinute: b.rate(only, port), Waiting: b.waiting(port)})
 		}

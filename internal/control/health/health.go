@@ -35,6 +35,14 @@ type Health struct {
 // Trouble reports whether an operator should look.
 func (h Health) Trouble() bool { return h.Level >= Warning }
 
+var (
+	notPolled   = Health{Off, "not polled yet"}
+	nothingSent = Health{Off, "nothing sent yet"}
+)
+
+// IsHealthy reports whether an object works, or is ready to.
+func (h Health) IsHealthy() bool { return h.Level == OK || h == notPolled || h == nothingSent }
+
 // Worst returns the health with the highest level, and the first among equals.
 func Worst(all ...Health) (worst Health) {
 	for i, h := range all {
@@ -193,7 +201,7 @@ func (x *Index) Location(l *apitypes.LocationStatus) Health {
 	case h.Level == OK && slices.ContainsFunc(l.Left, func(g apitypes.Left) bool { return g.Late && !g.Unwanted }):
 		h = ofType("items-undelivered")
 	case h.Level == OK && l.NotPolled:
-		h = Health{Off, "not polled yet"}
+		h = notPolled
 	case h.Level == OK:
 		h.Text = "healthy"
 	}
@@ -212,7 +220,7 @@ func (x *Index) Port(p *apitypes.PortStatus) Health {
 	case h.Level == OK && failed:
 		h = Health{Warning, "error reported"}
 	case h.Level == OK && p.Sent == 0:
-		h = Health{Off, "nothing sent yet"}
+		h = nothingSent
 	case h.Level == OK:
 		h.Text = "healthy"
 	}

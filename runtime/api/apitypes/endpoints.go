@@ -21,6 +21,9 @@ type LocationStatus struct {
 	Node    string `json:"node"`
 	// Description is the deployment's note for operators.
 	Description string `json:"description,omitempty"`
+	// NamePattern is set if the deployment repeats the endpoint for the rows of a table. It is the name
+	// with * in place of the row's key.
+	NamePattern string `json:"name_pattern,omitempty"`
 	// Nodes lists the nodes that run a location whose host is not clustered. The counts are then their
 	// totals, and Node is the one whose state is shown.
 	Nodes []string `json:"nodes,omitempty"`
@@ -140,6 +143,9 @@ type PortStatus struct {
 	Adapter string `json:"adapter"`
 	// Description is the deployment's note for operators.
 	Description string `json:"description,omitempty"`
+	// NamePattern is set if the deployment repeats the endpoint for the rows of a table. It is the name
+	// with * in place of the row's key.
+	NamePattern string `json:"name_pattern,omitempty"`
 	// State is ready, backing-off, stopped or outside-window.
 	State string `json:"state"`
 	// Sent is the number of messages delivered by any node, under any deployment.

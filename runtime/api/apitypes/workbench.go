@@ -69,6 +69,11 @@ type Workbench struct {
 	// Steps has the YAML of each selected step, and Files the files that they list.
 	Steps []string  `json:"steps,omitempty"`
 	Files StepFiles `json:"files,omitempty"`
+	// Path is where the file has those steps. For an endpoint that is repeated for the rows of a table, it
+	// has the name of the original entry.
+	Path []string `json:"path,omitempty"`
+	// Note tells the user how a table affects those steps.
+	Note string `json:"note,omitempty"`
 }
 
 // WorkbenchRunRequest is the body of POST /v1/workbench/run.
@@ -101,7 +106,7 @@ type WorkbenchRun struct {
 
 // WorkbenchStage is the work of a location, of a port, or of a port's response steps.
 type WorkbenchStage struct {
-	// Path is that of the steps in the deployment file.
+	// Path is that of the steps in the deployment, with its tables expanded.
 	Path []string `json:"path"`
 	// Called is set for a port whose responses are used.
 	Called bool `json:"called,omitempty"`

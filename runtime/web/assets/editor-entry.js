@@ -15,6 +15,16 @@ function defaultHost(content) {
   return implied ? [{ path: ["hosts", "main"], value: { clustered: true } }] : [];
 }
 
+const usesTable = (value) => value !== null && typeof value === "object" && (typeof value.for_each === "string" || Object.values(value).some(usesTable));
+
+// whyNoForm returns the title and advice for an entry that only the YAML view can show.
+function whyNoForm(entry, content) {
+  if ([entry, entry?.endpoint].some((value) => typeof value === "string")) return ["The form cannot show settings that come from one variable. ", "To change the variable, edit the whole file."];
+  if (!content.tables || !usesTable(entry)) return undefined;
+  const title = entry.for_each ? `This entry is repeated for each row of table ${entry.for_each}, so a change applies to all of them. ` : "The form cannot show a list that is repeated for the rows of a table. ";
+  return [title, "To change a row, ", element("a", { href: "/edit/file" }, "edit the whole file"), "."];
+}
+
 class EntryPage {
   // earlier has the changes from before the last switch between form and YAML, with paths below the entry.
   earlier = [];
@@ -55,13 +65,13 @@ class EntryPage {
     const { content } = this.original;
     const proposed = kind.side ? { host: Object.keys(content.hosts ?? {})[0] ?? "main" } : this.isRoute ? {} : { clustered: true };
     this.entry = this.isNew && this.earlier.length === 0 ? undefined : valueAt(file.content, this.path()) ?? {};
-    const isVariable = [this.entry, this.entry?.endpoint].some((value) => typeof value === "string");
-    if (isVariable) view = "YAML";
+    const noForm = whyNoForm(this.entry, content);
+    if (noForm) view = "YAML";
     this.form = view === "Form" && entryForm({ kind, schema, entry: this.entry ?? proposed, content, adapters, steps, first: this.name?.node });
     this.yaml = view === "YAML" && yamlEditor(`YAML of the ${kind.noun}`, file.entry);
     const name = () => (this.name ? [card("General", element("div", { class: "form" }, this.name.node))] : []);
     this.body.replaceChildren(...(this.form ? this.form.nodes : [...name(), card("YAML", this.yaml.node)]));
-    this.outcome.replaceChildren(...(isVariable ? [banner("off", "The form cannot show settings that come from one variable. ", "To change the variable, edit the whole file.")] : []));
+    this.outcome.replaceChildren(...(noForm ? [banner("off", ...noForm)] : []));
     this.switches.forEach((b) => (b.ariaPressed = String(b.textContent === view)));
   }
 
@@ -157,6 +167,7 @@ class EntryPage {
   async test() {
     const applied = this.checkInput() && (await this.apply());
     if (!applied) return;
+    if (valueAt(applied.file.content, [...this.path(), "for_each"])) return show(this.outcome, banner("off", "The console cannot test an entry that is repeated. ", "Run `fairlead validate --live`."));
     show(this.outcome, banner("off", "Connecting…"));
     try {
       const { node, problem, warnings } = await test(applied.file, this.kind.noun, this.path()[1]);
@@ -177,9 +188,10 @@ class EntryPage {
 }
 
 export async function entryPage(kind, key, deploymentSchema) {
-  // Links on the other pages have a route's index in the deployed file, which may differ from the draft's.
+  // Links on the other pages have a route's index in the deployment, which edits and tables make differ from the draft's.
+  const isDeployedIndex = kind.section === "routes" && key !== "" && !new URLSearchParams(location.search).has("draft");
   const routesMoved = draft.steps?.some((step) => step.changes.some((c) => c.path[0] === "routes" && c.path.length === 2)) ?? true;
-  if (kind.section === "routes" && key !== "" && routesMoved && !new URLSearchParams(location.search).has("draft")) return location.replace(inApplication("/edit#routes"));
+  if (isDeployedIndex && (routesMoved || usesTable((await edit(draft)).content.routes))) return location.replace(inApplication("/edit#routes"));
   const [original, adapters] = await Promise.all([edit(draft, [], key ? [kind.section, key] : []), call(apiPath("listAdapters")).then((r) => r.json())]);
   const implied = kind.section === "hosts" ? defaultHost(original.content) : [];
   const file = key !== "" && implied.length > 0 ? await edit(draft, implied, [kind.section, key]) : original;

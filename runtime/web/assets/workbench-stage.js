@@ -112,7 +112,7 @@ const unlessSaved = (typed, saved) => (typed === undefined || typed.trimEnd() ==
 
 // stageView shows the steps at a path of the deployment file. Its extras element is for responses.
 // carried has the edits of the view that this one replaces, if any.
-export function stageView(path, { steps = [], files = {} }, carried = {}) {
+export function stageView(path, { steps = [], files = {}, note }, carried = {}) {
   const rows = [];
   const list = element("div");
   const extras = element("div");
@@ -157,14 +157,16 @@ export function stageView(path, { steps = [], files = {} }, carried = {}) {
   const original = changes().length > 0 ? carried.original : steps;
   draw();
   const last = element("div", { class: "heading row" }, element("h3", {}, isSend(path) ? "Result" : "Routing"), addButton);
+  const title = element("h2", {}, titleOf(path));
   return {
-    node: element("section", { class: "card" }, element("h2", {}, titleOf(path)), list, element("div", { class: "pair" }, element("div", {}, last, extras), result.node)),
+    node: element("section", { class: "card" }, title, note && element("p", { class: "banner off" }, note), list, element("div", { class: "pair" }, element("div", {}, last, extras), result.node)),
     path,
     extras,
     changes,
     editedFiles: () => changedFiles().map((file) => [file.name, file.read()]),
     edits: () => ({ path, original, steps: changes().length > 0 ? texts() : null, files: Object.fromEntries(changedFiles().map((file) => [file.name, file])) }),
     show(stage) {
+      if (stage) title.textContent = titleOf(stage.path); // it names the row whose results are shown
       rows.forEach((row, i) => row.output.show(stage?.steps?.[i]));
       result.show(stage?.results);
     },

@@ -20,7 +20,8 @@ const entry = find("#entry");
 let base; // the application without this page's edits
 let sample; // the test case that was loaded, and its editors
 let requested = {}; // the last run that the user asked for, and its request as JSON
-const stages = new Map(); // by path
+const stages = new Map(); // by their path in the file
+const writtenPaths = new Map(); // by path in a run; the rows of a table share one
 const carried = new Map(); // the edits of stages that are being reloaded, by path
 const responses = new Map(); // by port
 
@@ -89,8 +90,12 @@ function summarize(run) {
 }
 
 async function addStages(paths) {
-  for (const path of paths.filter((p) => !stages.has(String(p)))) {
-    const stage = stageView(path, await open({ path }), carried.get(String(path)));
+  for (const reached of paths.filter((p) => !stages.has(writtenPaths.get(String(p))))) {
+    const opened = await open({ path: reached });
+    const path = opened.path ?? reached;
+    writtenPaths.set(String(reached), String(path));
+    if (stages.has(String(path))) continue;
+    const stage = stageView(path, opened, carried.get(String(path)));
     carried.delete(String(path));
     stages.set(String(path), stage);
     find("#stages").insertBefore(stage.node, path[0] === "receive_locations" ? find("#stages").firstChild : null);
@@ -98,17 +103,18 @@ async function addStages(paths) {
 }
 
 async function showRun(run) {
-  const reached = new Map(run.stages?.map((stage) => [String(stage.path), stage]));
-  await addStages([...reached.values()].map((stage) => stage.path));
-  for (const { path, called } of reached.values()) {
+  const all = run.stages ?? [];
+  await addStages(all.map((stage) => stage.path));
+  const reached = new Map(all.toReversed().map((stage) => [writtenPaths.get(String(stage.path)), stage]));
+  for (const { path, called } of all) {
     if (called && !responses.has(path[1])) responses.set(path[1], responsesView(path[1]));
+    const canned = isSend(path) && responses.get(path[1]);
+    if (canned && !canned.node.isConnected) stages.get(writtenPaths.get(String(path)))?.extras.append(canned.node);
   }
   // While the user is in the middle of an expression, the last results are more useful than none.
   const broken = Boolean(run.problem && !run.needs_response);
   workspace.classList.toggle("outdated", broken);
   for (const [key, stage] of stages) {
-    const canned = isSend(stage.path) && responses.get(stage.path[1]);
-    if (canned && !canned.node.isConnected) stage.extras.append(canned.node);
     if (reached.has(key)) stage.node.hidden = false;
     if (broken) continue;
     stage.node.hidden = !reached.has(key) && !hasEdits(stage);
@@ -275,6 +281,7 @@ async function loadApplication() {
   listTests(tests);
   for (const stage of editedStages()) carried.set(String(stage.path), stage.edits());
   stages.clear();
+  writtenPaths.clear();
   find("#stages").replaceChildren();
   await addStages([...carried.values()].map(({ path }) => path));
 }

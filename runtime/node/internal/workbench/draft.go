@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -126,11 +125,15 @@ func (b *Bench) OpenWorkbench(ctx context.Context, r apitypes.WorkbenchOpenReque
 		return nil, err
 	}
 	// Values of other shapes are skipped. They are other settings, or mistakes that a run reports.
-	var sections map[string]map[string]map[string][]struct{ Files []string }
+	var sections map[string]map[string]map[string][]struct {
+		Files   []string
+		ForEach string `json:"for_each"`
+	}
 	_ = json.Unmarshal(d.Content, &sections)
+	names := d.writtenNames()
 	w := &apitypes.Workbench{
 		Version: d.deployed.GetVersion(), Files: apitypes.StepFiles{},
-		Locations: slices.Sorted(maps.Keys(sections["receive_locations"])), Ports: slices.Sorted(maps.Keys(sections["send_ports"])),
+		Locations: names.in("receive_locations"), Ports: names.in("send_ports"),
 	}
 	if d.project != nil {
 		w.Revision = d.project.revision
@@ -138,12 +141,19 @@ func (b *Bench) OpenWorkbench(ctx context.Context, r apitypes.WorkbenchOpenReque
 	if len(r.Path) == 0 {
 		return w, b.addTests(w, r.Test)
 	}
-	if w.Steps, err = b.stepsAt(ctx, d, r.Path); err != nil {
+	w.Path = names.pathOf(r.Path)
+	if w.Steps, err = b.stepsAt(ctx, d, w.Path); err != nil {
 		return nil, err
 	}
-	for _, step := range sections[r.Path[0]][r.Path[1]][r.Path[2]] {
+	if w.Path[1] != r.Path[1] {
+		w.Note = "These steps are shared by all rows of a table, so an edit applies to each of them."
+	}
+	for _, step := range sections[w.Path[0]][w.Path[1]][w.Path[2]] {
+		if step.ForEach != "" {
+			w.Note = "A step is repeated for the rows of table " + step.ForEach + ". The workbench cannot show the later outputs beside their steps."
+		}
 		for _, name := range step.Files {
-			if content, err := d.readFile(strings.Join(r.Path, "."), name); err == nil { // a run reports the error
+			if content, err := d.readFile(strings.Join(w.Path, "."), name); err == nil { // a run reports the error
 				w.Files[name] = content
 			}
 		}

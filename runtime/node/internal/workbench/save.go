@@ -50,7 +50,7 @@ func (b *Bench) SaveWorkbench(ctx context.Context, r apitypes.WorkbenchSaveReque
 		return nil, err
 	}
 	// The steps' files come first, so that the deployment never lists one that does not exist yet.
-	changes, err := stepFileChanges(ctx, edited.project, d, r)
+	changes, err := stepFileChanges(ctx, edited, d, r)
 	if err != nil {
 		return nil, err
 	}
@@ -100,8 +100,9 @@ func (b *Bench) checkSteps(ctx context.Context, current draft, r apitypes.Workbe
 }
 
 // stepFileChanges places each edited file beside the deployment files that list it.
-func stepFileChanges(ctx context.Context, p *project, d *config.Deployment, r apitypes.WorkbenchSaveRequest) ([]fileChange, error) {
+func stepFileChanges(ctx context.Context, edited draft, d *config.Deployment, r apitypes.WorkbenchSaveRequest) ([]fileChange, error) {
 	changes := map[string]fileChange{}
+	names := edited.writtenNames()
 	for name, content := range r.Draft.Files {
 		listsIt := func(s config.Step) bool {
 			return slices.ContainsFunc(s.Files, func(listed string) bool { return config.StepFilePath(listed) == name })
@@ -111,7 +112,7 @@ func stepFileChanges(ctx context.Context, p *project, d *config.Deployment, r ap
 			if !slices.ContainsFunc(steps, listsIt) {
 				continue
 			}
-			path, err := pathInside(filepath.Dir(p.partWith(ctx, at[:]).Name), name)
+			path, err := pathInside(filepath.Dir(edited.project.partWith(ctx, names.pathOf(at[:])).Name), name)
 			if err != nil {
 				return nil, api.Conflict("cannot save %s: %v", name, err)
 			}
