@@ -136,7 +136,11 @@ func (p *plan) add(r Recipe) error {
 }
 
 func (p *plan) addEndpoint(adapter string, endpoint map[string]any, steps []config.Step) {
-	p.Secrets = append(p.Secrets, config.SecretsIn(endpoint)...)
+	for _, secret := range config.SecretsIn(endpoint) {
+		if !slices.Contains(p.Secrets, secret) {
+			p.Secrets = append(p.Secrets, secret)
+		}
+	}
 	if dir, _ := endpoint["directory"].(string); adapter == "file" {
 		p.ignore(strings.Split(dir, "/")[0])
 	} else if adapter != batchconfig.Adapter {

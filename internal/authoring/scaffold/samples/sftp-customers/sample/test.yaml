@@ -1,0 +1,1 @@
+location: from-acme
