@@ -21,6 +21,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/disks"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/proof"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 // An application is a deployed flow with its servers. One goroutine uses it at a time.
@@ -29,6 +30,7 @@ type application struct {
 	week             *week
 	dir              string
 	disk             *disks.Disk // has the local folders, if there are any
+	database         *database   // is shared by the PostgreSQL endpoints
 	locations, ports []*endpoint
 	secrets          map[string]string
 	oracle           *oracle
@@ -58,25 +60,38 @@ func newApplication(t *testing.T, w *week, f flow) *application {
 		servers.CompleteEInvoice(t, a.dir)
 		must(t, os.CopyFS(filepath.Join(w.dir, "commands"), os.DirFS(filepath.Join(a.dir, "commands"))))
 	}
-	published := readFile(t, a.dir, "app.yaml")
-	var d struct {
-		Locations map[string]*endpoint `yaml:"receive_locations"`
-		Ports     map[string]*endpoint `yaml:"send_ports"`
-	}
-	must(t, yaml.Unmarshal([]byte(published), &d))
-	connect := func(endpoints map[string]*endpoint, arePorts bool) []*endpoint {
-		for name, e := range endpoints {
+	d := readDeployment(t, a.dir)
+	connect := func(endpoints map[string]*endpoint, arePorts bool) (sorted []*endpoint) {
+		for _, name := range slices.Sorted(maps.Keys(endpoints)) {
+			e := endpoints[name]
 			e.app, e.name, e.isPort = a, name, arePorts
 			e.connect(t)
+			sorted = append(sorted, e)
 		}
-		return slices.Collect(maps.Values(endpoints))
+		return sorted
 	}
-	a.locations, a.ports = connect(d.Locations, false), connect(d.Ports, true)
+	a.locations = connect(d.Locations, false)
+	a.ports = connect(d.Ports, true) // these may refer to the locations
 
 	// Secrets belong to the cluster, and some recipes use the same names.
-	renamed := strings.ReplaceAll(published, "${secret:", "${secret:"+a.name+"-")
+	renamed := strings.ReplaceAll(d.source, "${secret:", "${secret:"+a.name+"-")
 	must(t, os.WriteFile(filepath.Join(a.dir, "app.yaml"), []byte(renamed), 0o644))
 	return a
+}
+
+// A deployment is a flow's app.yaml with its tables expanded, so that each endpoint can get its own server.
+type deployment struct {
+	Locations map[string]*endpoint `yaml:"receive_locations"`
+	Ports     map[string]*endpoint `yaml:"send_ports"`
+	source    string
+}
+
+func readDeployment(t *testing.T, dir string) deployment {
+	expanded, err := config.Expand("app.yaml", []byte(readFile(t, dir, "app.yaml")))
+	must(t, err)
+	d := deployment{source: string(expanded)}
+	must(t, yaml.Unmarshal(expanded, &d))
+	return d
 }
 
 func (a *application) endpoints() []*endpoint { return slices.Concat(a.locations, a.ports) }
@@ -111,15 +126,11 @@ func (a *application) send(records int, changes ...func(*item)) {
 }
 
 func (a *application) put(it *item, changes ...func(*item)) {
-	source := a.locations[0]
+	source := a.sourceOf(it)
 	if a.samples == nil {
 		a.fillUnchanged(it)
 	} else {
-		s := a.samples[it.record%len(a.samples)]
-		s.fill(a.t, a.dir, it)
-		if s.location != "" {
-			source = a.locations[slices.IndexFunc(a.locations, func(e *endpoint) bool { return e.name == s.location })]
-		}
+		a.sampleOf(it).fill(a.t, a.dir, it)
 	}
 	it.extraCalls = a.mishap.extraCalls
 	if slices.ContainsFunc(a.ports, isLookup) {
@@ -133,7 +144,18 @@ func (a *application) put(it *item, changes ...func(*item)) {
 	must(a.t, source.put(it))
 }
 
-// fillUnchanged sets the name and content of an item that must reach every port unchanged.
+func (a *application) sampleOf(it *item) sample { return a.samples[it.record%len(a.samples)] }
+
+// sourceOf returns the location of an item's sample. Without one, the locations take turns.
+func (a *application) sourceOf(it *item) *endpoint {
+	if a.samples == nil || a.sampleOf(it).location == "" {
+		return a.locations[it.record%len(a.locations)]
+	}
+	return a.locations[slices.IndexFunc(a.locations, func(e *endpoint) bool { return e.name == a.sampleOf(it).location })]
+}
+
+// fillUnchanged sets the name and content of an item that must arrive unchanged. If the flow has several
+// locations, the item must reach only the ports of its own.
 func (a *application) fillUnchanged(it *item) {
 	name := "order.csv"
 	if inputs, err := os.ReadDir(filepath.Join(a.dir, "tests", "sample", "input")); err == nil {
@@ -146,7 +168,9 @@ func (a *application) fillUnchanged(it *item) {
 		it.content = fmt.Sprintf(a.api.record, it.record, it.tag(), changed.UTC().Format(time.RFC3339))
 	}
 	for _, p := range a.ports {
-		it.outputs = append(it.outputs, output{p.name, it.content})
+		if len(a.locations) == 1 || slices.Contains(a.sourceOf(it).To, p.name) {
+			it.outputs = append(it.outputs, output{p.name, it.content})
+		}
 	}
 }
 
@@ -155,6 +179,11 @@ func (a *application) collect() {
 	for _, p := range a.ports {
 		if p.service != nil {
 			maps.Copy(a.oracle.calls, p.service.countCalls())
+		}
+		if query := a.rowQueries[p.name]; query != "" {
+			for _, row := range a.database.newRows(a.t, query) {
+				a.oracle.received(p.name, row)
+			}
 		}
 		if p.take == nil {
 			continue

@@ -1,5 +1,6 @@
 // Package week tests an ordinary week of operation. It deploys every recipe and introductory example
 // side by side on three nodes, with only addresses and credentials changed, and runs them in real time.
+// It expands tables first, so that each row gets its own server.
 //
 // Start with the two tables, flows and mishaps. The oracle compares what partners sent with what the
 // destinations received, status_test.go checks what an operator sees, and proof_test.go checks receipts

@@ -26,6 +26,7 @@ type endpoint struct {
 		Cron  string
 	}
 	Batch      object
+	To         []string
 	ResponseTo []string `yaml:"response_to"`
 	FailedTo   string   `yaml:"failed_to"`
 
@@ -39,6 +40,8 @@ type endpoint struct {
 	// put adds an item to a source, and take removes the new messages from a destination.
 	put  func(*item) error
 	take func() ([]arrival, error)
+	// sendAs sends a document to an AS2 listener as one of its partners.
+	sendAs func(partner, name, content string) error
 	// taken has the exact messages that take has returned, to compare with receipts.
 	taken proof.Destination
 	// pauses means that put can pause, and versions that the source knows which record an item corrects.
@@ -77,7 +80,7 @@ var connectors = map[string]func(*testing.T, *endpoint){
 	"sftp":      connectSFTP,
 	"smb":       connectSMB,
 	"smtp":      connectSMTP,
-	"sql":       connectSQLite,
+	"sql":       connectSQL,
 }
 
 // The suite must override the network addresses, and may override only the properties listed here.
@@ -123,8 +126,14 @@ func (e *endpoint) property(key string) string {
 
 // useSecret sets the secret that a property refers to.
 func (e *endpoint) useSecret(key, value string) {
-	e.secret = e.app.name + "-" + config.SecretsIn(object{key: e.Properties[key]})[0]
-	e.app.secrets[e.secret] = value
+	e.secret = e.app.useSecret(e.Properties[key], value)
+}
+
+// useSecret sets the first secret that a setting refers to, and returns its name in the cluster.
+func (a *application) useSecret(setting any, value string) string {
+	name := a.name + "-" + config.SecretsIn(object{"setting": setting})[0]
+	a.secrets[name] = value
+	return name
 }
 
 // usePassword logs in with a server's password, and trusts its certificate.

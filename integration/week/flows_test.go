@@ -21,12 +21,16 @@ import (
 type flow struct {
 	// name is a recipe of fairlead init, or a key of pageExamples.
 	name string
-	// samples are sent in turn. Without any, the flow must deliver its input unchanged to every port.
+	// samples are sent in turn. Without any, the flow must deliver its input unchanged.
 	samples []sample
 	// spoil makes an item undeliverable. It is nil if the flow accepts any content.
 	spoil func(*item)
 	// api is the web API that the flow polls.
 	api *dialect
+	// rowQueries select what each port has written to PostgreSQL: a key, the content and the time.
+	rowQueries map[string]string
+	// counterKey is the key of the counter interchange that the samples use.
+	counterKey string
 }
 
 var flows = []flow{
@@ -70,11 +74,21 @@ var flows = []flow{
 	{name: "salesforce-to-folder", api: &salesforceAPI},
 	{name: "scheduled-pickup"},
 	{name: "sepa-transfer", samples: []sample{{mark: `PAY-(0042)`}}, spoil: replaceWithText},
+	{name: "sftp-customers"},
 	{name: "sftp-to-folder"},
 	{name: "sftp-to-queue"},
 	{name: "sftp-to-s3"},
+	{name: "trading-hub", spoil: replaceWithText, counterKey: "globex", samples: []sample{
+		{location: "partners", mark: `(?:SA\*|"|1200\*|GE\*1\*|PO\*)(A17|5)\b`}, // the order's and the group's number
+		{test: "invoice", location: "invoices", outputs: "to-globex/*", mark: `(9001)`, rows: []output{
+			{"record", "globex 9001"}, {"answers", "globex 9001 accepted"},
+		}},
+	}, rowQueries: map[string]string{
+		"record":  `SELECT control, concat_ws(' ', partner, invoice), sent_at FROM invoices`,
+		"answers": `SELECT control, concat_ws(' ', partner, invoice, answer), sent_at FROM invoices WHERE answer IS NOT NULL`,
+	}},
 	{name: "uploads-to-folder"},
-	{name: "x12-850-810", spoil: truncate, samples: []sample{
+	{name: "x12-850-810", spoil: truncate, counterKey: "ACME", samples: []sample{
 		{location: "orders", mark: `(A17)`},
 		{test: "invoices", location: "invoices", input: "9001.json", outputs: "partners/ACME-*1.edi", mark: `(A17)`},
 	}},
@@ -138,6 +152,7 @@ func TestEveryPublishedFlowIsCovered(t *testing.T) {
 	for _, f := range flows {
 		dir := t.TempDir()
 		f.create(t, dir)
+		readDeployment(t, dir)
 		for _, s := range f.samples {
 			s.fill(t, dir, &item{}) // fails if the sample has changed
 		}

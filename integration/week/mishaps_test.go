@@ -79,8 +79,9 @@ func correctDuringOutage(a *application) {
 	if source.Adapter != "http" && a.ports[0].Batch == nil {
 		a.checkStatus(30*time.Second, func(s status) []finding { return s.judgeBacklog(a.items) })
 	}
-	if source.versions {
-		for _, it := range a.items[:10] {
+	correctable := slices.DeleteFunc(slices.Clone(a.items[:10]), func(it *item) bool { return !a.sourceOf(it).versions })
+	if len(correctable) > 0 {
+		for _, it := range correctable {
 			a.put(&item{record: it.record, version: 2})
 		}
 		a.pollNow()
@@ -260,9 +261,9 @@ func restoreBackup(t *testing.T, w *week) {
 	}
 	w.awaitCluster(t)
 	for _, a := range w.applications {
-		if a.name == "x12-850-810" {
+		if a.counterKey != "" {
 			counter := a.name + ".interchange"
-			cli.Run("counter", "set", counter, strconv.Itoa(len(a.oracle.items)), "--key", "ACME")
+			cli.Run("counter", "set", counter, strconv.Itoa(len(a.oracle.items)), "--key", a.counterKey)
 			cli.Run("counter", "release", counter)
 		}
 	}

@@ -26,6 +26,8 @@ type sample struct {
 	location string
 	// mark is a regular expression. An item's tag replaces its group in the input and in every output.
 	mark string
+	// rows are further outputs, as the flow's rowQueries return them.
+	rows []output
 }
 
 // fill sets an item's name, content and expected outputs.
@@ -48,6 +50,9 @@ func (s sample) fill(t *testing.T, dir string, it *item) {
 			t.Fatalf("the mark %s does not match %s", s.mark, file)
 		}
 		it.outputs = append(it.outputs, output{port: filepath.Base(filepath.Dir(file)), content: content})
+	}
+	for _, row := range s.rows {
+		it.outputs = append(it.outputs, output{row.port, s.stamp(row.content, it.tag())})
 	}
 }
 

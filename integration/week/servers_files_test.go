@@ -3,13 +3,11 @@
 package week
 
 import (
-	"database/sql"
 	"errors"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -18,11 +16,9 @@ import (
 
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
-	_ "github.com/ncruces/go-sqlite3/driver"
 	"golang.org/x/crypto/ssh/knownhosts"
 
 	"github.com/fairlead-io/fairlead/integration/servers"
-	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/testserver"
 )
 
@@ -34,6 +30,11 @@ func connectFile(t *testing.T, e *endpoint) {
 	e.useFolder(t, dir)
 	if templated {
 		return // the port would create a missing directory
+	}
+	if e.Properties["create_directories"] == true { // the port cannot replace a dangling link
+		link := dir
+		dir += ".share"
+		must(t, errors.Join(os.Rename(link, dir), os.Symlink(dir, link), e.sync()))
 	}
 	e.setDown = func(down bool) {
 		from, to := dir+".unmounted", dir
@@ -182,23 +183,4 @@ func connectAzureBlob(t *testing.T, e *endpoint) {
 	e.useSecret("sas_token", token.Encode())
 	e.versions = true
 	e.put = func(it *item) error { return s.Put(e.property("directory")+"/"+it.name, []byte(it.content)) }
-}
-
-// sqliteSetup matches the command with which a recipe creates its table.
-var sqliteSetup = regexp.MustCompile(`sqlite3 \S+ "(CREATE .*)"`)
-
-func connectSQLite(t *testing.T, e *endpoint) {
-	file := filepath.Join(e.app.dir, "shop.db")
-	e.values["database"] = file
-	db, err := sql.Open("sqlite3", file)
-	must(t, err)
-	t.Cleanup(func() { db.Close() })
-	page := readFile(t, testcluster.Root(t), "docs", "recipes", e.app.name+".md")
-	_, err = db.Exec(sqliteSetup.FindStringSubmatch(page)[1])
-	must(t, err)
-	e.versions = true
-	e.put = func(it *item) error {
-		_, err := db.Exec("INSERT INTO outbox VALUES (NULL, 'order', ?, 'created', ?)", it.record, it.content)
-		return err
-	}
 }
