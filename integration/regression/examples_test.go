@@ -64,7 +64,7 @@ func readExamples(t *testing.T, tree fs.FS) (all []example) {
 		} else if !strings.Contains(e.source, "receive_locations:") {
 			return nil
 		}
-		for _, step := range steps(parse(t, e.source)) {
+		for _, step := range steps(parseExpanded(t, e.source)) {
 			for _, name := range list(step, "files") {
 				e.stepFiles[name.(string)] = readFile(t, tree, path.Join(path.Dir(file), name.(string)))
 			}
@@ -109,7 +109,7 @@ func readFile(t *testing.T, tree fs.FS, file string) string {
 func (c *testCase) baseOn(t *testing.T, e example) {
 	t.Helper()
 	changes := c.Deployment
-	c.Deployment = parse(t, e.source)
+	c.Deployment = parseExpanded(t, e.source)
 	merge(c.Deployment, changes)
 	c.ConfigFiles = e.stepFiles
 }
@@ -209,6 +209,11 @@ func TestEveryExampleRunsOrSaysWhyNot(t *testing.T) {
 		if !c.hasInput() {
 			t.Errorf("%s has no input; add files or not_run to testdata/examples/%[1]s.yaml", e.name)
 		}
+		for _, in := range c.Files {
+			if in.Endpoint != "" && child(c.Deployment, "receive_locations", in.Endpoint) == nil && child(c.Deployment, "send_ports", in.Endpoint) == nil {
+				t.Errorf("%s has input for %s, which is not one of its endpoints", e.name, in.Endpoint)
+			}
+		}
 		for _, endpoint := range endpoints(c.Deployment) {
 			if _, err := standInFor(endpoint); err != nil {
 				t.Errorf("%s: %v; add one, or add not_run to testdata/examples/%[1]s.yaml", e.name, err)
@@ -267,7 +272,7 @@ func TestRecipesWithoutStandInsPassTheirOwnTestsOnMain(t *testing.T) {
 				for name, content := range files {
 					writeFile(t, filepath.Join(cli.Dir, name), content)
 				}
-				cli.Binary = testcluster.Current(t).BinaryWith(t, adaptersOf(parse(t, files["app.yaml"]))...)
+				cli.Binary = testcluster.Current(t).BinaryWith(t, adaptersOf(parseExpanded(t, files["app.yaml"]))...)
 				cli.Run("test")
 			})
 		}

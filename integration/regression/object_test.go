@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 // object is a YAML mapping. Deployments stay untyped, because main's types would add main's defaults.
@@ -17,6 +19,18 @@ func parse(t *testing.T, source string) (o object) {
 		t.Fatalf("%v in:\n%s", err, source)
 	}
 	return o
+}
+
+// parseExpanded parses a deployment and expands its tables, so that each endpoint can get its own stand-in.
+// A deployment without tables stays as it was written.
+func parseExpanded(t *testing.T, source string) object {
+	t.Helper()
+	if d := parse(t, source); d["tables"] == nil {
+		return d
+	}
+	expanded, err := config.Expand("app.yaml", []byte(source))
+	must(t, err)
+	return parse(t, string(expanded))
 }
 
 func format(t *testing.T, value any) string {
