@@ -1,6 +1,7 @@
 package console
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -21,14 +23,16 @@ import (
 	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/authoring/scaffold"
 	"github.com/fairlead-io/fairlead/internal/control/flowtest"
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 // A node delivers each recipe's samples. The stored message then goes through the workbench, and through
-// fairlead test. All three must give the same names and bytes.
+// fairlead test. All three must give the same names and bytes, except for the ID of a response.
 func TestWorkbenchEqualsTheNodeForEveryRecipe(t *testing.T) {
 	m := testcluster.NewMachine(t)
 	m.Init("edi")
@@ -52,7 +56,10 @@ func TestWorkbenchEqualsTheNodeForEveryRecipe(t *testing.T) {
 			}
 			tests, err := flowtest.Find(cli.Dir)
 			must(t, err)
+			published, err := os.ReadFile(filepath.Join(cli.Dir, "app.yaml"))
+			must(t, err)
 			for i, dir := range tests {
+				writeFile(t, string(published), cli.Dir, "app.yaml")                                      // each comparison rewrites it
 				if name := filepath.Base(dir); !strings.HasPrefix(name, "unknown") && name != "invalid" { // these deliver nothing
 					compareWithNode(t, cli, client, fmt.Sprint(r.Name, i), dir)
 				}
@@ -68,7 +75,7 @@ func compareWithNode(t *testing.T, cli testcluster.CLI, client *api.Client, appl
 	useFolders(t, filepath.Join(cli.Dir, "app.yaml"), application, data, sample)
 	writeFile(t, string(sample.Inputs[0].Content), data, "in", sample.Location, sample.Inputs[0].Name)
 	cli.Run("deploy", "app.yaml")
-	defer cli.Run("application", "remove", application, "--yes")
+	defer removeApplication(t, cli, client, application)
 	var id string
 	await.Success(t, testcluster.Timeout, func() error {
 		list, err := client.Messages(t.Context(), api.MessageFilter{Application: application, History: true})
@@ -78,10 +85,10 @@ func compareWithNode(t *testing.T, cli testcluster.CLI, client *api.Client, appl
 		id = list.Messages[len(list.Messages)-1].ID // it may be a part or a response
 		return nil
 	})
-	sent := filesBelow(t, filepath.Join(data, "out"))
-
 	stored, err := client.MessageTestCase(t.Context(), id)
 	must(t, err)
+	sent := withTestResponseIDs(filesBelow(t, filepath.Join(data, "out")), application, stored)
+
 	request := apitypes.WorkbenchRunRequest{Draft: apitypes.WorkbenchDraft{Application: application}, Case: *stored}
 	run, err := client.RunWorkbench(t.Context(), request)
 	must(t, err)
@@ -110,6 +117,30 @@ func compareWithNode(t *testing.T, cli testcluster.CLI, client *api.Client, appl
 	}
 }
 
+// removeApplication also forgets its counters. Otherwise, the next counter with the same name would start on hold.
+func removeApplication(t *testing.T, cli testcluster.CLI, client *api.Client, application string) {
+	cli.Run("application", "remove", application, "--yes")
+	list, err := client.ListCounters(t.Context())
+	must(t, err)
+	for _, c := range list.Counters {
+		cli.Run("counter", "forget", c.Name)
+	}
+}
+
+// withTestResponseIDs renames the files that a node has named after a response's ID. A test derives that ID
+// from the port's name without the application, so that its expected files do not depend on the latter.
+func withTestResponseIDs(files map[string]string, application string, c *apitypes.TestCase) map[string]string {
+	var ids []string
+	for _, r := range c.Responses {
+		ids = append(ids, pipeline.ResponseID(c.ID, application+"."+r.Port), pipeline.ResponseID(c.ID, r.Port))
+	}
+	renamed, replacer := map[string]string{}, strings.NewReplacer(ids...)
+	for name, content := range files {
+		renamed[replacer.Replace(name)] = content
+	}
+	return renamed
+}
+
 func filesBelow(t *testing.T, dir string) map[string]string {
 	files := map[string]string{}
 	must(t, fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, err error) error {
@@ -126,38 +157,64 @@ func filesBelow(t *testing.T, dir string) map[string]string {
 // foreignPlaceholder matches the properties that a folder does not set.
 var foreignPlaceholder = regexp.MustCompile(`\{\{(http|sql|mail|batch)\.[^}]*\}\}`)
 
-// useFolders keeps a recipe's steps, routes, counters and names. It replaces the endpoints with folders
-// below data, or with a local service if they are called.
+// folders has the parent folder of each section's endpoints.
+var folders = map[string]string{"receive_locations": "in", "send_ports": "out"}
+
+// useCustomProperties makes expressions read the sample's properties, such as as2.from, under custom names.
+// A folder does not set them, so it also returns the properties for a set step.
+func useCustomProperties(source []byte, sample *apitypes.TestCase) (_ []byte, properties map[string]string) {
+	properties = map[string]string{}
+	for name, value := range sample.Properties {
+		use, custom := fmt.Appendf(nil, "context[%q]", name), strings.ReplaceAll(name, ".", "_")
+		if bytes.Contains(source, use) {
+			source = bytes.ReplaceAll(source, use, fmt.Appendf(nil, "context[%q]", "custom."+custom))
+			properties[custom] = strconv.Quote(value)
+		}
+	}
+	return source, properties
+}
+
+// useFolders keeps a recipe's tables, steps, routes, counters and names. It replaces the endpoints with
+// folders below data, or with a local service if they are called.
 func useFolders(t *testing.T, file, application, data string, sample *apitypes.TestCase) {
 	type object = map[string]any
 	source, err := os.ReadFile(file)
 	must(t, err)
+	for endpoint := range config.WrittenNames(file, source) {
+		must(t, os.MkdirAll(filepath.Join(data, folders[endpoint[0]], endpoint[1]), 0o755))
+	}
+	source, properties := useCustomProperties(source, sample)
 	var d object
 	must(t, yaml.Unmarshal(source, &d))
 	d["application"] = application
 	delete(d, "hosts")
-	replace := func(entry any, path ...string) object {
+	replace := func(entry any, section, name string) object {
 		e := entry.(object)
 		maps.DeleteFunc(e, func(key string, _ any) bool {
-			return !slices.Contains([]string{"steps", "to", "failed_to", "on_bad_part", "counters"}, key) && !strings.HasPrefix(key, "response_")
+			return !slices.Contains([]string{"for_each", "steps", "to", "failed_to", "on_bad_part", "counters"}, key) && !strings.HasPrefix(key, "response_")
 		})
-		dir := filepath.Join(data, filepath.Join(path...))
-		must(t, os.MkdirAll(dir, 0o755))
-		e["adapter"], e["endpoint"] = "file", object{"directory": dir}
+		if e["for_each"] != nil {
+			name += "-${row}"
+		}
+		e["adapter"], e["endpoint"] = "file", object{"directory": filepath.Join(data, folders[section], name)}
 		return e
 	}
 	for name, entry := range d["receive_locations"].(object) {
-		l := replace(entry, "in", name)
+		l := replace(entry, "receive_locations", name)
 		l["track"], l["schedule"] = "content", object{"every": "1s"}
 		l["endpoint"].(object)["stable_for"] = "0s"
+		if len(properties) > 0 {
+			steps, _ := l["steps"].([]any)
+			l["steps"] = slices.Insert(steps, 0, any(object{"step": "set", "with": object{"properties": properties}}))
+		}
 		sample.Location = cmp.Or(sample.Location, name)
 	}
 	for name, entry := range d["send_ports"].(object) {
 		template, _ := entry.(object)["endpoint"].(object)["name"].(string)
-		p := replace(entry, "out", name)
+		p := replace(entry, "send_ports", name)
 		p["endpoint"].(object)["name"] = foreignPlaceholder.ReplaceAllString(cmp.Or(template, "{{filename}}"), "{{file.size}}")
 		p["endpoint"].(object)["if_exists"] = "fail"
-		if p["response_to"] == nil {
+		if p["response_to"] == nil && p["response_routes"] == nil {
 			continue
 		}
 		service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
