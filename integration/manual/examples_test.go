@@ -175,9 +175,6 @@ func TestExamplesHaveTheLatestDefaults(t *testing.T) {
 		}
 	}
 	for _, p := range allPages(t) {
-		if p.path == "docs/how-to/deploy.md" { // "Receive on every node" lacks the line
-			continue
-		}
 		for _, b := range p.blocks {
 			check(fmt.Sprintf("%s:%d", p.path, b.line), b.yaml())
 		}
