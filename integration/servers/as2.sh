@@ -2,10 +2,10 @@
 # Shared parts of the AS2 partners. Sourced, never run.
 #   KEYS         a directory with PEER.pem, which has a key and its certificate, and FAIRLEAD.crt
 #   PARTNER_URL  where to send
-# A partner receives under the AS2 name "secure", into DIR/data/in. It sends the files in
-# DIR/data/out/MODE to FAIRLEAD, with MODE as its own name, and moves each to DIR/data/sent once it
-# has verified the MDN. The mode "secure" signs and encrypts binary content, and each other mode
-# changes one thing.
+# A partner receives under the AS2 name "secure", into DIR/data/in; all but as2-lib also receive under
+# the name of each other mode. It sends the files in DIR/data/out/MODE to FAIRLEAD, with MODE as its
+# own name, and moves each to DIR/data/sent once it has verified the MDN. The mode "secure" signs and
+# encrypts binary content, and each other mode changes one thing.
 . "$(dirname "$0")/lib.sh"
 begin "$@"
 MODES=(secure unsigned unencrypted compressed async text)

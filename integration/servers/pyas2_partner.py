@@ -24,9 +24,10 @@ def configure(host: str, port: str, data: Path) -> None:
     )
     django.setup()
     call_command("migrate", verbosity=0)
-    inbox = data / "messages/secure/inbox"
-    inbox.mkdir(parents=True)
-    (inbox / "FAIRLEAD").symlink_to(data / "in")
+    for mode in (data / "out").iterdir():
+        inbox = data / "messages" / mode.name / "inbox"
+        inbox.mkdir(parents=True)
+        (inbox / "FAIRLEAD").symlink_to(data / "in")
 
 
 def table(name: str) -> "django.db.models.Manager":
