@@ -88,10 +88,10 @@ func TestUpgradeWithoutANewLedgerVersion(t *testing.T) {
 		newer := defaults.Line + app
 		f := startFleet(t, 3, before)
 		a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
-		wantRefusal := func(reason string) {
+		wantRefusal := func(source, reason string) {
 			t.Helper()
 			await.Success(t, testcluster.Timeout, func() error {
-				_, err := deploy(t, a, newer)
+				_, err := deploy(t, a, source)
 				if err == nil {
 					t.Fatalf("the deployment was accepted, although %s", reason)
 				}
@@ -110,11 +110,12 @@ func TestUpgradeWithoutANewLedgerVersion(t *testing.T) {
 		if r, err := deploy(t, a, older); err != nil || r.Changed {
 			t.Errorf("the same file: got %+v, %v, want no change", r, err)
 		}
-		wantRefusal("node " + c.Name + " runs " + release)
+		wantRefusal(newer, "node " + c.Name + " runs " + release)
+		wantRefusal(older+"tables: {partners: {rows: {acme: {}}}}", "tables need release 0.8.0 or later, but node "+c.Name)
 		f.Stop(t, c)
-		wantRefusal("node " + c.Name + " runs " + release)
+		wantRefusal(newer, "node " + c.Name + " runs " + release)
 		f.replace(t, c, withAdapters(now, before))
-		wantRefusal("adapter http on " + c.Name + " is " + release)
+		wantRefusal(newer, "adapter http on " + c.Name + " is " + release)
 
 		f.replace(t, c, now)
 		f.deliverThrough(t, c.Name, out)
