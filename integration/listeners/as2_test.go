@@ -170,7 +170,7 @@ func (r *as2Rig) awaitMDNs(t *testing.T, column, text string, want int) string {
 			}
 		}
 		if len(ids) != want {
-			return fmt.Errorf("%d deliveries have an MDN %s, want %d\n%s", len(ids), text, want, r.cli.Run("message", "list", "-o", "yaml"))
+			return fmt.Errorf("%d deliveries have an MDN %s, want %d\n%s\n%s", len(ids), text, want, out, r.cli.Run("message", "list", "-o", "yaml"))
 		}
 		return nil
 	})

@@ -50,6 +50,8 @@ type port struct {
 	failedTo, awaited bool
 	// tried means that an attempt has failed, in a history that does not say whether it may have arrived.
 	tried bool
+	// lastError is the text of the latest failed attempt.
+	lastError string
 	// final means that the port itself has finished the message with this outcome.
 	final bool
 	// suspended means that the message was suspended after it was routed here.
@@ -94,6 +96,10 @@ func (m *Message) addStep(step *tracking.Entry) {
 			m.rename(d.Replaces, step.Port)
 		} else if m.port(step.Port).replaces = d.Replaces; d.Replaces != "" {
 			detail = "the message went to port " + step.Port + " instead"
+		}
+	case tracking.Failed:
+		if p := m.ports[step.Port]; p != nil {
+			p.lastError = step.Text
 		}
 	case tracking.Suspended:
 		for _, p := range m.ports {

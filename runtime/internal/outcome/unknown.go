@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -17,7 +18,7 @@ func (m *Message) whyUnknownAt(p *port) string {
 	case m.end == unknown:
 		return "an operator released the item after a restore, which lost the record of its delivery"
 	case p.Outcome == unknown, p.tried:
-		return strings.TrimSuffix("an attempt may have arrived, but the destination never confirmed it; "+p.Detail, "; ")
+		return strings.TrimSuffix("an attempt may have arrived, but the destination never confirmed it; "+cmp.Or(p.lastError, p.Detail), "; ")
 	}
 	return "no result was recorded, usually because a node stopped at that moment"
 }
