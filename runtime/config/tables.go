@@ -9,7 +9,7 @@ const (
 // Table holds the values that differ between repeated entries, such as the ports of trading partners.
 // In a parsed deployment it is empty, because the entries have been expanded.
 type Table struct {
-	Defaults map[string]any            `json:"defaults,omitempty" jsonschema_description:"Values by column, for the rows that lack that column. A column that is null here is optional: a setting whose whole value is that column is then left out."`
+	Defaults map[string]any `json:"defaults,omitempty" jsonschema_description:"Values by column, for the rows that lack that column. A column that is null here is optional: a setting whose whole value is that column is then left out."`
 	Rows     map[string]any `json:"rows,omitempty" jsonschema:"required" jsonschema_description:"Rows by key, each with its values by column. A key has lowercase letters, digits and dashes."`
 }
 
