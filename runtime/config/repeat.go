@@ -157,7 +157,7 @@ func (r *repeater) list(written *tree, p keyPath, row *tableRow) *tree {
 	for i, item := range written.items {
 		at := p.with(strconv.Itoa(i))
 		// Without tables, for_each may be a property of an adapter that is older than they are.
-		isRepeated := item.child(forEachKey) != nil && (len(r.declared.keys) > 0 || p[0] == "routes")
+		isRepeated := item.child(forEachKey) != nil && (len(r.declared.keys) > 0 || isRoute(at))
 		switch {
 		case !isRepeated:
 			if c := r.copy(item, at, row); c != nil {

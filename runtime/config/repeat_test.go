@@ -207,6 +207,14 @@ send_ports: {out: {adapter: file, endpoint: {jobs: [{for_each: line}]}}}`)
 	}
 }
 
+func TestRouteCannotNameATableInAFileWithoutAny(t *testing.T) {
+	for _, source := range []string{"routes: [{for_each: t, to: [a]}]", "send_ports: {a: {response_routes: [{for_each: t, to: [a]}]}}"} {
+		if _, err := Expand("app.yaml", []byte(source)); !strings.Contains(fmt.Sprint(err), `there is no table "t"`) {
+			t.Errorf("%s: got %v, want an error about the table", source, err)
+		}
+	}
+}
+
 func TestRedactedHidesSecretsInTables(t *testing.T) {
 	source := strings.NewReplacer("${secret:${row}}", "${row:password}", "pattern: null", "pattern: null, password: hunter22").Replace(customersTable + customersFlow)
 	out, err := Redacted("app.yaml", file(source), testFacts().Adapters)
