@@ -110,12 +110,12 @@ func TestUpgradeWithoutANewLedgerVersion(t *testing.T) {
 		if r, err := deploy(t, a, older); err != nil || r.Changed {
 			t.Errorf("the same file: got %+v, %v, want no change", r, err)
 		}
-		wantRefusal(newer, "node " + c.Name + " runs " + release)
+		wantRefusal(newer, "node "+c.Name+" runs "+release)
 		wantRefusal(older+"tables: {partners: {rows: {acme: {}}}}", "tables need release 0.8.0 or later, but node "+c.Name)
 		f.Stop(t, c)
-		wantRefusal(newer, "node " + c.Name + " runs " + release)
+		wantRefusal(newer, "node "+c.Name+" runs "+release)
 		f.replace(t, c, withAdapters(now, before))
-		wantRefusal(newer, "adapter http on " + c.Name + " is " + release)
+		wantRefusal(newer, "adapter http on "+c.Name+" is "+release)
 
 		f.replace(t, c, now)
 		f.deliverThrough(t, c.Name, out)
