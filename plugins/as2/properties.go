@@ -36,7 +36,7 @@ type Station struct {
 
 // Partner holds the properties of the other side.
 type Partner struct {
-	ID               string `json:"id" jsonschema:"required,minLength=1,maxLength=128,example=ACME" jsonschema_description:"The partner's AS2 name. It is case-sensitive."`
+	ID               string `json:"id" jsonschema:"required,minLength=1,maxLength=128,example=ACME" jsonschema_extras:"x-fairlead-destination=true" jsonschema_description:"The partner's AS2 name. It is case-sensitive."`
 	Certificates     string `json:"certificates,omitempty" jsonschema_description:"The partner's certificates, as PEM, DER or .p7b. Use a reference such as ${secret:acme}. Required to verify signatures and to encrypt."`
 	NextCertificates string `json:"next_certificates,omitempty" jsonschema_description:"Further certificates, for a renewal. The partner can sign and decrypt with any that is valid."`
 	AllowExpired     bool   `json:"allow_expired,omitempty" jsonschema_description:"Keep using this partner's certificates after they have expired. The alert about the expiry stays."`

@@ -56,6 +56,11 @@ func (s schemaProperties) place(properties map[string]any, declared bool) map[st
 			identity[p.name] = path.Clean(text)
 		case p.marksDestination(), !declared && !p.secret && !p.isDuration(text):
 			identity[p.name] = v
+		default:
+			members, _ := v.(map[string]any)
+			for _, member := range p.destinationMembers {
+				identity[p.name+"."+member] = members[member]
+			}
 		}
 	}
 	return identity

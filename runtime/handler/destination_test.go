@@ -15,6 +15,7 @@ func TestDestinationIdentity(t *testing.T) {
 		"directory":{"x-fairlead-destination":"path"},
 		"password":{"writeOnly":true},
 		"timeout":{"pattern":"^([0-9]+(ns|us|ms|s|m|h))+$"},
+		"partner":{"properties":{"id":{"x-fairlead-destination":true},"certificates":{}}},
 		"connections":{}}}`
 	undeclared := strings.ReplaceAll(declared, "x-fairlead-destination", "x-unknown")
 	for _, c := range []struct {
@@ -29,6 +30,8 @@ func TestDestinationIdentity(t *testing.T) {
 		{declared, `{"address":"https://u:old@h/in"}`, `{"address":"https://u:new@h/in/"}`, true},
 		{declared, `{"user":"anonymous"}`, `{}`, true},
 		{declared, `{"user":"a"}`, `{}`, false},
+		{declared, `{"partner":{"id":"A"}}`, `{"partner":{"id":"B"}}`, false},
+		{declared, `{"partner":{"id":"A","certificates":"old"}}`, `{"partner":{"id":"A","certificates":"new"}}`, true},
 		{declared, `{"password":"a","connections":1,"proxy":"p"}`, `{"password":"b","connections":2}`, true},
 		{undeclared, `{"directory":"/test"}`, `{"directory":"/real"}`, false},
 		{undeclared, `{"connections":1}`, `{"connections":2}`, false},

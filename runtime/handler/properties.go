@@ -29,6 +29,8 @@ type property struct {
 	// ports holds the default ports for addresses without one. Its keys are conditions of the
 	// form "property=value", and "" for the fallback.
 	ports map[string]string
+	// destinationMembers are the members of a mapping that identify the destination.
+	destinationMembers []string
 }
 
 // schemaProperties is sorted by name.
@@ -119,6 +121,13 @@ func readProperty(name string, schema json.RawMessage) property {
 		protocol.CommandKeyword: &p.command, protocol.LocalPathKeyword: &p.localPath,
 	} {
 		_ = json.Unmarshal(keywords[keyword], to) // the field keeps its zero value on error
+	}
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(keywords["properties"], &members)
+	for member, schema := range members {
+		if readProperty(member, schema).destination == true {
+			p.destinationMembers = append(p.destinationMembers, member)
+		}
 	}
 	return p
 }
