@@ -231,7 +231,7 @@ func (c *comparison) compare(of, path string, was, is any, show func(path string
 	}
 	oldList, wasList := was.([]any)
 	list, isList := is.([]any)
-	if wasList && isList && len(oldList) == len(list) {
+	if wasList && isList && len(oldList) == len(list) && !hasShifted(oldList, list) {
 		for i := range list {
 			c.compare(of, path+"."+strconv.Itoa(i), oldList[i], list[i], show)
 		}
@@ -252,6 +252,17 @@ func (c *comparison) compare(of, path string, was, is any, show func(path string
 	default:
 		c.lines = append(c.lines, of+path+" is "+brief(is)+", was "+brief(was))
 	}
+}
+
+// hasShifted reports whether an entry has moved to another position, so that positions do not say what has changed.
+func hasShifted(was, is []any) bool {
+	for i, entry := range is {
+		isEntry := func(other any) bool { return reflect.DeepEqual(other, entry) }
+		if !isEntry(was[i]) && slices.ContainsFunc(was, isEntry) {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *comparison) lineDiff(before, after string) {

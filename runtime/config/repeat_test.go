@@ -80,6 +80,11 @@ func TestRowsDoNotAffectEachOther(t *testing.T) {
 		t.Error("reordering the rows has changed the deployment")
 	}
 
+	renamed := mustParse(t, strings.Replace(customersTable, "      acme:", "      zenith:", 1)+customersFlow)
+	if changes, _ := Difference(before, renamed, testFacts().Adapters); strings.Contains(fmt.Sprint(changes), "was out-globex") {
+		t.Errorf("another row's list entry counts as changed, because it has moved: %q", changes)
+	}
+
 	after := mustParse(t, customersTable+"      beta: {server: beta.example, id: B}\n"+customersFlow)
 	changes, _ := Difference(before, after, testFacts().Adapters)
 	for _, line := range changes {

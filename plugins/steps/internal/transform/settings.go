@@ -1,7 +1,6 @@
 package transform
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -18,11 +17,10 @@ import (
 )
 
 type settings struct {
-	Program     string            `json:"program,omitempty" jsonschema_description:"The jq program. Either program or program_file is required."`
-	ProgramFile string            `json:"program_file,omitempty" jsonschema_description:"File with the jq program. List it under the step's files."`
-	Tables      map[string]string `json:"tables,omitempty" jsonschema_description:"Lookup tables by name. Each is a .json file with an object, or a .csv file whose first column is the key. List them under the step's files."`
-	// InlineTables keeps values as JSON, so that numbers stay exact.
-	InlineTables map[string][]map[string]json.RawMessage `json:"inline_tables,omitempty" jsonschema_description:"Lookup tables by name that are written here. Each is a list of objects, whose member key is a unique string."`
+	Program      string                             `json:"program,omitempty" jsonschema_description:"The jq program. Either program or program_file is required."`
+	ProgramFile  string                             `json:"program_file,omitempty" jsonschema_description:"File with the jq program. List it under the step's files."`
+	Tables       map[string]string                  `json:"tables,omitempty" jsonschema_description:"Lookup tables by name. Each is a .json file with an object, or a .csv file whose first column is the key. List them under the step's files."`
+	InlineTables map[string][]map[string]tableValue `json:"inline_tables,omitempty" jsonschema_description:"Lookup tables by name that are written here. Each is a list of objects, whose member key is a unique string."`
 
 	Input    string `json:"input,omitempty" jsonschema:"enum=document,enum=lines,enum=array" jsonschema_description:"What the program runs on: the whole document, each value of JSON Lines, or each item of an array. Default: lines if the content type or file extension indicates JSON Lines, otherwise document."`
 	Output   string `json:"output,omitempty" jsonschema:"enum=document,enum=lines,enum=array,enum=text,enum=base64" jsonschema_description:"How results are written: exactly one as a document, as JSON Lines, as an array, strings as lines of text, or exactly one base64 string as the bytes that it encodes. Default: the same as input."`

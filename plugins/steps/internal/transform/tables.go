@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/invopop/jsonschema"
+
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 )
@@ -26,12 +28,20 @@ func readTable(files map[string][]byte, name string, skipSpaces bool) ([]byte, e
 	return nil, fmt.Errorf("%s must be a .json, .csv or .tsv file", name)
 }
 
+// tableValue stays JSON, so that a number keeps its digits.
+type tableValue struct{ json.RawMessage }
+
+// JSONSchema describes the value, because a deployment's differences hide values that have no schema.
+func (tableValue) JSONSchema() *jsonschema.Schema {
+	return &jsonschema.Schema{Description: "Any value."}
+}
+
 // inlineTable maps the key of each entry to the entry.
-func inlineTable(entries []map[string]json.RawMessage) ([]byte, error) {
+func inlineTable(entries []map[string]tableValue) ([]byte, error) {
 	table := map[string]any{}
 	for i, entry := range entries {
 		var key string
-		if err := json.Unmarshal(entry["key"], &key); err != nil || key == "" {
+		if err := json.Unmarshal(entry["key"].RawMessage, &key); err != nil || key == "" {
 			return nil, fmt.Errorf("entry %d needs a key that is a string; put a number in quotes", i+1)
 		}
 		if table[key] != nil {
