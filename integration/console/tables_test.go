@@ -51,10 +51,12 @@ func TestTablesInTheConsole(t *testing.T) {
 	u.sees("out-south")
 	u.inspect("tables-flow")
 
-	// The second route of the deployment is not the second one in the file.
 	u.Open(n.url + "/routes?only=1")
 	u.click("Edit")
-	u.Await(`location.hash === "#routes"`)
+	u.sees("repeated for each row of table shops")
+	u.Open(n.url + "/routes?only=3")
+	u.click("Edit")
+	u.Await(`document.querySelector("[name=name]")?.value === "last"`)
 
 	u.Open(n.url + "/ports/out-west")
 	u.click("Edit")

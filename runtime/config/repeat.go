@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -169,7 +168,7 @@ func (r *repeater) list(written *tree, p keyPath, row *tableRow) *tree {
 		case row != nil:
 			r.refuse(at.with(forEachKey), nil, "put the list into a column of the outer table", "cannot be used within an entry that has for_each")
 		default:
-			out.items = append(out.items, r.repeat(item, at, cmp.Or(item.textAt("name"), fmt.Sprint("route-", i+1)))...)
+			out.items = append(out.items, r.repeat(item, at, routeName(written, i))...)
 		}
 	}
 	return &out
@@ -196,11 +195,20 @@ func (r *repeater) repeat(written *tree, p keyPath, name string) (copies []*tree
 		c.movedFrom = r.format(p)
 		c.repetition = &repetition{row: row, name: name, citation: r.formatPosition(row.path())}
 		if label := c.child("name"); isRoute(p) && label != nil && !mentions(template.child("name"), rowUse) {
-			label.value = name + "-" + row.key
+			label.value = label.text() + "-" + row.key
 		}
 		copies = append(copies, c)
 	}
 	return copies
+}
+
+// routeName returns a name for an entry of a list that differs from that of the entry before it. Only routes use it.
+func routeName(list *tree, i int) string {
+	name := list.items[i].textAt("name")
+	if name == "" || rowUse.MatchString(name) || i > 0 && list.items[i-1].textAt("name") == name {
+		return fmt.Sprint("route-", i+1)
+	}
+	return name
 }
 
 // isRoute reports whether a path leads to a top-level route or a port's response route.

@@ -40,11 +40,14 @@ type routeTester interface {
 func routesPage(r *request) (string, any, error) {
 	v := routesView{Find: strings.TrimSpace(r.query.Get("find")), Location: r.query.Get("location"), Properties: r.query.Get("properties")}
 	only := r.query.Get("only")
-	counts := map[string]int{}
+	counts, lastPatterns := map[string]int{}, map[string]string{}
 	for i, route := range r.deployment().Routes {
 		application := route.Application()
-		edit := "/edit/routes/" + strconv.Itoa(counts[application])
-		counts[application]++
+		if route.NamePattern == "" || route.NamePattern != lastPatterns[application] { // the rows of a table share an entry
+			counts[application]++
+		}
+		lastPatterns[application] = route.NamePattern
+		edit := "/edit/routes/" + strconv.Itoa(counts[application]-1)
 		if r.application() != "" && r.application() != application {
 			continue
 		}

@@ -188,10 +188,9 @@ class EntryPage {
 }
 
 export async function entryPage(kind, key, deploymentSchema) {
-  // Links on the other pages have a route's index in the deployment, which edits and tables make differ from the draft's.
-  const isDeployedIndex = kind.section === "routes" && key !== "" && !new URLSearchParams(location.search).has("draft");
+  // Links on the other pages have a route's index in the deployed file, which may differ from the draft's.
   const routesMoved = draft.steps?.some((step) => step.changes.some((c) => c.path[0] === "routes" && c.path.length === 2)) ?? true;
-  if (isDeployedIndex && (routesMoved || usesTable((await edit(draft)).content.routes))) return location.replace(inApplication("/edit#routes"));
+  if (kind.section === "routes" && key !== "" && routesMoved && !new URLSearchParams(location.search).has("draft")) return location.replace(inApplication("/edit#routes"));
   const [original, adapters] = await Promise.all([edit(draft, [], key ? [kind.section, key] : []), call(apiPath("listAdapters")).then((r) => r.json())]);
   const implied = kind.section === "hosts" ? defaultHost(original.content) : [];
   const file = key !== "" && implied.length > 0 ? await edit(draft, implied, [kind.section, key]) : original;
