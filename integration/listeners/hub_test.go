@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
@@ -104,7 +106,7 @@ func (h *hub) sendInvoice(t *testing.T, p *tradingPartner) {
 	p.invoices++
 	name := fmt.Sprint(p.key, "-", p.invoices)
 	invoice := fmt.Appendf(nil, `{"partner": %q, "invoice": %q, "date": "2026-03-06", "order": "A17",
-		"lines": [{"sku": "P-1", "quantity": 12, "unit": "EA", "price": 9.95}]}`, p.key, name)
+		"lines": [{"sku": "P-1", "quantity": 12, "unit": "EA", "price": 9.95}]}`, p.isa(), name)
 	check(t, testcluster.PutFile(filepath.Join(h.dir, "invoices", name+".json"), invoice, 0o600))
 }
 
@@ -144,7 +146,7 @@ func (h *hub) awaitOrders(t *testing.T) {
 	want := map[string]int{}
 	for _, p := range h.partners {
 		for i := range p.orders {
-			want[fmt.Sprintf("%s sent %[1]s-%d", p.key, i+1)] = 1
+			want[fmt.Sprintf("%s sent %s-%d", p.isa(), p.key, i+1)] = 1
 		}
 	}
 	await.Success(t, hubPatience, func() error {
@@ -280,8 +282,7 @@ func (h *hub) reportsUnansweredInvoices(t *testing.T) {
 		}
 	}
 	await.Success(t, hubPatience, func() error {
-		var recorded, answered int
-		check(t, h.db.QueryRow(t.Context(), "SELECT count(*), count(answer) FROM invoices").Scan(&recorded, &answered))
+		recorded, answered := h.count(t, "true"), h.count(t, "answer IS NOT NULL")
 		if recorded != total || answered != total-1 {
 			return fmt.Errorf("%d invoices are recorded and %d answered, want %d and one less", recorded, answered, total)
 		}
@@ -297,11 +298,11 @@ func (h *hub) reportsUnansweredInvoices(t *testing.T) {
 			return nil
 		})
 	}
-	awaitProblems("pyas2-2-rejected.json")
+	awaitProblems("PYAS2-2-rejected.json")
 	h.execute(t, "UPDATE invoices SET sent_at = sent_at - interval '25 hours'")
-	awaitProblems("p5-3-overdue.json", "pyas2-2-rejected.json")
+	awaitProblems("P5-3-overdue.json", "PYAS2-2-rejected.json")
 	silent.acknowledge(t, 3, "R")
-	awaitProblems("p5-3-overdue.json", "p5-3-rejected.json", "pyas2-2-rejected.json")
+	awaitProblems("P5-3-overdue.json", "P5-3-rejected.json", "PYAS2-2-rejected.json")
 }
 
 func (h *hub) refusesAnotherPartnersName(t *testing.T) {
@@ -310,4 +311,63 @@ func (h *hub) refusesAnotherPartnersName(t *testing.T) {
 	h.cli.AwaitOutput("but P6 has signed it", "message", "list", "--state", "suspended", "-o", "json")
 	h.trade(t, []*tradingPartner{signer, victim})
 	h.settle(t, "a forged order", false)
+}
+
+func TestHubKeepsPartnersApart(t *testing.T) {
+	t.Parallel()
+	h := startHub(t)
+	for _, key := range []string{"hanging", "working", "leaving"} {
+		h.add(t, startScripted(t, h, key))
+	}
+	hanging, working, leaving := h.partners[0], h.partners[1], h.partners[2]
+	h.deploy(t)
+
+	// A partner that never answers gets more invoices than the location has in flight.
+	hanging.scripted().mu.Lock()
+	answer := sync.OnceFunc(hanging.scripted().mu.Unlock)
+	defer answer()
+	for range 100 {
+		h.sendInvoice(t, hanging)
+	}
+	await.Until(t, "invoices are on their way", func() bool { return h.count(t, "true") >= 16 })
+	h.sendInvoice(t, working)
+	awaitDocuments(t, h.partners[1:])
+	answer()
+	awaitDocuments(t, h.partners)
+
+	// A renamed row continues its numbers, and an acceptance stands.
+	h.setSecret(t, "as2-renamed", working.certificate)
+	h.MustDeploy(t, strings.Replace(h.source(), "      working:", "      renamed:", 1), "main")
+	h.sendInvoice(t, working)
+	awaitDocuments(t, h.partners)
+	working.acknowledge(t, 2, "A")
+	await.Until(t, "the second invoice is accepted", func() bool { return h.count(t, "invoice = 'working-2' AND answer = 'accepted'") == 1 })
+	working.acknowledge(t, 2, "R")
+	h.AwaitStatus(t, "both 997s are matched", func(s *api.Status) bool {
+		return slices.ContainsFunc(s.SendPorts, func(p api.PortStatus) bool { return p.Name == "answers" && p.Sent == 2 })
+	})
+	if h.count(t, "answer = 'rejected'") > 0 {
+		t.Error("a rejection has replaced an acceptance")
+	}
+
+	// A new partner behind the same URL does not get the documents of a removed one.
+	leaving.scripted().down.Store(true)
+	leaving.sendOrder(t)
+	h.cli.AwaitOutput("port to-leaving", "status")
+	successor := *leaving
+	successor.key, successor.as2 = "successor", "SUCCESSOR"
+	h.partners = h.partners[:2]
+	h.add(t, &successor)
+	h.deploy(t)
+	leaving.scripted().down.Store(false)
+	h.cli.AwaitOutput("to-leaving", "message", "list", "--state", "suspended", "-o", "json")
+	if got := successor.received(t); len(got) > 0 {
+		t.Errorf("the successor has received %q", got)
+	}
+}
+
+// count returns the number of recorded invoices that meet a condition.
+func (h *hub) count(t *testing.T, condition string) (n int) {
+	check(t, h.db.QueryRow(t.Context(), "SELECT count(*) FROM invoices WHERE "+condition).Scan(&n))
+	return n
 }

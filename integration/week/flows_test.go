@@ -78,10 +78,10 @@ var flows = []flow{
 	{name: "sftp-to-folder"},
 	{name: "sftp-to-queue"},
 	{name: "sftp-to-s3"},
-	{name: "trading-hub", spoil: replaceWithText, counterKey: "globex", samples: []sample{
+	{name: "trading-hub", spoil: replaceWithText, counterKey: "4155550100", samples: []sample{
 		{location: "partners", mark: `(?:SA\*|"|1200\*|GE\*1\*|PO\*)(A17|5)\b`}, // the order's and the group's number
 		{test: "invoice", location: "invoices", outputs: "to-globex/*", mark: `(9001)`, rows: []output{
-			{"record", "globex 9001"}, {"answers", "globex 9001 accepted"},
+			{"record", "4155550100 9001"}, {"answers", "4155550100 9001 accepted"},
 		}},
 	}, rowQueries: map[string]string{
 		"record":  `SELECT control, concat_ws(' ', partner, invoice), sent_at FROM invoices`,

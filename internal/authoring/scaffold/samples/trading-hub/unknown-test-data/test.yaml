@@ -1,0 +1,2 @@
+location: partners
+properties: {as2.from: ACME}
