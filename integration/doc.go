@@ -27,7 +27,7 @@
 //	crash         a crash or power cut at every step of a delivery, and damaged files
 //	develop       fairlead init, dev and test
 //	kubernetes    the Helm chart
-//	listeners     HTTP locations with curl and nginx
+//	listeners     HTTP locations with curl and nginx; AS2 partners, and the trading hub
 //	manual        the documentation
 //	many          clusters with many hosts
 //	migrate       imports from BizTalk

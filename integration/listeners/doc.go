@@ -1,2 +1,3 @@
-// Package listeners tests http locations on real nodes, with curl as the caller and nginx in front.
+// Package listeners tests http and as2 locations on real nodes, with curl, nginx and independent AS2
+// programs on the other side.
 package listeners
