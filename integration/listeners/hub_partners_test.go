@@ -110,6 +110,7 @@ func (p programTransport) received(t *testing.T) map[string]string {
 // scriptedTransport is a partner in the test's process, which notices every failed request.
 type scriptedTransport struct {
 	name, hubURL string
+	requests     chan struct{} // as in hub
 	keys         atomic.Pointer[as2test.Partner]
 	down         atomic.Bool
 	// failures counts the requests without a positive MDN, and repeats the Message-IDs that came twice.
@@ -121,7 +122,7 @@ type scriptedTransport struct {
 }
 
 func startScripted(t *testing.T, h *hub, key string) *tradingPartner {
-	s := &scriptedTransport{name: strings.ToUpper(key), hubURL: "http://" + h.address, documents: map[string]string{}}
+	s := &scriptedTransport{name: strings.ToUpper(key), hubURL: "http://" + h.address, requests: h.requests, documents: map[string]string{}}
 	identity, certificate := newIdentity(t, key)
 	s.useKeys(t, identity, h.certificate)
 	server := httptest.NewServer(s)
@@ -166,6 +167,8 @@ func (s *scriptedTransport) send(t *testing.T, name, content string) {
 	check(t, err)
 	s.sending.Go(func() {
 		await.Every(t.Context(), time.Second, time.Hour, func() bool {
+			s.requests <- struct{}{}
+			defer func() { <-s.requests }()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			err := keys.Send(ctx, s.hubURL, m)

@@ -42,10 +42,13 @@ type hub struct {
 	recipe       string
 	db           *pgxpool.Pool
 	partners     []*tradingPartner
+	// requests limits the scripted partners' concurrent requests. More would wait for the listener's slots,
+	// which on a busy machine ends in a 503 that no change has caused.
+	requests chan struct{}
 }
 
 func startHub(t *testing.T) *hub {
-	h := &hub{dir: t.TempDir(), address: adaptertest.FreeAddress(t)}
+	h := &hub{dir: t.TempDir(), address: adaptertest.FreeAddress(t), requests: make(chan struct{}, 8)}
 	h.Cluster = testcluster.Start(t, 3, testcluster.QueueServers, testcluster.Adapters(t, "as2", "file", "queue", "sql", "steps"))
 	h.cli = h.CLI(t, h.Nodes[0])
 	for _, name := range []string{"orders", "invoices", "problems"} {
