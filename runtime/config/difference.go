@@ -254,7 +254,7 @@ func (c *comparison) compare(of, path string, was, is any, show func(path string
 	}
 }
 
-// hasShifted reports whether an entry has moved to another position, so that positions do not say what has changed.
+// hasShifted reports whether an entry has moved. Comparing by position would then pair unrelated entries.
 func hasShifted(was, is []any) bool {
 	for i, entry := range is {
 		isEntry := func(other any) bool { return reflect.DeepEqual(other, entry) }

@@ -94,7 +94,7 @@ func EndRows(about *journalpb.Delivery, f *pb.Fate, d *tracking.Decision, at tim
 func CommandRows(item ledger.DecidedItem, at time.Time) (rows []*journalpb.Record) {
 	about := About(item.Location, item.Key, item.Was)
 	if end := OfFate(item.Now); end != nil {
-		// A discard clears the pending ports, and one that may have the message need not have any progress.
+		// A discard clears the pending ports. A pending port without recorded progress may have the message.
 		for _, port := range item.Was.GetPending() {
 			if end.End != delivered && item.Was.ProgressAt(port) == nil {
 				setPort(end, port, unknown)

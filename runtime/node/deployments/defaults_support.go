@@ -24,7 +24,7 @@ var releasesWithout = map[string][]string{
 // releaseOfTables came without a new ledger version too.
 const releaseOfTables = "0.8"
 
-// checkReleases refuses what a node or adapter lacks. An old adapter would either reject the settings of
+// checkReleases refuses features that a node or adapter is too old for. An old adapter would either reject the settings of
 // a defaults line or run without them. An old node could neither redact a file with tables nor roll back to it.
 func (dp *Deployer) checkReleases(d *config.Deployment) error {
 	if releasesWithout[d.Defaults] != nil {
