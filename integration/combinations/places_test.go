@@ -124,6 +124,8 @@ type folder struct {
 	// power is set if the folder has a disk whose power can be cut.
 	power   *disks.Disk
 	lastCut time.Time
+	// unclaimed has the numbers of the files whose claim a cut has undone.
+	unclaimed []int
 	// doneFile is the done_file of the locations that read the folder.
 	doneFile string
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/disks"
+	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // generatePowerCuts puts a scenario on disks, which turns its kills of whole nodes into power cuts. It adds
@@ -125,10 +126,43 @@ func (r *run) cutServer(place string) error {
 		return err
 	}
 	before, err := f.files()
-	if err := errors.Join(err, f.power.PowerCycle(), r.setFault(fault{place: place}, false)); err != nil {
+	if err := errors.Join(err, f.power.PowerCycle()); err != nil {
 		return err
 	}
+	after, err := f.files()
+	if err := errors.Join(err, r.setFault(fault{place: place}, false)); err != nil {
+		return err
+	}
+	for number, file := range after {
+		if before[number] != "" && before[number] != file {
+			f.unclaimed = append(f.unclaimed, number)
+		}
+	}
 	return r.removeReturned(f, before)
+}
+
+// removeUnclaimed deletes the delivered files whose claim a cut has undone, once items-not-removed advises
+// that. Their location missed their claimed names, took them for removed, and has claimed them again.
+func (r *run) removeUnclaimed(v view) error {
+	if !slices.ContainsFunc(v.status.Attention, func(a api.Attention) bool { return a.Type == "items-not-removed" }) {
+		return nil
+	}
+	for _, p := range r.world.places {
+		f, ok := p.(*folder)
+		if !ok || len(f.unclaimed) == 0 {
+			continue
+		}
+		files, err := f.files()
+		for _, number := range f.unclaimed {
+			if file := files[number]; file != "" && r.delivered(r.inputs[number-1]) {
+				err = errors.Join(err, os.RemoveAll(file))
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // returnedFor is how long a location may list the files that a cut has brought back.

@@ -487,7 +487,7 @@ func (r *run) finish() error {
 				}
 			}
 		}
-		return r.unfinished(v), r.decide(v, false)
+		return r.unfinished(v), errors.Join(r.decide(v, false), r.removeUnclaimed(v))
 	})
 	if err != nil || r.has(r.stopAt) {
 		return err
