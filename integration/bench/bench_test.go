@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/testserver"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -37,6 +38,18 @@ func benchSetting(b *testing.B, name string, usual int) float64 {
 	}
 	return value
 }
+
+// deployLatest deploys a file with the latest defaults, or with those that FAIRLEAD_BENCH_DEFAULTS names.
+func deployLatest(b *testing.B, c *testcluster.Cluster, file string, hosts ...string) {
+	b.Helper()
+	if version := cmp.Or(os.Getenv("FAIRLEAD_BENCH_DEFAULTS"), defaults.Latest); version != defaults.Implied {
+		file = fmt.Sprintf("%s: %q\n%s", defaults.Key, version, file)
+	}
+	c.MustDeploy(b, file, hosts...)
+}
+
+// completeFiles turns off the wait for files that are still being written, which no peer has.
+const completeFiles = "stable_for: 0s, max_write_pause: 0s"
 
 func medianOf(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
 

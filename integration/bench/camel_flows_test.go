@@ -39,8 +39,6 @@ type flowMaker func(messages int) flow
 const (
 	camelPolling = "delete=true&delay=1"
 	camelLogin   = "username=tester&password=secret"
-	// completeFiles tells Fairlead what Camel assumes: that nobody is still writing a file.
-	completeFiles = "stable_for: 0s, max_write_pause: 0s"
 )
 
 func uniqueName() string { return "r" + strings.ToLower(rand.Text()[:10]) }

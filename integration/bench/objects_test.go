@@ -80,7 +80,7 @@ func (c *objectCarrier) deploy(b *testing.B, fileName string) {
 	if c.receive {
 		source, destination = destination, fmt.Sprintf("adapter: file, endpoint: {directory: %q", c.to)
 	}
-	c.cluster = deployTransfer(b, transfer{receive: source + ", stable_for: 0s}", send: fmt.Sprintf("%s, name: %q}", destination, fileName)},
+	c.cluster = deployTransfer(b, transfer{receive: source + ", " + completeFiles + "}", send: fmt.Sprintf("%s, name: %q, if_exists: replace}", destination, fileName)},
 		manualPolling, testcluster.Adapters(b, "file", c.adapter))
 	c.start = poll(c.cluster, "in")
 	// Warm up the server and the connections.

@@ -176,7 +176,7 @@ func newTakeoverStage(b *testing.B, profile, standby string, restarts int) *take
 	})
 	s.c = testcluster.Start(b, 3, testcluster.Profile(profile))
 	// One connection, so that a new session is a new owner's.
-	s.c.MustDeploy(b, fmt.Sprintf(`
+	deployLatest(b, s.c, fmt.Sprintf(`
 hosts:
   intake:
     clustered: true
@@ -187,12 +187,12 @@ receive_locations:
   files:
     host: intake
     adapter: ftp
-    endpoint: {address: %q, user: tester, password: secret, stable_for: 0s, connections: 1}
+    endpoint: {address: %q, user: tester, password: secret, %s, connections: 1}
     schedule: {every: 100ms}
     to: [disk]
 send_ports:
   disk: {host: intake, adapter: file, endpoint: {directory: %q}}
-`, standby, restarts, server.Addr(), b.TempDir()), takeoverHost)
+`, standby, restarts, server.Addr(), completeFiles, b.TempDir()), takeoverHost)
 	return s
 }
 

@@ -125,8 +125,8 @@ func (t *transferBench) newCarrier(b *testing.B, p transferPeer, proxied bool, o
 		return c
 	}
 	c.cluster = deployTransfer(b, transfer{
-		receive: fmt.Sprintf("%s, stable_for: 0s}, ordered: %t", source, t.ordered),
-		send:    fmt.Sprintf(`%s, name: "{{filename}}"}, ordered: %t`, destination, t.ordered),
+		receive: fmt.Sprintf("%s, %s}, ordered: %t", source, completeFiles, t.ordered),
+		send:    fmt.Sprintf(`%s, name: "{{filename}}", if_exists: replace}, ordered: %t`, destination, t.ordered),
 	}, manualPolling, options...)
 	c.start = poll(c.cluster, "in")
 	// A running node has its connections open.
@@ -143,7 +143,7 @@ type transfer struct{ receive, send string }
 func deployTransfer(b *testing.B, w transfer, pollEvery time.Duration, options ...testcluster.Option) *testcluster.Cluster {
 	b.Helper()
 	c := testcluster.Start(b, 1, options...)
-	c.MustDeploy(b, fmt.Sprintf(`
+	deployLatest(b, c, fmt.Sprintf(`
 hosts: {carrier: {clustered: true}}
 receive_locations:
   in: {host: carrier, %s, schedule: {every: %s}, to: [out]}

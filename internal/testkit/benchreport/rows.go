@@ -143,5 +143,5 @@ var failoverRows = []row{
 
 const legend = `Costs are per message, with the peer's in parentheses. Syncs exclude the server's. Round trips go
 to the server and include TCP handshakes; pipelined requests count once. A dash means not measured.
-Settings are the defaults, except for stable_for: 0s, the file name and the poll schedule.
+Settings are the latest defaults, except for the wait for complete files, the file name and the poll schedule.
 Tuned rows have the peer's window as max_in_flight, and track: none. A queue pause is one trial.`
