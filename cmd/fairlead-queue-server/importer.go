@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
@@ -21,6 +22,7 @@ import (
 // so it can replace whatever an interrupted attempt has left.
 type importer struct {
 	js       jetstream.JetStream
+	admin    *nats.Conn
 	log      *slog.Logger
 	settings atomic.Pointer[queueserver.Settings]
 	report   atomic.Pointer[queueserver.ImportReport]
@@ -29,9 +31,9 @@ type importer struct {
 	task     sync.WaitGroup
 }
 
-func startImporter(js jetstream.JetStream, s queueserver.Settings, log *slog.Logger) *importer {
+func startImporter(js jetstream.JetStream, admin *nats.Conn, s queueserver.Settings, log *slog.Logger) *importer {
 	ctx, cancel := context.WithCancel(context.Background())
-	i := &importer{js: js, log: log, cancel: cancel}
+	i := &importer{js: js, admin: admin, log: log, cancel: cancel}
 	i.settings.Store(&s)
 	i.report.Store(&queueserver.ImportReport{})
 	i.task.Go(func() { i.run(ctx) })
@@ -105,5 +107,5 @@ func (i *importer) importStream(ctx context.Context, dump queuedump.Dir, s queue
 	if err := restoreStream(ctx, i.js.Conn(), dump, s); err != nil {
 		return err
 	}
-	return awaitRestored(ctx, i.js, s)
+	return awaitRestored(ctx, i.js, i.admin, s)
 }

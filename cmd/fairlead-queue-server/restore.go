@@ -15,9 +15,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
-	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 )
 
 const (
@@ -25,9 +23,6 @@ const (
 	restoreTimeout = 15 * time.Second
 	// chunkMessages limits a chunk. The server syncs each message, and aborts if a chunk takes 5 s.
 	chunkMessages = 32
-	// slowestReplication, in bytes per second, limits the wait for a restored stream's replicas.
-	slowestReplication = 256 << 10
-	restoredInterval   = 50 * time.Millisecond
 )
 
 // restoreStream creates a stream through JetStream's restore API, which is the only way to store
@@ -150,59 +145,4 @@ func consumerState(r queuedump.Reader, stream jetstream.StreamState) server.Cons
 		AckFloor:  server.SequencePair{Consumer: floor, Stream: floor},
 		Pending:   pending,
 	}
-}
-
-// awaitRestored waits for a stream's replicas and readers, which a cluster creates after it has
-// confirmed the restore. A location that found no reader would start again at the oldest message.
-func awaitRestored(ctx context.Context, js jetstream.JetStream, s queuedump.Stream) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute+time.Duration(s.State.Bytes/slowestReplication)*time.Second)
-	defer cancel()
-	for {
-		err := checkRestored(ctx, js, s)
-		if err == nil || !pause.For(ctx, restoredInterval) {
-			return err
-		}
-	}
-}
-
-func checkRestored(ctx context.Context, js jetstream.JetStream, s queuedump.Stream) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
-	stream, err := js.Stream(ctx, s.Config.Name)
-	if err != nil {
-		return err
-	}
-	info := stream.CachedInfo()
-	if err := queuestore.CheckLeader(info); err != nil {
-		return err
-	}
-	if info.State.Msgs != s.State.Msgs {
-		return fmt.Errorf("it has %d of %d messages", info.State.Msgs, s.State.Msgs)
-	}
-	if !majorityIsCurrent(info.Cluster) {
-		return errors.New("its replicas have not caught up")
-	}
-	for _, r := range s.Readers {
-		consumer, err := stream.Consumer(ctx, r.Config.Durable)
-		if err != nil {
-			return fmt.Errorf("reader %s: %w", r.Config.Durable, err)
-		}
-		if consumer.CachedInfo().Delivered.Stream < min(r.Delivered, s.State.LastSeq) {
-			return fmt.Errorf("reader %s has not reached its position", r.Config.Durable)
-		}
-	}
-	return nil
-}
-
-func majorityIsCurrent(c *jetstream.ClusterInfo) bool {
-	if c == nil {
-		return true
-	}
-	current := 1 // the leader
-	for _, r := range c.Replicas {
-		if r.Current {
-			current++
-		}
-	}
-	return 2*current > len(c.Replicas)+1
 }

@@ -67,7 +67,7 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 	q.handover = startHandover(ns, q.janitor.user, q.janitor.admin, s.Witnesses, log)
 	q.catchUp = startCatchUp(q.janitor)
 	q.apps = newApplications(q)
-	q.importer = startImporter(q.janitor.js, s, log)
+	q.importer = startImporter(q.janitor.js, q.janitor.admin, s, log)
 	q.scrubber, err = startScrubber(q.janitor)
 	if err := errors.Join(err, servePending(q.janitor.user, natsstore.Dir(s.Dir))); err != nil {
 		q.close()
