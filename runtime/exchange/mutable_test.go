@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
+	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -119,6 +120,33 @@ func TestMutableItemIsEditedWhileOnePortHasIt(t *testing.T) {
 			w.wantRows("row edited", wantB)
 		})
 	}
+}
+
+// A node that returns may still have a copy of an earlier row with the same key.
+func TestCopyOfAnEarlierMessageDoesNotReplaceAMutableItem(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		w := newWorld(t, "row")
+		w.node = "node-b"
+		w.failPortB(true)
+		s := w.rowOwner()
+		s.poll(time.Second, 1)
+		s.close()
+
+		w.node = "node-a"
+		w.disks[w.node] = w.disk(1 << 20)
+		const old = "content of old"
+		content := &adapterpb.Content{Digest: rowDigest(old), Parts: []*adapterpb.Part{{Size: int64(len(old)), Content: &adapterpb.Part_Inline{Inline: []byte(old)}}}}
+		earlier := kept.Copy{Record: "in", Message: "earlier", Item: &adapterpb.Item{Key: "row", Size: -1, Mutable: true}, Content: content, Only: true}
+		if err := w.disks[w.node].Put(t.Context(), earlier); err != nil {
+			t.Fatal(err)
+		}
+		w.failPortB(false)
+		s = w.rowOwner()
+		defer s.close()
+		s.poll(5*time.Second, 4)
+		w.wantRows("row", "row")
+		w.keepsNothing("at the end")
+	})
 }
 
 func TestMutableItemSurvivesACrashAtEveryStep(t *testing.T) {

@@ -37,7 +37,27 @@ func (o mutableItem) Begin(ctx context.Context, a items.Action) (items.Action, e
 			return items.NoAction, ctx.Err()
 		}
 	}
+	if err := o.dropEarlierCopy(ctx); err != nil {
+		return items.NoAction, err
+	}
 	return o.listedItem.Begin(ctx, a)
+}
+
+// dropEarlierCopy removes content that this node stored for an earlier message with the item's key. Another
+// owner has moved on to a later version, which the copy would replace.
+func (o mutableItem) dropEarlierCopy(ctx context.Context) error {
+	fate := o.fate.current()
+	store := o.copy.store
+	if fate == nil || !store.Has(o.journal.key()) {
+		return nil
+	}
+	message, content, _ := store.Contents.Find(ctx, store.Record, o.journal.key()) // Read reports an error
+	if message == fate.GetMessageId() || !protocol.DigestsDiffer(fate.GetContent(), content.GetDigest()) {
+		return nil
+	}
+	o.journal.log().Info("dropping the stored copy of an earlier version of the item", "earlier_message", message)
+	_, err := o.copy.discard()
+	return err
 }
 
 func (o mutableItem) Settle(ctx context.Context) error {
