@@ -29,6 +29,8 @@ type table struct {
 	twinOf string
 	// changeAlerts has the alerts so far about changes that were not sent.
 	changeAlerts []string
+	// stayAlerts has those about delivered rows that are still pending.
+	stayAlerts []string
 }
 
 // writer is one connection of the application. Writers do not share rows.

@@ -10,7 +10,7 @@
 // final version of every remaining row must reach both ports, unless an alert names the gap or the row.
 // No new row may overtake an open transaction at a cursor. No
 // version may arrive twice without a report. A row that is reset with the same content must arrive
-// again, unless a crash may have hidden the commit that consumed it and an event reports that.
+// again, unless a crash may have hidden the commit that consumed it and an event or alert reports that.
 //
 // FAIRLEAD_SEEDS sets the number of seeds, and FAIRLEAD_FROM the first. The full suite adds random
 // seeds. FAIRLEAD_TABLES is a regular expression that selects tables, such as outbox_sqlite. A seed does not

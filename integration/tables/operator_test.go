@@ -25,6 +25,9 @@ func (r *run) observe(ctx context.Context, c *api.Client) error {
 			if tb.mode == noisyUnversioned && strings.Contains(text, "changes were not sent") {
 				tb.changeAlerts = slices.Compact(append(tb.changeAlerts, text))
 			}
+			if strings.Contains(text, "still lists") {
+				tb.stayAlerts = slices.Compact(append(tb.stayAlerts, text))
+			}
 		}
 	}
 	events, err := c.Events(ctx, r.lastEvent)
@@ -108,6 +111,7 @@ func (r *run) judge(tb *table) []string {
 	return tb.judge(reports{
 		changed:    tb.changeAlerts,
 		inferred:   r.inferred,
+		stayed:     tb.stayAlerts,
 		gap:        slices.ContainsFunc(r.alertsOf(tb), aboutGap.MatchString),
 		duplicates: slices.DeleteFunc(slices.Clone(r.duplicates), func(text string) bool { return !strings.Contains(text, tb.location()) }),
 	})

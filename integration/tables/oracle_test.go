@@ -71,6 +71,8 @@ type reports struct {
 	changed []string
 	// inferred has the texts that report an identical row that was not delivered.
 	inferred []string
+	// stayed has the alerts that name a delivered row which is still pending.
+	stayed []string
 }
 
 // history is all that the oracle knows about a table.
@@ -171,7 +173,7 @@ func (h *history) judge(r reports) []string {
 		}
 		for port := range messages {
 			switch ids := messages[port][v]; {
-			case len(ids) < max(want.atLeast-min(want.ambiguous, r.inferredFor(ids)), min(want.atLeast, 1)) && !(want.late && r.gap):
+			case len(ids) < max(want.atLeast-min(want.ambiguous, r.inferredFor(v, ids)), min(want.atLeast, 1)) && !(want.late && r.gap):
 				found = append(found, fmt.Sprintf("missing: %v arrived %d times at %s, want %d", v, len(ids), port, want.atLeast))
 			case len(ids) > want.atMost && len(ids)-r.duplicatesOf(v, ids) > want.atMost:
 				found = append(found, fmt.Sprintf("duplicated: %v arrived %d times at %s without a report, want %d", v, len(ids), port, want.atMost))
@@ -242,7 +244,10 @@ func (r reports) duplicatesOf(v version, messages []string) (n int) {
 }
 
 // inferredFor counts the reports that a row has counted as one of these messages.
-func (r reports) inferredFor(messages []string) (n int) {
+func (r reports) inferredFor(v version, messages []string) (n int) {
+	if slices.ContainsFunc(r.stayed, regexp.MustCompile(fmt.Sprintf(`\bid=%d\b`, v.id)).MatchString) {
+		n++
+	}
 	for _, text := range r.inferred {
 		if slices.ContainsFunc(messages, func(id string) bool { return strings.Contains(text, id) }) {
 			n++

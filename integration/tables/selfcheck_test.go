@@ -24,6 +24,7 @@ func TestOracle(t *testing.T) {
 		"deleted while pending":   {change{op: remove, from: v1, to: v2, wasPending: true}, nil, reports{}, ""},
 		"reset":                   {change{op: reset, from: v1, to: v1}, []version{v1, v1}, reports{}, ""},
 		"reset ignored":           {change{op: reset, from: v1, to: v1}, []version{v1}, reports{}, "missing"},
+		"reset with an alert":     {change{op: reset, from: v1, to: v1}, []version{v1}, reports{stayed: []string{"t-id=1"}}, "missing"},
 		"reset while pending":     {change{op: reset, from: v1, to: v1, wasPending: true}, []version{v1, v1}, reports{}, "duplicated"},
 		"reported duplicate":      {edited, []version{v2, v2}, reports{duplicates: []string{"t-id=1"}}, ""},
 		"another row's report":    {edited, []version{v2, v2}, reports{duplicates: []string{"t-id=11"}}, "duplicated"},
@@ -57,6 +58,9 @@ func TestOracleExcusesOnlyAReportedResetAfterACrash(t *testing.T) {
 		}
 		if found := h.judge(reports{inferred: []string{"message", "message"}}); (len(found) == 0) != valid {
 			t.Errorf("%d copies: got %q, want valid: %t", copies, found, valid)
+		}
+		if found := h.judge(reports{stayed: []string{"t-id=1"}}); (len(found) == 0) != valid {
+			t.Errorf("%d copies with an alert: got %q, want valid: %t", copies, found, valid)
 		}
 		h.arrived(folderPort, "message", v.String())
 		h.arrived(servicePort, "message", v.String())
