@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -113,7 +114,7 @@ func TestChangesRefuseNoRequest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: twenty deployments")
 	}
-	t.Parallel()
+	solo.Require(t) // senders wait only five seconds for a restarting listener's store
 	const uploadSize, smallLimit = 8000, 4096
 	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "http", "as2", "mllp"), testcluster.QueueServers)
 	cli := c.CLI(t, c.Nodes[0])
