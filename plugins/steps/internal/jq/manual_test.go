@@ -13,7 +13,7 @@ import (
 
 func TestStrictKeepsTheResultsOfJqsManual(t *testing.T) {
 	tooltest.Require(t, "gzip")
-	page, err := os.ReadFile(filepath.Join(cmp.Or(os.Getenv("SERVERS_ROOT"), "/opt/test-servers"), "jq-manual/usr/share/man/man1/jq.1.gz"))
+	page, err := os.ReadFile(filepath.Join(cmp.Or(os.Getenv("SERVERS_ROOT"), "/opt/test-servers"), "usr/share/man/man1/jq.1.gz"))
 	if err != nil {
 		t.Skip("needs jq's manual: run integration/servers/install jq-manual")
 	}
