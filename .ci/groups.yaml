@@ -293,8 +293,12 @@ parts:
     tests: [integration/queues]
 
   - name: servers
-    about: flows through real servers and brokers, with failovers
-    tests: [integration/adapters, integration/brokers, integration/servers, integration/bench]
+    about: flows through real servers, with failovers
+    tests: [integration/adapters, integration/servers, integration/bench]
+
+  - name: brokers
+    about: flows through Kafka and JMS brokers, with failovers
+    tests: [integration/brokers]
 
   - name: slow-lines
     about: wide windows on a line that slows down, with large messages and a failover
