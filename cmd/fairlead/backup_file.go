@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/fairlead-io/fairlead/internal/control/journal"
+	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 	"github.com/fairlead-io/fairlead/internal/control/keptdump"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
@@ -93,7 +94,7 @@ func (f *backupFile) afterQueues(ctx context.Context) (*queuedump.Manifest, *buf
 type dumps struct {
 	manifest *queuedump.Manifest // nil if the backup has no queues
 	content  keptdump.Index
-	journal  journal.Spans
+	journal  *journalpb.Summary
 }
 
 // verify reads the whole file. It returns what the dumps contain, and the rest of the backup.

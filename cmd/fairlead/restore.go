@@ -229,7 +229,7 @@ type restored struct {
 	// StoredMessages counts the messages from the nodes' disks, which are now all on this node.
 	StoredMessages int  `json:"stored_messages,omitempty"`
 	Rehearsal      bool `json:"rehearsal,omitempty"`
-	// JournalSince is the time of the oldest journal entry that comes back.
+	// JournalSince is how far back the restored journal has receipts.
 	JournalSince *time.Time `json:"journal_since,omitempty"`
 }
 
@@ -333,7 +333,7 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string, rehea
 		Node: cfg.Node.Name, Config: p.file, At: r.At.UTC(), Deployment: remains.Deployment, Cluster: remains.ClusterID,
 		TLS: cfg.TLS.Enabled(), HTTPAccess: "open", Settings: api.List(slices.Sorted(maps.Keys(values))),
 		Tokens: b.validTokens(revoke, time.Now()), Notes: slices.Concat(target.notes, b.GetWarnings(), queues.notes), Queues: queues.queues,
-		StoredMessages: len(b.content), Rehearsal: rehearse, JournalSince: api.Time(b.journal.Since()),
+		StoredMessages: len(b.content), Rehearsal: rehearse, JournalSince: b.receiptsSince(),
 	}
 	if rehearse { // it needs no second node
 		done.Notes = slices.DeleteFunc(done.Notes, func(note string) bool { return note == importNote })

@@ -9,11 +9,12 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/journal"
 	"github.com/fairlead-io/fairlead/internal/control/keptdump"
+	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // restoreJournal adds the backup's journal to any that the data directory has.
 func (b backup) restoreJournal(ctx context.Context, dataDir string) error {
-	if len(b.journal) == 0 {
+	if b.journal == nil {
 		return nil
 	}
 	_, r, err := b.file.afterQueues(ctx)
@@ -33,6 +34,8 @@ func (b backup) restoreJournal(ctx context.Context, dataDir string) error {
 	}
 	return nil
 }
+
+func (b backup) receiptsSince() *time.Time { return api.Time(journal.ReceiptsSince(b.journal)) }
 
 // journalFact describes how far back a journal reaches. since is nil if there is none.
 func journalFact(since *time.Time) fact {

@@ -22,7 +22,7 @@ type verifiedBackup struct {
 	// Queues has the embedded queues and stores. StoredMessages counts the messages from the nodes' disks.
 	Queues         []string `json:"queues"`
 	StoredMessages int      `json:"stored_messages"`
-	// JournalSince is the time of the journal's oldest entry.
+	// JournalSince is how far back the journal has receipts.
 	JournalSince *time.Time `json:"journal_since,omitempty"`
 	api.BackupReport
 }
@@ -39,7 +39,7 @@ func (c *cli) verifyBackup(file string, b backup) error {
 		File: file, ClusterName: b.GetCluster(), At: time.UnixMilli(b.GetAtMs()).UTC(),
 		Applications: api.List(slices.Sorted(maps.Keys(ledger.Applications(b.state)))),
 		Queues:       api.List(withoutInternal(b.streams())), StoredMessages: len(b.content),
-		JournalSince: api.Time(b.journal.Since()), BackupReport: b.report(),
+		JournalSince: b.receiptsSince(), BackupReport: b.report(),
 	}
 	if err := c.print(v, v.table); err != nil {
 		return err

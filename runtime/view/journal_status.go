@@ -24,7 +24,7 @@ func addJournals(nodes []api.NodeStatus, reports map[string]Report, now time.Tim
 		if r == nil {
 			continue
 		}
-		n.Journal = &apitypes.JournalStatus{Since: api.Time(r.Spans.Since()), Bytes: r.Bytes, MaxBytes: r.MaxBytes, MaxAgeMS: r.MaxAge.Milliseconds()}
+		n.Journal = &apitypes.JournalStatus{Since: api.Time(r.ReceiptsSince), Bytes: r.Bytes, MaxBytes: r.MaxBytes, MaxAgeMS: r.MaxAge.Milliseconds()}
 		if r.Limit < r.MaxBytes {
 			n.Journal.DiskLimitBytes = max(r.Limit, r.Bytes, 1)
 		}

@@ -50,15 +50,15 @@ func DumpReader(r *bufio.Reader) io.Reader {
 	}}
 }
 
-// Verify checks an export against its checksums, and returns its entries.
-func Verify(r io.Reader) (spans Spans, _ error) {
+// Verify checks an export against its checksums, and returns its summary. That is nil if the export is empty.
+func Verify(r io.Reader) (summary *journalpb.Summary, _ error) {
 	for {
 		b := &journalpb.Block{}
 		if _, err := readFrame(r, b); errors.Is(err, io.EOF) {
-			return spans, nil
+			return summary, nil
 		} else if err != nil {
 			return nil, fmt.Errorf("read the journal: %w", err)
 		}
-		spans = Join(spans, b.GetSummary().GetSpans())
+		summary = combine(summary, b.GetSummary())
 	}
 }

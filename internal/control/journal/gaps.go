@@ -76,6 +76,18 @@ func (r *Reader) Gaps(since, until time.Time) []Gap {
 	return slices.DeleteFunc(gaps, func(g Gap) bool { return !g.Overlaps(since, until) })
 }
 
+// ReceiptsSince returns how far back a journal has receipts, or zero if it is empty. After an upgrade,
+// its oldest entries are from a release that wrote none.
+func ReceiptsSince(summary *journalpb.Summary) time.Time {
+	since := Spans(summary.GetSpans()).Since()
+	for _, e := range summary.GetExemptions() {
+		if e.GetReason() == journalpb.Exemption_EARLIER_RELEASE && e.GetFromMs() <= since.Add(Slack).UnixMilli() {
+			since = time.UnixMilli(e.GetToMs()).UTC()
+		}
+	}
+	return since
+}
+
 // Through returns the time of the latest entry, or zero. The cluster may have committed later ones.
 func (r *Reader) Through() time.Time {
 	if _, end := timesOf(r.Spans()); end != 0 {

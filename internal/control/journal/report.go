@@ -15,6 +15,8 @@ const day = 24 * time.Hour
 type Report struct {
 	Retention
 	Spans Spans
+	// ReceiptsSince is the result of [ReceiptsSince].
+	ReceiptsSince time.Time
 	// Bytes and Limit are as in [Stats].
 	Bytes, Limit int64
 	// BytesPerDay is the recent growth. It is 0 during the first day.
@@ -39,9 +41,9 @@ func (s *Store) Report() *Report {
 		Retention: stats.Retention, Spans: stats.Spans, Bytes: stats.Bytes, Limit: stats.Limit, Peers: peers,
 		BytesPerDay: bytesPerDay(segments, time.Now()), Idle: time.Since(changedAt), DamagedAt: stats.DamagedAt,
 	}
-	if len(r.Spans) > 1 {
-		r.Holes = holes(s.Reader().Gaps(time.Time{}, time.Time{}))
-	}
+	reader := s.Reader()
+	r.ReceiptsSince = ReceiptsSince(reader.summary)
+	r.Holes = holes(reader.Gaps(time.Time{}, time.Time{}))
 	if stats.WriteError != nil {
 		r.WriteError = stats.WriteError.Error()
 	}

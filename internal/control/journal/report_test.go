@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"bytes"
 	"testing"
 	"time"
 
@@ -43,6 +44,36 @@ func TestTimeOfAnEarlierReleaseIsNoHole(t *testing.T) {
 	add(t, s, 200, 210)
 	if holes := s.Report().Holes; len(holes) != 1 || !holes[0].To.Equal(timeOf(200)) {
 		t.Errorf("got the holes %v, want only the one before entry 200", holes)
+	}
+}
+
+func TestReceiptsStartAfterTheUpgrade(t *testing.T) {
+	s := open(t, t.TempDir())
+	addPartial := func(first, last uint64) {
+		for i := first; i <= last; i++ {
+			e := entry(i)
+			e.Partial = true
+			s.Add(e)
+			mustSync(t, s)
+		}
+	}
+	addPartial(1, 10)
+	add(t, s, 11, 20)
+	addPartial(21, 25) // a node went back for a while
+	add(t, s, 26, 30)
+
+	var export bytes.Buffer
+	if err := s.Reader().Export(t.Context(), &export, nil); err != nil {
+		t.Fatal(err)
+	}
+	summary, err := Verify(&export)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for source, since := range map[string]time.Time{"report": s.Report().ReceiptsSince, "export": ReceiptsSince(summary)} {
+		if !since.After(timeOf(10)) || since.After(timeOf(11)) {
+			t.Errorf("%s: got %v, want the upgrade at %v", source, since, timeOf(10))
+		}
 	}
 }
 

@@ -49,7 +49,7 @@ type NodeStatus struct {
 
 // JournalStatus describes a node's copy of the journal.
 type JournalStatus struct {
-	// Since is the time of its oldest entry.
+	// Since is how far back it has receipts.
 	Since *time.Time `json:"since,omitempty"`
 	Bytes int64      `json:"bytes"`
 	// MaxBytes and MaxAgeMS are the limits in effect on the node.
