@@ -85,6 +85,8 @@ type setupResult struct {
 	Socket  string `json:"socket"`
 	// Earlier is the path to which the previous node file was moved, if there was one.
 	Earlier string `json:"earlier,omitempty"`
+	// Dropped has the keys that the new node file lacks or changes, if the previous one was for the same cluster.
+	Dropped []string `json:"dropped,omitempty"`
 	// Changed is false if the node was already set up.
 	Changed bool `json:"changed"`
 }
@@ -110,6 +112,11 @@ func (p *nodeSetup) write(v nodeFileValues, c authority.Credentials) (*setupResu
 		return nil, err
 	}
 	made := &setupResult{Node: p.node, Config: p.file, DataDir: p.dataDir, Socket: p.socket, Changed: true}
+	if p.hasFileOf(v.Cluster) {
+		if made.Dropped, err = droppedKeys(p.file, text.Bytes()); err != nil {
+			return nil, err
+		}
+	}
 	if made.Earlier, err = replaceNodeFile(p.file, text.Bytes()); err != nil {
 		return nil, err
 	}
@@ -151,6 +158,9 @@ func createDataDir(dir string) error {
 func (m *setupResult) table(p *page) {
 	if m.Earlier != "" {
 		p.linef(plain, "Moved the previous node file to %s", m.Earlier)
+	}
+	if len(m.Dropped) > 0 {
+		p.linef(warn, "%s", describeDropped(m.Dropped))
 	}
 	p.linef(good, "Node %s is ready to start. Its node file is %s and its certificate is in %s", m.Node, m.Config, m.DataDir)
 	if isPackaged(m.Config) && os.Getenv("FAIRLEAD_IMAGE") != "" {

@@ -165,6 +165,9 @@ func (t *restoreTarget) writeNodeFile() error {
 	if err == nil && made.Earlier != "" {
 		t.notes = append(t.notes, "The previous node file was moved to "+made.Earlier+".")
 	}
+	if err == nil && len(made.Dropped) > 0 {
+		t.notes = append(t.notes, describeDropped(made.Dropped))
+	}
 	return err
 }
 
