@@ -356,7 +356,7 @@ func TestJoinRejectsBadTokens(t *testing.T) {
 		m.start()
 		m.awaitOutput("node-a", "status")
 	}
-	if r := stranger.setUp("node-a", a.joinArgs()...); r.code != 2 || !strings.Contains(r.err, "move this directory away only if") {
+	if r := stranger.setUp("node-a", a.joinArgs()...); r.code != 2 || !strings.Contains(r.err, "move the raft and tls directories away only if") {
 		t.Errorf("member of another cluster: %d %q", r.code, r.err)
 	}
 	b, nobody := newMachine(t), refusingAddress(t)

@@ -120,7 +120,7 @@ func checkSameCluster(ctx context.Context, file *config.Node, address string, to
 	}
 	if refused {
 		return &usageError{fmt.Errorf("%s %w that was removed, or that belongs to another cluster than %s (%v). "+
-			"Run `fairlead status` on both nodes, and move this directory away only if the other node has the cluster that you want to keep",
+			"Run `fairlead status` on both nodes, and move the raft and tls directories away only if the other node has the cluster that you want to keep",
 			file.Node.DataDir, errDataDirInUse, address, err)}
 	}
 	if err == nil {

@@ -249,7 +249,7 @@ func deadSince(record *pb.Node) string {
 func aliveState(session *pb.Session, record *pb.Node, answers bool, now time.Time) (state, reason string) {
 	switch {
 	case session == nil && record.GetOrder() == pb.SetNode_REMOVE:
-		return "suspect", "removed by an operator and has not registered since; if its log shows that its certificate is rejected, rejoin it with `fairlead cluster token create`"
+		return "suspect", "removed by an operator and has not registered since; if its log shows that its certificate is rejected, stop it, move only the raft and tls directories away, and join it again with a token from `fairlead cluster token create`"
 	case session == nil:
 		return "suspect", "visible in gossip but not registered in the ledger; this clears when it reaches the leader"
 	case !answers:
