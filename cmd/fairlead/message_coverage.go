@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -32,6 +33,9 @@ func (k coverageCheck) check(f api.MessageFilter, coverage *apitypes.Coverage) e
 		return nil
 	}
 	k.report(coverage)
+	if k.required && f.Until.After(time.Now()) {
+		k.c.warnf("warning: the period has not ended, so the answer covers it only until now")
+	}
 	if k.required && !coverage.Complete {
 		return errors.New("the answer does not cover the whole selection; choose another period, or omit --require-complete")
 	}

@@ -157,7 +157,10 @@ func transfersOf(messages []api.Message, f *api.MessageFilter) []contentTransfer
 
 func renderFoundContent(p *page, found *foundContent) {
 	if len(found.Transfers) == 0 {
-		p.linef(plain, "No transfer of content with SHA-256 %s is recorded.", found.SHA256)
+		p.linef(plain, "No transfer of content with SHA-256 %s is in the history.", found.SHA256)
+		if found.Coverage != nil && !found.Coverage.Complete {
+			p.linef(plain, "The journal may still have a receipt:  fairlead message export | grep %s", found.SHA256)
+		}
 		return
 	}
 	var rows [][]cell

@@ -41,6 +41,16 @@ func TestMessageFindSaysWhereContentWasReceivedAndSent(t *testing.T) {
 	find("").expect(t, exitInvalid, "either a file or --sha256")
 }
 
+func TestMessageFindPointsToTheReceiptsIfTheHistoryHasGaps(t *testing.T) {
+	for _, complete := range []bool{true, false} {
+		p := &page{}
+		renderFoundContent(p, &foundContent{SHA256: "abc", Coverage: &apitypes.Coverage{Complete: complete}})
+		if strings.Contains(p.String(), "fairlead message export | grep abc") == complete {
+			t.Errorf("with complete=%v, got:\n%s", complete, p.String())
+		}
+	}
+}
+
 func TestMessageListShowsWhatMatched(t *testing.T) {
 	p := &page{}
 	renderMessages(p, []api.Message{{ID: "1", Matched: []apitypes.Match{{Field: "name", Value: "a.csv"}, {Field: "custom.order", Value: "4711"}}}})

@@ -35,6 +35,12 @@ func TestIncompleteExportWarnsOrFails(t *testing.T) {
 	if r := fairleadContext(t.Context(), env, "message", "export", "--require-complete"); r.code != exitFailed || r.out != "" {
 		t.Errorf("with --require-complete: got %+v", r)
 	}
+	for until, warns := range map[string]bool{"2001-01-01": false, "2200-01-01": true} {
+		r := fairleadContext(t.Context(), env, "message", "export", "--require-complete", "--until", until)
+		if strings.Contains(r.err, "the period has not ended") != warns {
+			t.Errorf("until %s: got %+v", until, r)
+		}
+	}
 }
 
 func TestMessageShowsEachPortsOutcomeAndReceipt(t *testing.T) {

@@ -83,7 +83,7 @@ func (f *Finder) explainMissing(ctx context.Context, m *api.Message) string {
 	if hasExpired(m.Received, report.Originals) {
 		return explainExpired(node, report.Originals)
 	}
-	return "its content was not kept at the time, or was deleted to make room; " + describeReach("originals", node, report.Originals.Oldest)
+	return "its content was not kept at the time, was deleted to make room, or was lost with a node's disk; " + describeReach("originals", node, report.Originals.Oldest)
 }
 
 // hasExpired reports whether a copy from the given time, which may be nil, is past its retention period.

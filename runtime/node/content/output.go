@@ -123,7 +123,7 @@ func (f *Finder) explainNoOutput(ctx context.Context, m *api.Message, s api.Outp
 			return "it is not stored, because " + unmaskable
 		}
 		node, report := f.reportFor(ctx, m)
-		why = "it was not kept at the time, or the originals left no room for it; " + describeReach("outputs", node, report.Outputs.Oldest)
+		why = "it was not kept at the time, the originals left no room for it, or it was lost with a node's disk; " + describeReach("outputs", node, report.Outputs.Oldest)
 		if hasExpired(&sent, report.Outputs) {
 			why = explainExpired(node, report.Outputs)
 		}
