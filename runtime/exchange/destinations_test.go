@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -77,6 +78,12 @@ func TestItemIsTakenOverFromAnotherLocation(t *testing.T) {
 				w.term(0, map[string]PortPolicy{"out": {Destination: firstDestination}})
 				if got := len(w.arrivals("out")); got != c.sends || w.fate("one") != c.want {
 					t.Errorf("sent %d times and %v (%s), want %d and %v", got, w.fate("one"), w.reason("one"), c.sends, c.want)
+				}
+				if got := w.outcomes(); c.want == pb.Fate_DELIVERED && !slices.Equal(got, []string{"one delivered; out: delivered"}) {
+					t.Errorf("the outcomes are %q", got)
+				}
+				if got := w.kinds(); c.want == pb.Fate_UNKNOWN && len(got) > 0 {
+					t.Errorf("a message without a fate has the steps %q", got)
 				}
 			})
 		})

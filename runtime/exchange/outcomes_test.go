@@ -65,7 +65,7 @@ func hasEnd(steps []tracking.Entry) bool {
 
 func contradiction(p apitypes.PortOutcome, arrivedAt []string, probeMayLie bool) string {
 	switch {
-	case p.Outcome == apitypes.OutcomeUnknown:
+	case p.Outcome == apitypes.OutcomeUnknown, p.Detail == outcome.CarriedOver:
 	case p.Outcome != apitypes.OutcomeDelivered && slices.Contains(arrivedAt, p.Port) && !probeMayLie:
 		return p.Outcome + " although it arrived"
 	case p.Outcome == apitypes.OutcomeDelivered && len(arrivedAt) == 0: // a port may have been renamed

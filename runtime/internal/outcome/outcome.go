@@ -26,6 +26,9 @@ const (
 	unknown   = apitypes.OutcomeUnknown
 )
 
+// CarriedOver is the detail of a delivery that another message's receipt proves. Histories store this text.
+const CarriedOver = "an earlier location has already delivered the item there"
+
 // Message is what the records say about one message.
 type Message struct {
 	// end is the message's tracking.Decision.End, or "" if none is recorded.
@@ -245,7 +248,7 @@ func (m *Message) Ports(ended bool) []apitypes.PortOutcome {
 		switch {
 		case shown.Outcome == unknown:
 			shown.Detail = m.whyUnknownAt(p)
-		case shown.Outcome != delivered, m.parts > 0:
+		case shown.Outcome != delivered, m.parts > 0, shown.Detail == CarriedOver:
 		case p.failedTo:
 			shown.Detail = "as a failed message"
 		case len(p.Receipts) == 0:

@@ -151,9 +151,24 @@ func (c *checker) compareWith(list *apitypes.MessageList) {
 			c.compare(listed, "its end", listed.Outcome, m.Outcome)
 		}
 		for _, p := range listed.Ports {
-			c.compare(listed, p.Port, p.Outcome, m.OutcomeAt(p.Port))
+			want := p.Outcome
+			if isCarriedOver(listed, &p, list) {
+				want = "" // a second row would look like a duplicate
+			}
+			c.compare(listed, p.Port, want, m.OutcomeAt(p.Port))
 		}
 	}
+}
+
+// isCarriedOver reports whether a delivery's receipt belongs to an earlier location's message for the same item.
+func isCarriedOver(m *apitypes.Message, p *apitypes.PortOutcome, list *apitypes.MessageList) bool {
+	if p.Outcome != apitypes.OutcomeDelivered || len(p.Receipts) > 0 {
+		return false
+	}
+	return slices.ContainsFunc(list.Messages, func(earlier apitypes.Message) bool {
+		sameItem := earlier.Key == m.Key && earlier.Location != m.Location
+		return sameItem && slices.ContainsFunc(earlier.Ports, func(at apitypes.PortOutcome) bool { return at.Port == p.Port && len(at.Receipts) > 0 })
+	})
 }
 
 // compare accepts a missing row if the history has what a failed owner did not commit.

@@ -199,6 +199,9 @@ func (d *Delivery) prepare(ctx context.Context) error {
 	if err := d.takeOver(ctx); err != nil {
 		return err
 	}
+	if err := d.predecessors.checkIdle(); err != nil {
+		return err
+	}
 	if d.fate.current().GetUnclear() {
 		return d.suspendFor(ctx, because(reasons.InDoubt, reasonUnclearSource))
 	}

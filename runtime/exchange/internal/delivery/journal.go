@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -151,9 +152,14 @@ func (j *journal) event(h Event) Event {
 	return h
 }
 
-func (j *journal) recordRouted(ports []string) {
+// recordRouted takes the message's ports, and those of them that a predecessor has delivered the item to.
+func (j *journal) recordRouted(ports, carriedOver []string) {
 	for _, port := range ports {
-		j.addEvent(Event{Kind: "routed", Port: port})
+		if slices.Contains(carriedOver, port) {
+			j.recordPortOutcome(tracking.Routed, port, apitypes.OutcomeDelivered, outcome.CarriedOver)
+		} else {
+			j.addEvent(Event{Kind: tracking.Routed, Port: port})
+		}
 	}
 }
 

@@ -95,7 +95,7 @@ func (d *Delivery) finishReading(ctx context.Context) error {
 		s.growth.Break(err)
 		return err
 	}
-	d.journal.recordRouted(d.fate.current().GetPending())
+	d.journal.recordRouted(d.fate.current().GetPending(), nil)
 	d.journal.reportArrival(&d.fate, d.m)
 	s.whole = d.m
 	ports.Complete(s.growth, content.GetParts())

@@ -64,7 +64,7 @@ func (d *Delivery) plan(ctx context.Context, ports, unsent []string, early bool)
 		return nil, nil, d.suspendOn(ctx, err)
 	}
 	if d.stream == nil { // a streamed item records this later, so that its history starts with "received"
-		d.journal.recordRouted(ports)
+		d.journal.recordRouted(ports, have)
 	}
 	d.choice.routed = true
 	if d.wasNeverRouted() {

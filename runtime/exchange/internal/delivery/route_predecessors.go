@@ -50,6 +50,28 @@ func (p *predecessors) fates() (all []earlierFate) {
 	return all
 }
 
+// mayStillDeliver reports whether a predecessor may be working on the item.
+func (p *predecessors) mayStillDeliver(was earlierFate) bool {
+	return was.GetState() == pb.Fate_INTENDED && p.succession.isOngoing()
+}
+
+func waitingFor(was earlierFate) error {
+	return fmt.Errorf("waiting for location %s, which may still be delivering it", was.Location)
+}
+
+// checkIdle returns an error if a new item must wait for a predecessor. Reading the item would start the
+// history of a message that never gets a fate.
+func (p *predecessors) checkIdle() error {
+	if p.fate.current() != nil {
+		return nil
+	}
+	earlier := p.fates()
+	if i := slices.IndexFunc(earlier, p.mayStillDeliver); i >= 0 {
+		return waitingFor(earlier[i])
+	}
+	return nil
+}
+
 // carryOver returns the ports whose destinations already received the item from a predecessor.
 // If it is uncertain whether another port needs the item, it returns a *suspension, or another error
 // if the item should wait.
@@ -96,8 +118,8 @@ func (p *predecessors) checkEarlier(was earlierFate, port string) error {
 		doubt = fmt.Sprintf("location %s delivered an item with the same key (its content cannot be compared) to %s", was.Location, port)
 	case i < 0:
 		return nil
-	case was.GetState() == pb.Fate_INTENDED && p.succession.isOngoing():
-		return fmt.Errorf("waiting for location %s, which may still be delivering it", was.Location)
+	case p.mayStillDeliver(was):
+		return waitingFor(was)
 	case was.ProgressAt(was.GetPending()[i]).IsUnsent():
 		return nil
 	default:
@@ -122,8 +144,8 @@ func (p *predecessors) carryOverParts(m *Message, parts *partSet) (*partSet, err
 		case compared && was.GetContent() != content:
 		case sameItem && partsDelivered:
 			return noParts("location " + was.Location + " has already delivered the item's parts"), nil
-		case was.GetState() == pb.Fate_INTENDED && p.succession.isOngoing():
-			return nil, fmt.Errorf("waiting for location %s, which may still be delivering it", was.Location)
+		case p.mayStillDeliver(was):
+			return nil, waitingFor(was)
 		case was.GetState() == pb.Fate_DISCARDED || items.IsPartlySent(was.Fate):
 			return nil, movedInDoubt("location " + was.Location + " may have delivered it")
 		}

@@ -122,7 +122,7 @@ func (j *journal) recordDecision(e Event, d tracking.Decision) {
 	}
 }
 
-// recordPortOutcome records that a port is done with the message without having it.
+// recordPortOutcome records that a port is done with the message without sending it.
 func (j *journal) recordPortOutcome(kind, port, outcome, text string) {
 	j.recordDecision(Event{Kind: kind, Port: port, Text: text}, tracking.Decision{Ports: map[string]string{port: outcome}})
 }
