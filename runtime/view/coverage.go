@@ -238,8 +238,9 @@ func (v *View) historyFacts(f *api.MessageFilter) (facts historyFacts) {
 	}
 	var d *config.Deployment
 	v.cfg.Deployed.View(func(s *pb.State) {
+		left := leftBehind(s, f.Since)
 		for name, node := range s.GetNodes() {
-			if node.GetRegistered() != 0 && node.GetOrder() != pb.SetNode_REMOVE && !witnesses[name] {
+			if node.GetRegistered() != 0 && node.GetOrder() != pb.SetNode_REMOVE && !witnesses[name] && !left[name] {
 				facts.members = append(facts.members, name)
 			}
 		}
@@ -275,6 +276,28 @@ func (v *View) historyFacts(f *api.MessageFilter) (facts historyFacts) {
 	}
 	slices.Sort(facts.members)
 	return facts
+}
+
+// leftBehind returns the nodes that have not run since a restore that precedes a time. They have no
+// history of anything later.
+func leftBehind(s *pb.State, since time.Time) map[string]bool {
+	var restores []int64
+	for _, r := range s.GetRecords() {
+		if at := r.GetRestoredMs(); at != 0 && at <= since.UnixMilli() {
+			restores = append(restores, at)
+		}
+	}
+	if len(restores) == 0 {
+		return nil
+	}
+	restoredMs := slices.Min(restores) // a location that was deployed during the hold has a later time
+	left := map[string]bool{}
+	for _, session := range s.GetSessions() {
+		if session.GetRegistered() == s.GetNodes()[session.GetNode()].GetRegistered() {
+			left[session.GetNode()] = session.GetRegisteredAtMs() < restoredMs
+		}
+	}
+	return left
 }
 
 // hasLocation reports whether any recorded source was read under a location's name.

@@ -65,3 +65,21 @@ func TestCoverage(t *testing.T) {
 		}
 	}
 }
+
+func TestNodesOfTheBackupHaveNoHistoryAfterTheRestore(t *testing.T) {
+	s := &pb.State{
+		Records: map[string]*pb.Record{"in": {RestoredMs: 2000}, "deployed-during-the-hold": {RestoredMs: 3000}},
+		Nodes:   map[string]*pb.Node{"old": {Registered: 1}, "returned": {Registered: 3}},
+		Sessions: map[string]*pb.Session{
+			"1": {Node: "old", Registered: 1, RegisteredAtMs: 1000},
+			"2": {Node: "returned", Registered: 2, RegisteredAtMs: 1000},
+			"3": {Node: "returned", Registered: 3, RegisteredAtMs: 2500},
+		},
+	}
+	if left := leftBehind(s, time.UnixMilli(4000)); !left["old"] || left["returned"] {
+		t.Errorf("after the restore: %v", left)
+	}
+	if left := leftBehind(s, time.UnixMilli(1500)); left["old"] {
+		t.Error("a period that starts before the restore needs the old node")
+	}
+}
