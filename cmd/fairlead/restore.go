@@ -257,7 +257,8 @@ func (r *restored) table(p *page) {
 		p.linef(plain, "Start it and inspect it. When you are done, stop it and delete its data directory and node file.")
 		return
 	}
-	p.linef(plain, "Stop the other nodes and empty their data directories. Then start this node and the others, and repeat the deployments made after the backup.")
+	p.linef(plain, "Stop the other nodes and empty their data directories. Then start this node, and join the others to it unless they use a shared secret.")
+	p.linef(plain, "Start them too, and repeat the deployments made after the backup.")
 	p.linef(plain, "Locations are held until you run `fairlead location release --all --stopped-at TIME` with the time at which the old cluster stopped.")
 }
 

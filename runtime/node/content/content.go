@@ -132,7 +132,7 @@ func (f *Finder) explainDownNodes() string {
 	if len(down) == 0 {
 		return ""
 	}
-	return "a copy may be on node " + strings.Join(down, " or ") + ", which is down; try again when that node is up"
+	return "a copy may be on node " + strings.Join(down, " or ") + ", which is down; try again if that node returns with its disk"
 }
 
 // targetOf returns a location with its host and group, which are empty if it is not deployed.

@@ -156,7 +156,7 @@ func (f *Finder) explainNoCopy(ctx context.Context, m *api.Message) string {
 	}
 	for _, step := range m.History {
 		if step.Kind == tracking.Received && !f.isAlive(step.Node) {
-			return "any copy of its content is on " + step.Node + ", which is down; try again when that node is up"
+			return "any copy of its content is on " + step.Node + ", which is down; try again if that node returns with its disk"
 		}
 	}
 	return f.explainMissing(ctx, m)
