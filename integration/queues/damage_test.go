@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -298,6 +299,7 @@ func (s *damageSite) publish() {
 func (s *damageSite) checkServedBy(n *cluster.Node) {
 	s.t.Helper()
 	s.awaitHealthy()
+	s.awaitCaughtUp(n) // it needs a stable leader for that, and lead deposes each one
 	s.retry(n, func(ctx context.Context, js jetstream.JetStream) error {
 		stream, err := js.Stream(ctx, "orders")
 		if err != nil {
@@ -382,6 +384,27 @@ func (s *damageSite) awaitHealthy() {
 		}
 		if replicas != len(s.Nodes) {
 			return fmt.Errorf("the queue has %d replicas", replicas)
+		}
+		return nil
+	})
+}
+
+func (s *damageSite) awaitCaughtUp(n *cluster.Node) {
+	s.t.Helper()
+	await.Success(s.t, testcluster.Timeout, func() error {
+		ctx, cancel := context.WithTimeout(s.t.Context(), 3*time.Second)
+		defer cancel()
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.Console()+"readyz/replicas", nil)
+		if err != nil {
+			return err
+		}
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		if response.StatusCode != http.StatusOK {
+			return fmt.Errorf("the replicas of %s are not ready: %s", n.Name, response.Status)
 		}
 		return nil
 	})
