@@ -59,6 +59,9 @@ func TestJournalLasts(t *testing.T) {
 	arrived := p.awaitRest(t, c)
 	wantExports(t, c.Nodes, arrived, time.Time{})
 
+	for _, n := range c.Nodes {
+		c.CLI(t, n).AwaitSuccess("node", "uncordon", n.Name) // a drain waits while the other nodes are quarantined
+	}
 	for i, n := range c.Nodes {
 		other := c.Nodes[(i+1)%len(c.Nodes)]
 		c.CLI(t, other).AwaitOutput("nothing stops", "node", "drain", n.Name)

@@ -98,7 +98,11 @@ func (rn *Runner) drainBlocker(group, node string) (why string) {
 			why = group + " is finishing its work in flight"
 			return
 		}
-		why = placement.Elsewhere(rn.cfg.Succession.Cluster(s), group, node).Reason
+		next := placement.Elsewhere(rn.cfg.Succession.Cluster(s), group, node)
+		why = next.Reason
+		if next.Node != "" {
+			why = "it waits for " + next.Node + ": " + why
+		}
 	})
 	return why
 }
