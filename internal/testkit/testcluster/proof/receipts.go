@@ -89,7 +89,9 @@ func (a *Arrival) hasName(r *apitypes.DeliveryReceipt) bool {
 func (c *checker) checkReceipts(m *apitypes.Message, p *apitypes.PortOutcome) {
 	for i := range p.Receipts {
 		r := &p.Receipts[i]
-		if r.At.IsZero() || r.Node == "" || r.Deployment == 0 || r.Evidence == "" {
+		// The port may have changed before an interrupted send was confirmed.
+		lacksDeployment := r.Deployment == 0 && r.Evidence == apitypes.EvidenceAnswered
+		if r.At.IsZero() || r.Node == "" || lacksDeployment || r.Evidence == "" {
 			c.report(FalseReceipt, m, "has an incomplete receipt at %s: %+v", p.Port, *r)
 		}
 		if p.Batch == "" { // otherwise the batch's own message has the bytes that arrived
