@@ -78,6 +78,7 @@ func (d Dir) checkLog(ctx context.Context, dir string) ([]Damage, error) {
 	readers, _ := os.ReadDir(filepath.Join(dir, "obs"))
 	for _, r := range readers {
 		scan.Damage = append(scan.Damage, d.checkConfig(filepath.Join(dir, "obs", r.Name()), filepath.Base(dir)+"/"+r.Name())...)
+		scan.Damage = append(scan.Damage, d.checkPosition(filepath.Join(dir, "obs", r.Name(), "o.dat"))...)
 	}
 	if len(scan.Damage) > 0 {
 		return scan.Damage, nil
@@ -115,6 +116,16 @@ func (d Dir) checkConfig(dir, owner string) []Damage {
 		return nil
 	}
 	return []Damage{d.DamageAt(configFile, "does not match its checksum")}
+}
+
+// checkPosition finds a consumer's state that cannot be decoded. NATS would run without that consumer, and
+// never copy it again. It accepts an empty file, which a power cut can leave.
+func (d Dir) checkPosition(path string) []Damage {
+	data, _ := os.ReadFile(path)
+	if _, err := decodeConsumer(data); err == nil || len(data) == 0 {
+		return nil
+	}
+	return []Damage{d.DamageAt(path, "is corrupt")}
 }
 
 func modified(path string) time.Time {

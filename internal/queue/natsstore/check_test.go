@@ -192,6 +192,31 @@ func TestSealFindsAChangedPosition(t *testing.T) {
 	}
 }
 
+func TestCutPositionIsFoundWithoutASeal(t *testing.T) {
+	t.Parallel()
+	withPending := func(_ jetstream.JetStream, stream jetstream.Stream) {
+		reader, err := stream.Consumer(t.Context(), "r")
+		must(t, err)
+		_, err = reader.Next()
+		must(t, err)
+	}
+	for length, damaged := range map[int]bool{0: false, 1: true, 4: true, 8: true} {
+		d := stopped(t, withPending)
+		if damage := check(t, d); len(damage) > 0 {
+			t.Fatalf("an intact store has the damage %+v", damage)
+		}
+		edit(t, filepath.Join(d.consumerDir("orders", "r"), "o.dat"), func(data []byte) []byte { return data[:length] })
+		damage := check(t, d)
+		if len(damage) > 0 != damaged {
+			t.Fatalf("with %d bytes left, got %+v", length, damage)
+		}
+		must(t, d.Salvage(t.Context(), damage, t.TempDir()))
+		_, js := start(t, d, &server.Options{})
+		_, err := js.Consumer(t.Context(), "orders", "r")
+		must(t, err)
+	}
+}
+
 // After a downgrade, the server starts without a Check.
 func TestServerDeletesTheSeal(t *testing.T) {
 	t.Parallel()
