@@ -5554,7 +5554,7 @@ components:
         since:
           type: string
           format: date-time
-          description: '`since` is the time of its oldest entry.'
+          description: '`since` is how far back it has receipts.'
         bytes:
           type: integer
           format: int64
