@@ -257,10 +257,15 @@ func nodeOf(server string) string {
 	return node
 }
 
-// retry repeats a request to a node's queue server until it succeeds.
 func (s *damageSite) retry(n *cluster.Node, do func(context.Context, jetstream.JetStream) error) {
 	s.t.Helper()
-	await.Success(s.t, testcluster.Timeout, func() error {
+	retryAt(s.t, n, do)
+}
+
+// retryAt repeats a request to a node's queue server until it succeeds.
+func retryAt(t *testing.T, n *cluster.Node, do func(context.Context, jetstream.JetStream) error) {
+	t.Helper()
+	await.Success(t, testcluster.Timeout, func() error {
 		var access protocol.QueueAccess
 		data, err := os.ReadFile(filepath.Join(queueDir(n), "access.json"))
 		if err := errors.Join(err, json.Unmarshal(data, &access)); err != nil {
@@ -275,7 +280,7 @@ func (s *damageSite) retry(n *cluster.Node, do func(context.Context, jetstream.J
 		if err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(s.t.Context(), 3*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		return do(ctx, js)
 	})

@@ -59,6 +59,9 @@ func (s *Server) checkStore(ctx context.Context) error {
 			return fmt.Errorf("%s; salvage the rest: %w", storage.describe(damage), err)
 		}
 	}
+	if err := storage.store().RestoreTombstones(ctx, ServerName(s.cfg.Node, s.cfg.Disk)); err != nil {
+		return fmt.Errorf("recover the queues: %w", err)
+	}
 	return os.RemoveAll(storage.path(acceptFile))
 }
 

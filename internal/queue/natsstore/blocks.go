@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/minio/highwayhash"
 )
@@ -21,7 +22,8 @@ const (
 
 	hasHeaderBit = 1 << 31 // in length
 	// deletedBits in sequence mark an erased message, or the tombstone of a deleted one.
-	deletedBits = 1<<63 | 1<<62
+	deletedBits  = 1<<63 | tombstoneBit
+	tombstoneBit = 1 << 62
 	// maxSequence is unreachable. It spares the search for the next record most checksums.
 	maxSequence = 1 << 48
 )
@@ -56,9 +58,24 @@ type block struct {
 }
 
 func readBlock(path string) (block, error) {
-	owner := filepath.Base(filepath.Dir(filepath.Dir(path)))
 	data, err := os.ReadFile(path)
-	return block{newHash(owner + "-" + strings.TrimSuffix(filepath.Base(path), ".blk")), data}, err
+	return block{newHash(blockKey(path)), data}, err
+}
+
+// blockKey returns the name from which a block's checksums are derived.
+func blockKey(path string) string {
+	owner := filepath.Base(filepath.Dir(filepath.Dir(path)))
+	return owner + "-" + strings.TrimSuffix(filepath.Base(path), ".blk")
+}
+
+// tombstone returns the record of a deleted message, for the block at path.
+func tombstone(path string, sequence uint64, stored time.Time) []byte {
+	le := binary.LittleEndian
+	r := make([]byte, recordHeader)
+	le.PutUint32(r, recordHeader+checksumSize)
+	le.PutUint64(r[4:], sequence|tombstoneBit)
+	le.PutUint64(r[12:], uint64(stored.UnixNano()))
+	return append(r, checksum(blockKey(path), r[4:20])...)
 }
 
 // span is an intact record, or the bytes between two intact records.

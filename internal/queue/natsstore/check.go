@@ -63,9 +63,7 @@ func (d Dir) checkLog(ctx context.Context, dir string) ([]Damage, error) {
 	if err != nil {
 		return nil, err
 	}
-	snapshots, _ := fs.Glob(os.DirFS(dir), "snapshots/snap.*[0-9]")
-	for _, name := range snapshots {
-		path := filepath.Join(dir, name)
+	for _, path := range listSnapshots(dir) {
 		data, err := readSigned(path, filepath.Base(dir))
 		if err != nil && !errors.Is(err, syscall.EIO) {
 			return nil, err
@@ -142,16 +140,21 @@ func indexFile(dir string) string { return filepath.Join(dir, "msgs", "index.db"
 // empty, or if NATS will rebuild the index.
 func lastIndexed(dir string) uint64 {
 	data, _ := readSigned(indexFile(dir), filepath.Base(dir))
-	var fields [5]uint64 // messages, bytes, first sequence number, its time, last sequence number
-	at := 2              // after the magic number and the version
-	for i := 0; i < len(fields) && at < len(data); i++ {
-		value, n := binary.Uvarint(data[at:])
-		fields[i], at = value, at+max(n, 0)
-	}
+	fields := stateFields(data) // messages, bytes, first sequence number, its time, last sequence number
 	if fields[0] == 0 {
 		return 0
 	}
 	return fields[4]
+}
+
+// stateFields decodes the first numbers of a stream's state, in an index or a snapshot. Missing ones are 0.
+func stateFields(data []byte) (fields [5]uint64) {
+	at := 2 // after the magic number and the version
+	for i := 0; i < len(fields) && at < len(data); i++ {
+		value, n := binary.Uvarint(data[at:])
+		fields[i], at = value, at+max(n, 0)
+	}
+	return fields
 }
 
 func isReplicated(dir string) bool {

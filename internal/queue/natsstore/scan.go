@@ -52,7 +52,7 @@ type Scan struct {
 // ScanBlocks verifies the blocks of the stream or Raft group in dir, and calls pace with the size of
 // each. If the server is running, a result with damage must be confirmed by a second scan.
 func (d Dir) ScanBlocks(ctx context.Context, dir string, pace func(bytes int)) (scan Scan, err error) {
-	paths, err := listBlocks(dir)
+	paths, _, err := listBlocks(dir)
 	if err != nil {
 		return scan, err
 	}
@@ -105,11 +105,11 @@ func (s *Scan) add(b block, damage Damage, isLast bool) {
 	}
 }
 
-// listBlocks returns the blocks in order. It omits empty ones at the end, which a crash can leave.
-func listBlocks(dir string) (paths []string, err error) {
+// listBlocks returns the blocks in order. It separates the empty ones at the end, which a crash can leave.
+func listBlocks(dir string) (paths, empty []string, err error) {
 	entries, err := os.ReadDir(filepath.Join(dir, "msgs"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return nil, nil, nil
 	}
 	for _, e := range entries {
 		if filepath.Ext(e.Name()) == ".blk" {
@@ -117,11 +117,11 @@ func listBlocks(dir string) (paths []string, err error) {
 		}
 	}
 	slices.SortFunc(paths, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
-	for len(paths) > 0 {
-		if info, err := os.Stat(paths[len(paths)-1]); err == nil && info.Size() > 0 {
+	end := len(paths)
+	for ; end > 0; end-- {
+		if info, err := os.Stat(paths[end-1]); err == nil && info.Size() > 0 {
 			break
 		}
-		paths = paths[:len(paths)-1]
 	}
-	return paths, err
+	return paths[:end], paths[end:], err
 }
