@@ -304,7 +304,7 @@ func (s *damageSite) publish() {
 func (s *damageSite) checkServedBy(n *cluster.Node) {
 	s.t.Helper()
 	s.awaitHealthy()
-	s.awaitCaughtUp(n) // it needs a stable leader for that, and lead deposes each one
+	awaitCaughtUp(s.t, n) // it needs a stable leader for that, and lead deposes each one
 	s.retry(n, func(ctx context.Context, js jetstream.JetStream) error {
 		stream, err := js.Stream(ctx, "orders")
 		if err != nil {
@@ -394,10 +394,10 @@ func (s *damageSite) awaitHealthy() {
 	})
 }
 
-func (s *damageSite) awaitCaughtUp(n *cluster.Node) {
-	s.t.Helper()
-	await.Success(s.t, testcluster.Timeout, func() error {
-		ctx, cancel := context.WithTimeout(s.t.Context(), 3*time.Second)
+func awaitCaughtUp(t *testing.T, n *cluster.Node) {
+	t.Helper()
+	await.Success(t, testcluster.Timeout, func() error {
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.Console()+"readyz/replicas", nil)
 		if err != nil {

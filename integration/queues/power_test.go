@@ -27,7 +27,7 @@ func TestEmptiedStreamSurvivesAPowerCutOfAllNodes(t *testing.T) {
 			for _, node := range []string{"node-a", "node-b", "node-c"} {
 				all = append(all, disks.New(t, kind, filepath.Join(dir, node, "data")))
 			}
-			c := testcluster.Start(t, 3, testcluster.InDir(dir), testcluster.QueueServers)
+			c := testcluster.Start(t, 3, testcluster.InDir(dir), testcluster.QueueServers, testcluster.Adapters(t, "file"))
 			c.AwaitQueueServers(t)
 			retryAt(t, c.Nodes[0], func(ctx context.Context, js jetstream.JetStream) error {
 				_, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "items", Subjects: []string{"items.*"}, Replicas: 3})
@@ -36,7 +36,7 @@ func TestEmptiedStreamSurvivesAPowerCutOfAllNodes(t *testing.T) {
 			retryAt(t, c.Nodes[0], putItem("old", 1))
 			for _, n := range c.Nodes { // a server that stops takes a snapshot
 				c.Restart(t, n)
-				c.AwaitQueueServers(t)
+				awaitCaughtUp(t, n)
 			}
 			retryAt(t, c.Nodes[0], func(ctx context.Context, js jetstream.JetStream) error {
 				stream, err := js.Stream(ctx, "items")
@@ -58,7 +58,9 @@ func TestEmptiedStreamSurvivesAPowerCutOfAllNodes(t *testing.T) {
 				}
 			}
 			retryAt(t, c.Nodes[0], putItem("new", 3))
-			c.AwaitQueueServers(t)
+			for _, n := range c.Nodes {
+				awaitCaughtUp(t, n)
+			}
 			for _, n := range c.Nodes { // each stop moves the leadership, if that node has it
 				c.Stop(t, n)
 				for _, other := range c.Nodes {
@@ -67,7 +69,7 @@ func TestEmptiedStreamSurvivesAPowerCutOfAllNodes(t *testing.T) {
 					}
 				}
 				c.Restart(t, n)
-				c.AwaitQueueServers(t)
+				awaitCaughtUp(t, n)
 			}
 		})
 	}
