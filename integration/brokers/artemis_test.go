@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -69,21 +70,37 @@ func TestArtemisGetsEachMessageOnceWhenOwnersAndTheBrokerAreKilled(t *testing.T)
 	})
 }
 
+// crashUntilDeadLettered kills and restarts the node until Artemis has moved the message that it holds to DLQ.
+// After some crashes, the message returns to its queue instead.
+func crashUntilDeadLettered(t *testing.T, f flow, j *servers.JMS) {
+	t.Helper()
+	const maxCrashes = 5
+	node := f.Nodes[0]
+	holds := func(queue string) bool { return len(j.Browse(t, queue)) > 0 }
+	for range maxCrashes {
+		await.Until(t, "the node holds the message", func() bool { return !holds("in") })
+		if err := node.Kill(); err != nil {
+			t.Fatal(err)
+		}
+		await.Until(t, "the message is back in its queue or in DLQ", func() bool { return holds("in") || holds("DLQ") })
+		f.Restart(t, node)
+		if holds("DLQ") {
+			return
+		}
+	}
+	t.Fatalf("the message is not in DLQ after %d crashes", maxCrashes)
+}
+
 func TestMessageThatArtemisDeadLettersRaisesAnAlert(t *testing.T) {
 	t.Parallel() // the alert takes two minutes
 	b, f := startArtemisFlow(t, 1,
 		`ADDRESS_SETTINGS=<address-setting match="in"><max-delivery-attempts>1</max-delivery-attempts></address-setting>`)
-	node := f.Nodes[0]
-	cli := f.CLI(t, node)
+	cli := f.CLI(t, f.Nodes[0])
 	cli.Run("port", "stop", "out")
 	j := b.Connect(t, servers.Core)
 	j.Send(t, "in", servers.JMSMessage{Text: "order"})
 	testcluster.AwaitFiles(t, f.folder, 1)
-	if err := node.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	j.Receive(t, "DLQ", 1)
-	f.Restart(t, node)
+	crashUntilDeadLettered(t, f, j)
 	cli.AwaitSuccess("port", "start", "out")
 	f.AwaitOwner(t, host, "")
 	f.AwaitStatus(t, "the message is late", func(s *api.Status) bool {
