@@ -3,11 +3,13 @@ package adapter
 import (
 	"encoding/json"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/invopop/jsonschema"
 
+	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -33,7 +35,7 @@ type standardProperties struct {
 	ContentEncoding sdk.Template   `json:"content_encoding,omitzero" jsonschema_description:"Encoding of the body, such as gzip."`
 	AppID           sdk.Template   `json:"app_id,omitzero" jsonschema_description:"Name of the sending application."`
 	Priority        numberTemplate `json:"priority,omitzero" jsonschema_description:"Priority, from 0 to 255. JMS uses 0 to 9."`
-	TimeToLive      sdk.Template   `json:"time_to_live,omitzero" jsonschema_description:"Duration, such as 30m, after which an AMQP broker discards the message."`
+	TimeToLive      sdk.Template   `json:"time_to_live,omitzero" jsonschema_description:"Duration, such as 30m, after which an AMQP broker discards the message. Kafka, JetStream and embedded queues only carry the value in a header."`
 }
 
 // numberTemplate is a template that may also be written as a number.
@@ -162,4 +164,15 @@ func (p *sendProperties) compositionProblems() []error {
 		errs = append(errs, sdk.PropertyErrorf("reply_addresses", "cannot be combined with split; use the split step instead"))
 	}
 	return errs
+}
+
+// timeToLiveWarning reports a time to live that the broker ignores. It is not an error, because the
+// value travels in a header, and a later AMQP port applies it.
+func (p *sendProperties) timeToLiveWarning() error {
+	_, amqp := driverOf(p.Broker).(*amqpDriver)
+	if amqp || p.Properties == nil || p.Properties.TimeToLive.String() == "" || os.Getenv(checkwarning.Env) == "" {
+		return nil
+	}
+	return sdk.PropertyErrorf("properties.time_to_live", "%smessages do not expire on this broker, which only carries the value in a header; "+
+		"remove it, unless a consumer or a later AMQP port uses it", checkwarning.Prefix)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -58,6 +59,36 @@ func TestOlderDefaultsAndAFullNameSendACredential(t *testing.T) {
 	for _, p.OmitCredentials = range []bool{false, true} {
 		if p.omitsCredential("http.query.api_key") != p.OmitCredentials || p.omitsCredential("http.query.page_token") {
 			t.Errorf("wrong selection with omit_credentials: %v", p.OmitCredentials)
+		}
+	}
+}
+
+func TestTimeToLiveWarnsWhereTheBrokerIgnoresIt(t *testing.T) {
+	for endpoint, ignored := range map[string]bool{
+		`"broker": "embedded:", "queue": "q"`:                   true,
+		`"broker": "nats://b:1", "stream": "S", "subject": "s"`: true,
+		`"broker": "kafka://b:1", "topic": "t"`:                 true,
+		`"broker": "amqp://b:1", "queue": "q"`:                  false,
+		`"broker": "amqp1://b:1", "queue": "q"`:                 false,
+	} {
+		check := func(property string) error {
+			_, err := sdk.DecodeProperties[sendProperties](fmt.Appendf(nil, `{%s, "properties": {%q: "5s"}}`, endpoint, property))
+			return err
+		}
+		t.Setenv(checkwarning.Env, "")
+		if err := check("time_to_live"); err != nil {
+			t.Errorf("%s: the port cannot start: %v", endpoint, err)
+		}
+		t.Setenv(checkwarning.Env, "1")
+		want := "<nil>"
+		if ignored {
+			want = "properties.time_to_live: " + checkwarning.Prefix
+		}
+		if got := fmt.Sprint(check("time_to_live")); !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", endpoint, got, want)
+		}
+		if err := check("type"); err != nil {
+			t.Errorf("%s without time_to_live: got %v", endpoint, err)
 		}
 	}
 }

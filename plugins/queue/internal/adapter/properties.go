@@ -138,7 +138,7 @@ func (p sendProperties) Validate() error {
 	if d := driverOf(p.Broker); d != nil {
 		errs = append(errs, d.checkSend(&p)...)
 		errs = append(errs, p.compositionProblems()...)
-		errs = append(errs, p.checkDestinations())
+		errs = append(errs, p.checkDestinations(), p.timeToLiveWarning())
 		if d != driver(amqp10Driver) {
 			errs = append(errs, unsupported(p.Broker, map[string]string{"group_id": p.GroupID.String()})...)
 		}
