@@ -76,7 +76,14 @@ func (dp *Deployer) inheritedDefaults(application string, rollbackTo uint64) (ve
 	return version
 }
 
-// widenedLocations warns of running locations whose endpoints change with the defaults line. The
+// widensSelection reports whether an endpoint gains one of the defaults that select more items:
+// ignore_case for files, or search for emails.
+func widensSelection(before, after map[string]any) bool {
+	gains := func(property string, value any) bool { return after[property] == value && before[property] != value }
+	return gains("ignore_case", true) || gains("search", "auto")
+}
+
+// widenedLocations warns of running locations that select more items with the new defaults line. The
 // differences list the settings, but do not say that old items can be sent.
 func widenedLocations(before, after *config.Deployment) []string {
 	if after.Defaults == "" || after.Defaults == before.Defaults {
@@ -84,7 +91,7 @@ func widenedLocations(before, after *config.Deployment) []string {
 	}
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(before.ReceiveLocations)) {
-		if len(after.ReceiveLocations[name].Endpoint) > len(before.ReceiveLocations[name].Endpoint) {
+		if widensSelection(before.ReceiveLocations[name].Endpoint, after.ReceiveLocations[name].Endpoint) {
 			names = append(names, name)
 		}
 	}

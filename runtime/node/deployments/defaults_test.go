@@ -44,6 +44,26 @@ func TestNewDefaultsWarnOfOldItemsOnce(t *testing.T) {
 	}
 }
 
+func TestNewDefaultsWarnOnlyOfLocationsThatSelectMore(t *testing.T) {
+	type endpoint = map[string]any
+	for name, c := range map[string]struct {
+		before, after endpoint
+		warns         bool
+	}{
+		"listener":             {nil, endpoint{"upload_order": true}, false},
+		"queue":                {nil, endpoint{"jms_names": true}, false},
+		"mailbox":              {nil, endpoint{"search": "auto"}, true},
+		"old value kept":       {nil, endpoint{"ignore_case": false}, false},
+		"already ignores case": {endpoint{"ignore_case": true}, endpoint{"ignore_case": true, "tls": "auto"}, false},
+	} {
+		before := &config.Deployment{ReceiveLocations: map[string]config.ReceiveLocation{"in": {Endpoint: c.before}}}
+		after := &config.Deployment{Defaults: "0.8", ReceiveLocations: map[string]config.ReceiveLocation{"in": {Endpoint: c.after}}}
+		if got := widenedLocations(before, after); (got != nil) != c.warns {
+			t.Errorf("%s: got %q, want a warning: %t", name, got, c.warns)
+		}
+	}
+}
+
 func TestSettingThatAReleaseAddsToTheDefaultsIsNoChange(t *testing.T) {
 	parse := func(endpoint string) *config.Deployment {
 		file := "defaults: 0.7\nsend_ports: {out: {adapter: rows, endpoint: " + endpoint + "}}"
