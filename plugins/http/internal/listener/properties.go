@@ -80,7 +80,7 @@ type TokenIn struct {
 type Idempotency struct {
 	Header   string        `json:"header,omitempty" jsonschema_description:"Header with the request's key. Default: Idempotency-Key, or the signed ID with auth: standard_webhooks or svix."`
 	Field    string        `json:"field,omitempty" jsonschema_description:"Field of the body with the key, instead of a header: a JSON or XML path such as order/id, or the name of a form field. Default: id with auth: stripe, and event_id with auth: slack."`
-	Remember *sdk.Duration `json:"remember,omitempty" jsonschema:"default=24h" jsonschema_description:"How long a repeated key gets the first answer instead of being delivered again."`
+	Remember *sdk.Duration `json:"remember,omitempty" jsonschema:"default=24h" jsonschema_description:"A repeated key gets the first answer, instead of being delivered again, for at least this long. A value below 1m normally lasts about a minute."`
 	Required bool          `json:"required,omitempty" jsonschema:"default=false" jsonschema_description:"Refuse requests without a key."`
 }
 
