@@ -103,16 +103,20 @@ func (p *process) read(out io.Reader) {
 func (p *process) relay(out io.Reader) {
 	lines := bufio.NewScanner(out)
 	lines.Buffer(nil, maxLine)
+	wasPlain := false
 	for lines.Scan() {
 		var l struct {
 			Level slog.Level
 			Msg   string
 		}
-		if err := json.Unmarshal(lines.Bytes(), &l); err != nil { // for example, panic output
+		plain := json.Unmarshal(lines.Bytes(), &l) != nil // for example, panic output
+		if plain {
 			l.Level, l.Msg = slog.LevelError, lines.Text()
 		}
 		p.log.Log(context.Background(), l.Level, l.Msg)
-		if l.Level >= slog.LevelError {
+		inStackTrace := plain && wasPlain // the first line has the cause
+		wasPlain = plain
+		if l.Level >= slog.LevelError && !inStackTrace {
 			p.mu.Lock()
 			p.last = l.Msg
 			p.mu.Unlock()

@@ -118,6 +118,19 @@ func TestExitedProgramIsReportedAndRestarted(t *testing.T) {
 	await(t, s, "the next start", running)
 }
 
+func TestPanicIsReportedWithoutItsStack(t *testing.T) {
+	p := &process{log: slog.New(slog.DiscardHandler)}
+	p.relay(strings.NewReader(`{"level": "ERROR", "msg": "an earlier error"}
+panic: nil pointer dereference
+
+goroutine 91 [running]:
+	server/util.go:387 +0x5c
+`))
+	if want := "panic: nil pointer dereference"; p.last != want {
+		t.Errorf("got the reason %q, want %q", p.last, want)
+	}
+}
+
 func TestProgramReceivesMembers(t *testing.T) {
 	members := make(chan []string, 1)
 	members <- []string{"a", "b"}
