@@ -33,7 +33,7 @@ func ReadQueueAccess() (QueueAccess, error) {
 	}
 	data, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return QueueAccess{}, errors.New("this node's queue server is not running; run `fairlead status` to see why, and `fairlead cluster settings` to check that queue_server is enabled")
+		return QueueAccess{}, errors.New("this node's queue server is not running; run `fairlead status` to see why; if it shows no queue server, run `fairlead cluster set queue_server.enabled=true`")
 	}
 	if err != nil {
 		return QueueAccess{}, fmt.Errorf("read queue server credentials: %w", err)

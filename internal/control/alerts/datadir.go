@@ -64,6 +64,14 @@ func SlowVoters(s *api.Status) string {
 	return strings.Join(reasons, "; ")
 }
 
+// drainAdvice returns a clause that suggests moving a node's hosts to a better disk, or "" if they cannot move.
+func (l *list) drainAdvice(n *api.NodeStatus, better string) string {
+	if len(l.s.Nodes) == 1 || !l.s.Cluster.Quorum {
+		return ""
+	}
+	return "; if another member's disk " + better + ", move the hosts there with `fairlead node drain " + n.Name + "`"
+}
+
 // dataDir adds the alerts about a node's data directory.
 func (l *list) dataDir(n *api.NodeStatus) {
 	d := n.DataDir
@@ -73,8 +81,8 @@ func (l *list) dataDir(n *api.NodeStatus) {
 	of := subject{"node", n.Name}
 	if title, detail := unwritable(n); title != "" {
 		l.add(of, alert{
-			typ: typeDiskUnwritable, id: "disk full", title: title, cause: "the ledger cannot be written (" + detail + ")",
-			action: "free up space or repair the file system; the node then recovers automatically",
+			typ: typeDiskUnwritable, id: "disk full", title: title, cause: "writes to its ledger and queues can fail (" + detail + ")",
+			action: "free up space or repair the file system, and the node recovers automatically" + l.drainAdvice(n, "works"),
 		})
 	} else if d.FreeBytes < min(lowBelow, d.TotalBytes/10) {
 		l.add(of, alert{
@@ -84,14 +92,10 @@ func (l *list) dataDir(n *api.NodeStatus) {
 		})
 	}
 	if d.SlowWriteMS > 0 {
-		action := slowDiskAction
-		if len(l.s.Nodes) > 1 && l.s.Cluster.Quorum {
-			action += "; if another member's disk is fast, move the hosts there with `fairlead node drain " + n.Name + "`"
-		}
 		l.add(of, alert{
 			typ: typeDiskSlow, id: "disk slow", title: "the disk of node " + n.Name + " is too slow",
 			cause:  fmt.Sprintf("ledger writes to data_dir %s take %d ms, which puts leases at risk", d.Path, d.SlowWriteMS),
-			action: action,
+			action: slowDiskAction + l.drainAdvice(n, "is fast"),
 		})
 	}
 	if c := d.Copy; c != nil && c.Alert {

@@ -18,7 +18,7 @@ func TestDataDirAlerts(t *testing.T) {
 		{"a small disk", api.DataDir{FreeBytes: 50 << 20, TotalBytes: 64 << 20}, true, ""},
 		{"unknown size", api.DataDir{}, true, ""},
 		{"low", api.DataDir{FreeBytes: 900 << 20, TotalBytes: 500 << 30}, true, "node a has only 900 MiB of disk space left: the disk with data_dir /data"},
-		{"full", api.DataDir{TotalBytes: 64 << 20}, true, "the disk of node a is full: the ledger cannot be written (data_dir /data)"},
+		{"full", api.DataDir{TotalBytes: 64 << 20}, true, "the disk of node a is full: writes to its ledger and queues can fail (data_dir /data)"},
 		{"full without quorum", api.DataDir{TotalBytes: 64 << 20}, false, "no quorum: the ledger cannot be written because the disk of node a is full"},
 		{"over quota", api.DataDir{FreeBytes: 2 << 30, TotalBytes: 4 << 30, WriteError: "disk quota exceeded"}, false, "disk quota exceeded"},
 		{"slow", api.DataDir{SlowWriteMS: 2000}, true, "the disk of node a is too slow: ledger writes to data_dir /data take 2000 ms"},
@@ -56,6 +56,16 @@ func TestNoQuorumBlamesSlowDisksOnlyIfTheyExplainIt(t *testing.T) {
 			if !strings.Contains(text, c.want) || strings.Contains(text, "slow") == strings.Contains(text, "start") {
 				t.Errorf("%s: got %q, want %q", c.name, text, c.want)
 			}
+		}
+	}
+}
+
+func TestFullDiskSuggestsDrainOnlyIfHostsCanMove(t *testing.T) {
+	full := api.NodeStatus{Name: "a", State: "alive", DataDir: &api.DataDir{TotalBytes: 64 << 20}}
+	for want, nodes := range map[bool][]api.NodeStatus{false: {full}, true: {full, {Name: "b", State: "alive"}}} {
+		text := Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Nodes: nodes})[0].Text
+		if strings.Contains(text, "fairlead node drain a") != want {
+			t.Errorf("%d nodes: got %q", len(nodes), text)
 		}
 	}
 }
