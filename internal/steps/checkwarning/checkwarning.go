@@ -1,5 +1,5 @@
-// Package checkwarning lets a built-in step return a warning from validation, whose protocol has
-// only errors.
+// Package checkwarning lets a built-in step or adapter return a warning from validation, whose
+// protocol has only errors.
 package checkwarning
 
 const (
