@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -58,6 +59,35 @@ func TestKeptContentSurvivesLossOfOwnersDisk(t *testing.T) {
 	testcluster.AwaitFiles(t, out, len(files))
 	await.Success(t, time.Minute, func() error { return keptOnQueueServers(t, c, 0) })
 	testcluster.VerifyDirectory(t, files, out)
+}
+
+// On a full disk, the queue server can fail at every start while the node keeps its lease.
+func TestKeepClusterLeavesNodeWhoseQueueServerFails(t *testing.T) {
+	t.Parallel()
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "queue"), testcluster.QueueServers)
+	in, out := t.TempDir(), t.TempDir()
+	c.AwaitQueueServers(t)
+	c.MustDeploy(t, fmt.Sprintf(keptOnServers, in, out), "intake")
+	await.Success(t, time.Minute, func() error { return keptOnQueueServers(t, c, 0) })
+	owner := c.Node(c.AwaitOwner(t, "intake", ""))
+
+	// Each start of the server writes this file, and cannot replace a directory.
+	access := filepath.Join(owner.Dir, "data", "queue", "access.json")
+	if err := errors.Join(os.Remove(access), os.MkdirAll(filepath.Join(access, "obstacle"), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := owner.SignalParts(syscall.SIGKILL, cluster.QueueServer); err != nil {
+		t.Fatal(err)
+	}
+	files := cluster.Files(7, 5, 100)
+	for _, f := range files {
+		if err := testcluster.PutFile(filepath.Join(in, f.Name), f.Content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	testcluster.AwaitEmpty(t, in, 3*time.Minute)
+	testcluster.VerifyDirectory(t, files, out)
+	c.AwaitOwner(t, "intake", owner.Name)
 }
 
 // keptOnQueueServers returns an error unless the queue servers hold want items.

@@ -21,6 +21,8 @@ type runningLocation struct {
 	store     *kept.Shared // nil unless content is kept on several nodes
 	responses *kept.Shared // set by the exchange; read it only after the location is removed there
 	stopping  bool         // intake has stopped permanently; only the group's run uses it
+	// storeDownSince is zero while the store works. Only watchStalls uses it.
+	storeDownSince time.Time
 }
 
 // addLocation adds a location to the exchange, with its fates from the replica.

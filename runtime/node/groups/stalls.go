@@ -1,9 +1,11 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,6 +18,8 @@ import (
 const (
 	// stallEvery is how often a group's endpoints are checked for stalls.
 	stallEvery = 5 * time.Second
+	// storeStallAfter is how long a location's store may be unavailable. It allows for a queue server's restart.
+	storeStallAfter = time.Minute
 	// reachWithin is the timeout for asking a node whether it can reach a partner.
 	reachWithin = 20 * time.Second
 	// connectGrace extends the drain of a group that follows a partner. Behind a firewall that drops packets,
@@ -71,7 +75,7 @@ func (g *group) situation() reach.Situation {
 
 // downEndpoints returns the last error of each endpoint that has been disconnected for a minute.
 func (g *group) downEndpoints() map[reach.Endpoint]string {
-	down := map[reach.Endpoint]string{}
+	down := g.downStores(time.Now())
 	for _, h := range g.runningHandlers() {
 		for _, s := range h.Stalled(time.Now()) {
 			if !s.Polling && !s.LoginPaused { // another node would repeat the refused login, and might lock the account
@@ -82,6 +86,29 @@ func (g *group) downEndpoints() map[reach.Endpoint]string {
 	for port, text := range g.cfg.Ports.Stalled(time.Now()) {
 		if g.hasPort(port) || g.exchange.IsPortDown(port) {
 			down[reach.Endpoint{Name: port}] = text
+		}
+	}
+	return down
+}
+
+// downStores returns the locations with keep: cluster that have been unable to store content for a minute.
+// Their adapters are paused, and so report no failure.
+func (g *group) downStores(now time.Time) map[reach.Endpoint]string {
+	g.mu.Lock()
+	locations := maps.Clone(g.locations)
+	g.mu.Unlock()
+	down := map[reach.Endpoint]string{}
+	for name, l := range locations {
+		if l.store == nil {
+			continue
+		}
+		switch why := l.store.Ready(cmp.Or(l.Record, name)); {
+		case why == "":
+			l.storeDownSince = time.Time{}
+		case l.storeDownSince.IsZero():
+			l.storeDownSince = now
+		case now.Sub(l.storeDownSince) >= storeStallAfter:
+			down[reach.Endpoint{Name: name, Receive: true}] = why
 		}
 	}
 	return down

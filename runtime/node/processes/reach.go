@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/sdk/proxy"
 )
@@ -29,9 +30,9 @@ func (l *Launcher) Reach(ctx context.Context, location string) (bool, string) {
 }
 
 // Probe opens and closes a TCP connection to an endpoint's server. It never logs in, and sends the server
-// nothing.
+// nothing. A location with keep: cluster also needs this node's queue server.
 func (l *Launcher) Probe(ctx context.Context, name string, receive bool) error {
-	adapter, written := l.deployedEndpoint(name, receive)
+	adapter, written, replicated := l.deployedEndpoint(name, receive)
 	if adapter == "" {
 		return fmt.Errorf("endpoint %q is not deployed", name)
 	}
@@ -39,10 +40,11 @@ func (l *Launcher) Probe(ctx context.Context, name string, receive bool) error {
 	if err != nil {
 		return err
 	}
-	if binary.UsesQueueServer(receive, written) {
-		if runs, state := l.cfg.QueueServer(); !runs {
-			return errors.New(state)
-		}
+	embedded := binary.UsesQueueServer(receive, written)
+	if runs, state := l.cfg.QueueServer(); !runs && (embedded || replicated) {
+		return errors.New(state)
+	}
+	if embedded {
 		return nil
 	}
 	resolved, err := l.cfg.Resolver.Resolve(ctx, written)
@@ -53,21 +55,25 @@ func (l *Launcher) Probe(ctx context.Context, name string, receive bool) error {
 	if err := json.Unmarshal(resolved, &properties); err != nil {
 		return fmt.Errorf("endpoint of %s: %w", name, err)
 	}
-	return routeOf(binary, receive, properties).connect(ctx)
+	route := routeOf(binary, receive, properties)
+	if replicated && len(route.addresses) == 0 { // a listener or a folder has no other server
+		return nil
+	}
+	return route.connect(ctx)
 }
 
 // deployedEndpoint returns zero values if there is no such endpoint.
-func (l *Launcher) deployedEndpoint(name string, receive bool) (adapter string, properties map[string]any) {
+func (l *Launcher) deployedEndpoint(name string, receive bool) (adapter string, properties map[string]any, replicated bool) {
 	v := l.cfg.Deployed.Newest()
 	if v == nil {
-		return "", nil
+		return "", nil, false
 	}
 	if receive {
 		location := v.Deployment.ReceiveLocations[name]
-		return location.Adapter, location.Endpoint
+		return location.Adapter, location.Endpoint, location.Keep == config.KeepCluster
 	}
 	port := v.Deployment.SendPorts[name]
-	return port.Adapter, port.Endpoint
+	return port.Adapter, port.Endpoint, false
 }
 
 // probeRoute has the addresses of which a probe must reach one.
