@@ -77,10 +77,10 @@ func (dp *Deployer) inheritedDefaults(application string, rollbackTo uint64) (ve
 }
 
 // widensSelection reports whether an endpoint gains one of the defaults that select more items:
-// ignore_case for files, or search for emails.
+// ignore_case for files, search for emails, or on_change for rows.
 func widensSelection(before, after map[string]any) bool {
 	gains := func(property string, value any) bool { return after[property] == value && before[property] != value }
-	return gains("ignore_case", true) || gains("search", "auto")
+	return gains("ignore_case", true) || gains("search", "auto") || gains("on_change", "send")
 }
 
 // widenedLocations warns of running locations that select more items with the new defaults line. The

@@ -53,6 +53,7 @@ func TestNewDefaultsWarnOnlyOfLocationsThatSelectMore(t *testing.T) {
 		"listener":             {nil, endpoint{"upload_order": true}, false},
 		"queue":                {nil, endpoint{"jms_names": true}, false},
 		"mailbox":              {nil, endpoint{"search": "auto"}, true},
+		"table":                {endpoint{"on_change": "alert"}, endpoint{"on_change": "send"}, true},
 		"old value kept":       {nil, endpoint{"ignore_case": false}, false},
 		"already ignores case": {endpoint{"ignore_case": true}, endpoint{"ignore_case": true, "tls": "auto"}, false},
 	} {
