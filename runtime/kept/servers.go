@@ -179,7 +179,8 @@ func retry(ctx context.Context, try func(context.Context) error) error {
 		case errors.As(err, &refused) && isFull(refused):
 			return fmt.Errorf("%w: %s (%w)", ErrFull, fullRemedy, err)
 		}
-		if !pause.For(ctx, retryInterval) {
+		closed := errors.Is(err, nats.ErrConnectionClosed) // a session never reconnects
+		if closed || !pause.For(ctx, retryInterval) {
 			return fmt.Errorf("%w: %w", ErrUnavailable, err)
 		}
 	}

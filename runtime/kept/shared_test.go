@@ -440,3 +440,21 @@ func TestLargeItemThatDidNotFitWaitsForItsNextUpload(t *testing.T) {
 		r.refusedUntil = r.refusedUntil.Add(-refusedDelay)
 	}
 }
+
+// Writers retry one after another, and the record cannot reopen until the last has given up.
+func TestClosedConnectionIsNotRetried(t *testing.T) {
+	s, err := connect(t.Context(), startQueueServer(t, 1<<30).access)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.conn.Close()
+	attempts := 0
+	err = retry(t.Context(), func(ctx context.Context) error {
+		attempts++
+		_, err := s.js.Publish(ctx, itemSubject("record", "key"), nil)
+		return err
+	})
+	if !errors.Is(err, ErrUnavailable) || attempts != 1 {
+		t.Errorf("got %v after %d attempts, want ErrUnavailable after one", err, attempts)
+	}
+}
