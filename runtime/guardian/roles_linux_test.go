@@ -275,7 +275,7 @@ func (s spec) live(link *Link, signals <-chan os.Signal) int {
 		select {
 		case <-beat.C:
 			link.Beat()
-			if !said && time.Since(begun) > 3*s.HangAfter {
+			if !said && s.HangAfter > 0 && time.Since(begun) > 3*s.HangAfter {
 				said = true
 				say("still here")
 			}
