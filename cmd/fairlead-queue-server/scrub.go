@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,7 +14,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
-	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 const (
@@ -21,6 +21,10 @@ const (
 	scrubInterval = 2 * time.Second
 	// scrubRate limits the reads of a pass, in bytes per second.
 	scrubRate = 4 << 20
+	// confirmDelay is the time that NATS gets to complete a write before a finding is checked again.
+	confirmDelay = 2 * time.Second
+	// maxScans allows a fault to change once before it is confirmed.
+	maxScans = 3
 )
 
 // scrubber keeps verifying the local replicas. The node stops a server that reports damage.
@@ -30,21 +34,13 @@ type scrubber struct {
 	skips  *skipDetector
 	log    *slog.Logger
 	damage atomic.Pointer[[]natsstore.Damage]
-	// lostAtStart counts the messages that NATS missed when it opened each stream. After a crash,
-	// those include messages that were deleted by subject. Read only.
-	lostAtStart map[string]int
-	cancel      context.CancelFunc
-	tasks       sync.WaitGroup
+	cancel context.CancelFunc
+	tasks  sync.WaitGroup
 }
 
 func startScrubber(k *janitor) (*scrubber, error) {
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &scrubber{ns: k.ns, store: natsstore.Dir(k.settings.Dir), skips: k.skips, log: k.log, lostAtStart: map[string]int{}, cancel: cancel}
-	for name, stream := range s.streams() {
-		if stream.Config.Metadata[protocol.QueueKindKey] != protocol.QueueKind {
-			s.lostAtStart[name] = lost(stream.State)
-		}
-	}
+	s := &scrubber{ns: k.ns, store: natsstore.Dir(k.settings.Dir), skips: k.skips, log: k.log, cancel: cancel}
 	s.tasks.Go(func() { s.run(ctx) })
 	s.tasks.Go(func() {
 		for pause.For(ctx, reportInterval) {
@@ -83,7 +79,7 @@ func (s *scrubber) run(ctx context.Context) {
 
 func (s *scrubber) streams() map[string]server.StreamDetail {
 	all := map[string]server.StreamDetail{}
-	if account, err := s.ns.JszAccount(&server.JSzOptions{Account: server.DEFAULT_GLOBAL_ACCOUNT, Streams: true, Config: true}); err == nil {
+	if account, err := s.ns.JszAccount(&server.JSzOptions{Account: server.DEFAULT_GLOBAL_ACCOUNT, Streams: true}); err == nil {
 		for _, stream := range account.Streams {
 			all[stream.Name] = stream
 		}
@@ -91,18 +87,41 @@ func (s *scrubber) streams() map[string]server.StreamDetail {
 	return all
 }
 
-// verify records the damage that consecutive scans of a stream find. One scan can collide with a write.
+// verify records the damage in a stream. A scan can collide with a write, so a finding counts only
+// if the same file has the same fault after confirmDelay.
 func (s *scrubber) verify(ctx context.Context, name string) {
-	var damage []natsstore.Damage
-	for range 2 {
-		stream, ok := s.streams()[name]
-		if !ok || s.damage.Load() != nil {
+	var suspected []natsstore.Damage
+	stream, ok := s.streams()[name]
+	if !ok {
+		return
+	}
+	for range maxScans {
+		found := s.scan(ctx, stream, func(int) {})
+		if len(found) == 0 || s.damage.Load() != nil {
 			return
 		}
-		if damage = s.scan(ctx, stream, func(int) {}); len(damage) == 0 {
+		if confirmed := repeated(suspected, found); len(confirmed) > 0 {
+			s.condemn(ctx, confirmed)
+			return
+		}
+		suspected = found
+		if !pause.For(ctx, confirmDelay) {
 			return
 		}
 	}
+}
+
+// repeated returns the findings of the later scan that the earlier one also had.
+func repeated(earlier, later []natsstore.Damage) (both []natsstore.Damage) {
+	for _, d := range later {
+		if slices.ContainsFunc(earlier, func(e natsstore.Damage) bool { return e.File == d.File && e.Problem == d.Problem }) {
+			both = append(both, d)
+		}
+	}
+	return both
+}
+
+func (s *scrubber) condemn(ctx context.Context, damage []natsstore.Damage) {
 	_ = s.skips.check(ctx) // blame needs the current positions, and covers an unconfirmed skip
 	for _, one := range damage {
 		s.skips.blame(one)
@@ -112,7 +131,7 @@ func (s *scrubber) verify(ctx context.Context, name string) {
 
 // scan compares a stream's files with its state, which must be from before the call.
 func (s *scrubber) scan(ctx context.Context, stream server.StreamDetail, pace func(int)) []natsstore.Damage {
-	dir, before := s.store.StreamDir(stream.Name), stream.State
+	dir := s.store.StreamDir(stream.Name)
 	scan, err := s.store.ScanBlocks(ctx, dir, pace)
 	if err != nil {
 		s.log.Debug("cannot verify a queue", "queue", stream.Name, "error", err)
@@ -121,21 +140,17 @@ func (s *scrubber) scan(ctx context.Context, stream server.StreamDetail, pace fu
 	if len(scan.Damage) > 0 {
 		return scan.Damage
 	}
-	incomplete := lost(before) > s.lostAtStart[stream.Name]
-	if scan.Messages < before.Msgs {
-		after := s.streams()[stream.Name].State
-		incomplete = incomplete || after.Msgs == before.Msgs && after.LastSeq == before.LastSeq
+	// Each message up to last is either in the files or deleted.
+	last := max(stream.State.LastSeq, scan.Highest)
+	if scan.Messages+deleted(stream.State) >= last {
+		return nil
 	}
-	if incomplete {
-		return []natsstore.Damage{s.store.DamageAt(dir, "lacks messages")}
+	now := s.streams()[stream.Name].State
+	if scan.Messages+deleted(now) >= last || now.LastSeq < last { // deleted or reset during the scan
+		return nil
 	}
-	return nil
+	return []natsstore.Damage{s.store.DamageAt(dir, "lacks messages")}
 }
 
-// lost returns the number of messages that NATS has itself found to be missing.
-func lost(state server.StreamState) int {
-	if state.Lost == nil {
-		return 0
-	}
-	return len(state.Lost.Msgs)
-}
+// deleted returns the number of messages that NATS has ever removed from a stream.
+func deleted(state server.StreamState) uint64 { return state.LastSeq - state.Msgs }

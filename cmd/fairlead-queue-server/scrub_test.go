@@ -135,6 +135,61 @@ func TestScrubberFindsACutBetweenRecords(t *testing.T) {
 	})
 }
 
+func TestScrubberIgnoresAnEmptyBlock(t *testing.T) {
+	t.Parallel()
+	q, _, _ := withOrders(t)
+	check(t, os.WriteFile(blockOf(q, "orders", 0), nil, 0o600))
+	check(t, queuestore.Verify(t.Context(), q.janitor.user, q.ns.Name(), "orders"))
+}
+
+func TestScrubberFindsAnEmptiedBlockOfABusyQueue(t *testing.T) {
+	t.Parallel()
+	q, _, _ := withOrders(t)
+	js := connect(t, q)
+	for range 2 { // starts the second block
+		_, err := js.Publish(t.Context(), "orders", make([]byte, 5<<20))
+		check(t, err)
+	}
+	q.scrubber.close()
+	check(t, os.Truncate(blockOf(q, "orders", 1), 0))
+	write := func(int) {
+		for range 10 {
+			_, err := js.Publish(t.Context(), "orders", nil)
+			check(t, err)
+		}
+	}
+	if found := q.scrubber.scan(t.Context(), q.scrubber.streams()["orders"], write); len(found) != 1 {
+		t.Errorf("got %+v, want missing messages", found)
+	}
+}
+
+func TestWritesAndPurgesDuringAScanAreNotDamage(t *testing.T) {
+	t.Parallel()
+	q, stream, _ := withOrders(t)
+	js := connect(t, q)
+	publish := func() uint64 {
+		ack, err := js.Publish(t.Context(), "orders", make([]byte, 5<<20))
+		check(t, err)
+		return ack.Sequence
+	}
+	for range 3 { // one block each
+		publish()
+	}
+	replaceAll := func(int) { check(t, stream.Purge(t.Context(), jetstream.WithPurgeSequence(publish()))) }
+	if found := q.scrubber.scan(t.Context(), q.scrubber.streams()["orders"], replaceAll); len(found) > 0 {
+		t.Errorf("got %+v", found)
+	}
+}
+
+func TestOnlyTheSameFaultInTheSameFileIsConfirmed(t *testing.T) {
+	t.Parallel()
+	earlier := []natsstore.Damage{{File: "1.blk", Problem: "corrupt"}, {File: "2.blk", Problem: "corrupt"}}
+	later := []natsstore.Damage{{File: "1.blk", Problem: "unreadable"}, {File: "2.blk", Problem: "corrupt", Last: 7}, {File: "3.blk", Problem: "corrupt"}}
+	if got := repeated(earlier, later); len(got) != 1 || got[0] != later[1] {
+		t.Errorf("got %+v, want only %+v", got, later[1])
+	}
+}
+
 func TestServerExitsAfterAWriteError(t *testing.T) {
 	t.Parallel()
 	q, _, _ := withOrders(t)

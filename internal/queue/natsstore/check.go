@@ -89,7 +89,7 @@ func (d Dir) checkLog(ctx context.Context, dir string) ([]Damage, error) {
 	}
 	last := lastIndexed(dir)
 	switch {
-	case last <= scan.highest || !d.isStream(dir):
+	case last <= scan.Highest || !d.isStream(dir):
 		return nil, nil
 	case isReplicated(dir):
 		// A replica syncs its Raft log instead of its blocks, so a power cut can leave the index ahead.
@@ -97,7 +97,7 @@ func (d Dir) checkLog(ctx context.Context, dir string) ([]Damage, error) {
 		return nil, remove(indexFile(dir))
 	}
 	damage := d.DamageAt(dir, "lacks its newest messages")
-	damage.First, damage.Last = scan.highest+1, last
+	damage.First, damage.Last = scan.Highest+1, last
 	return []Damage{damage}, nil
 }
 

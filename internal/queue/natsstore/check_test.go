@@ -79,7 +79,7 @@ func TestEveryFlippedBitAndCutInABlockIsFound(t *testing.T) {
 	isFound := func(data []byte) bool {
 		var scan Scan
 		scan.add(block{whole.hash, data}, Damage{}, true)
-		return len(scan.Damage) > 0 || scan.highest < lastIndexed(d.StreamDir("orders"))
+		return len(scan.Damage) > 0 || scan.Highest < lastIndexed(d.StreamDir("orders"))
 	}
 	if isFound(whole.data) {
 		t.Fatal("the intact block counts as damaged")
@@ -256,8 +256,35 @@ func TestEmptiedFirstBlockIsFound(t *testing.T) {
 			must(t, err)
 		}
 	})
+	must(t, d.Seal())
 	must(t, os.Truncate(blockOf(d, 1), 0))
 	if damage := check(t, d); len(damage) != 1 {
+		t.Errorf("got %+v", damage)
+	}
+}
+
+// NATS compacts a block that has only outdated tombstones to an empty file, and then deletes it.
+func TestEmptyBlockIsNotDamage(t *testing.T) {
+	t.Parallel()
+	d := stopped(t, func(js jetstream.JetStream, stream jetstream.Stream) {
+		must(t, stream.Purge(t.Context()))
+		_, err := js.Publish(t.Context(), "orders.a", nil)
+		must(t, err)
+	})
+	must(t, os.WriteFile(blockOf(d, 1), nil, 0o600))
+	if damage := check(t, d); len(damage) > 0 {
+		t.Errorf("got %+v", damage)
+	}
+	wantMessages(t, d, 6, 6)
+}
+
+func TestSalvagedStoreIsNotDamagedAgain(t *testing.T) {
+	t.Parallel()
+	d := stopped(t, nil)
+	must(t, os.Truncate(blockOf(d, 1), 0))
+	must(t, d.Salvage(t.Context(), check(t, d), t.TempDir()))
+	wantMessages(t, d, 5)
+	if damage := check(t, d); len(damage) > 0 { // as after a crash
 		t.Errorf("got %+v", damage)
 	}
 }

@@ -68,7 +68,7 @@ func salvageBlock(path string) error {
 // stays, because readers would skip a number that is used again.
 func (d Dir) dropIndex(ctx context.Context, dir string) error {
 	scan, err := d.ScanBlocks(ctx, dir, func(int) {})
-	if err != nil || lastIndexed(dir) > scan.highest && !isReplicated(dir) {
+	if err != nil || lastIndexed(dir) > scan.Highest && !isReplicated(dir) {
 		return err
 	}
 	return remove(indexFile(dir))

@@ -43,14 +43,16 @@ type Scan struct {
 	Damage []Damage
 	// Messages counts the intact messages, including deleted ones that still take up space.
 	Messages uint64
+	// Highest is the highest sequence number of any record.
+	Highest uint64
 
-	highest uint64 // sequence number
-	torn    string // the block that ends with an interrupted append, at tornAt
-	tornAt  int
+	torn   string // the block that ends with an interrupted append, at tornAt
+	tornAt int
 }
 
 // ScanBlocks verifies the blocks of the stream or Raft group in dir, and calls pace with the size of
-// each. If the server is running, a result with damage must be confirmed by a second scan.
+// each. If the server is running, a result with damage must be confirmed by a later scan.
+// An empty block is not damage: NATS leaves one when it compacts, truncates or recovers.
 func (d Dir) ScanBlocks(ctx context.Context, dir string, pace func(bytes int)) (scan Scan, err error) {
 	paths, _, err := listBlocks(dir)
 	if err != nil {
@@ -64,8 +66,6 @@ func (d Dir) ScanBlocks(ctx context.Context, dir string, pace func(bytes int)) (
 			scan.Damage = append(scan.Damage, d.DamageAt(path, "cannot be read"))
 		case err != nil || ctx.Err() != nil:
 			return scan, cmp.Or(err, ctx.Err())
-		case len(b.data) == 0 && d.isStream(dir): // truncating a Raft log can leave an empty block
-			scan.Damage = append(scan.Damage, d.DamageAt(path, "is empty"))
 		default:
 			scan.add(b, d.DamageAt(path, "has a corrupt record"), i == len(paths)-1)
 		}
@@ -80,7 +80,7 @@ func (s *Scan) add(b block, damage Damage, isLast bool) {
 	for r := range b.spans {
 		switch {
 		case r.intact:
-			s.highest = max(s.highest, r.sequence)
+			s.Highest = max(s.Highest, r.sequence)
 			if r.deleted {
 				continue
 			}
@@ -91,8 +91,8 @@ func (s *Scan) add(b block, damage Damage, isLast bool) {
 		case isLast && b.isTorn(r):
 			s.torn, s.tornAt = damage.File, r.start
 		default:
-			if !damaged && s.highest > 0 {
-				damage.First = s.highest + 1
+			if !damaged && s.Highest > 0 {
+				damage.First = s.Highest + 1
 			}
 			damaged, damage.Last = true, 0
 		}

@@ -49,7 +49,7 @@ func (d Dir) restoreTombstone(ctx context.Context, group, peer string) error {
 		return err
 	}
 	scan, err := d.ScanBlocks(ctx, dir, func(int) {})
-	if err != nil || scan.highest >= snap.lastSequence {
+	if err != nil || scan.Highest >= snap.lastSequence {
 		return err
 	}
 	if err := remove(indexFile(dir)); err != nil {
