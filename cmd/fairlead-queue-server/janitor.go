@@ -358,5 +358,5 @@ func serverName(reported string, members []string) string {
 			return name
 		}
 	}
-	return "an absent node"
+	return natsstore.AbsentNode
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
@@ -96,11 +97,15 @@ func (l *list) queues() {
 // queue that those do not cover.
 func (l *list) replicas() {
 	queues := slices.DeleteFunc(queuesOf(l.s.Nodes), func(q api.Queue) bool { return q.Unavailable })
-	for _, n := range l.s.Nodes {
-		nodeDown := n.State == "suspect" || l.outages[subject{"node", n.Name}] != ""
-		serverDown := n.QueueServer != nil && n.QueueServer.State != "running"
-		if nodeDown || serverDown {
-			l.nodeReplicas(n.Name, queues)
+	var missing []string
+	for i := range queues {
+		queues[i].Missing = l.nameAbsentNode(queues[i].Missing)
+		missing = append(missing, queues[i].Missing...)
+	}
+	slices.Sort(missing)
+	for _, node := range slices.Compact(missing) {
+		if l.isQueueServerDown(node) {
+			l.nodeReplicas(node, queues)
 		}
 	}
 	for _, q := range queues {
@@ -108,24 +113,48 @@ func (l *list) replicas() {
 	}
 }
 
+// nameAbsentNode replaces natsstore.AbsentNode with the name of the only voter that gossip has not seen.
+func (l *list) nameAbsentNode(nodes []string) []string {
+	unseen := slices.DeleteFunc(slices.Clone(l.s.Cluster.Voters), func(voter string) bool { return l.nodeNamed(voter) != nil })
+	nodes = slices.Clone(nodes)
+	if i := slices.Index(nodes, natsstore.AbsentNode); i >= 0 && len(unseen) == 1 {
+		nodes[i] = unseen[0]
+	}
+	return nodes
+}
+
+func (l *list) isQueueServerDown(node string) bool {
+	n := l.nodeNamed(node)
+	if !l.isRunning(node) || n.State == "suspect" || l.outages[subject{"node", node}] != "" {
+		return true
+	}
+	return n.QueueServer != nil && n.QueueServer.State != "running"
+}
+
+// nodeNamed returns nil for a node that was removed, or that gossip has not seen since this node started.
+func (l *list) nodeNamed(name string) *api.NodeStatus {
+	if i := slices.IndexFunc(l.s.Nodes, func(n api.NodeStatus) bool { return n.Name == name }); i >= 0 {
+		return &l.s.Nodes[i]
+	}
+	return nil
+}
+
 // nodeReplicas adds the alert about the replicas on a node that is down. The alert of a suspect node or
 // a failed queue server cannot absorb it: teams may not read those, whose cause can name anything on the node.
 func (l *list) nodeReplicas(node string, queues []api.Queue) {
 	var users []string
-	missing := false
 	for _, q := range queues {
 		if slices.Contains(q.Missing, node) {
-			missing = true
 			users = append(users, l.usersOf(q.Name)...)
 		}
-	}
-	if !missing {
-		return
 	}
 	// Several applications read the alert, so it names no queue.
 	const effect = "queues are missing a replica"
 	of := subject{"node", node}
 	a := alert{typ: typeQueueReplicaMissing, id: "replicas", title: effect + " on node " + node, applications: users}
+	if node == natsstore.AbsentNode {
+		a.title = effect + " on " + node
+	}
 	a.cause, a.action = l.explainMissingReplicas([]string{node})
 	a.symptomOf = l.attribute(effect, users, of)
 	l.outages[subject{kindReplicas, node}] = cmp.Or(l.outages[of], of.key(a.id))

@@ -20,7 +20,7 @@ func TestQueueServerAlerts(t *testing.T) {
 		"": {State: "running", Bytes: 10, MaxBytes: 1 << 30, Queues: []api.Queue{{Name: "orders", Waiting: 5}}},
 		"queue server of node node-a has failed: the disk is broken":         {State: "failed", Reason: "the disk is broken"},
 		"has used 900 of 1024 MiB, with the largest backlog in queue orders": {State: "running", Bytes: 900 << 20, MaxBytes: 1 << 30, Queues: []api.Queue{{Name: "orders", Waiting: 5}, {Name: "mails"}}},
-		"queue orders is missing its replica on node-c":                      {State: "running", MaxBytes: 1 << 30, Queues: []api.Queue{{Name: "orders", Missing: []string{"node-c"}}}},
+		"queue orders is missing its replica on node-b":                      {State: "running", MaxBytes: 1 << 30, Queues: []api.Queue{{Name: "orders", Missing: []string{"node-b"}}}},
 	} {
 		lines := Of(server(q))
 		switch {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -32,6 +33,32 @@ func TestQueueRedundancyAlerts(t *testing.T) {
 		got := Of(s)
 		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0].Text, c.want)) {
 			t.Errorf("%s: got %+v, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestOneAbsentNodeIsOneAlert(t *testing.T) {
+	quorumRisk := &api.Readiness{Risks: []api.Risk{{Kind: api.RiskQuorum, Alert: true, Cause: "node c is not running", StoppedNode: "c"}}}
+	for name, c := range map[string]struct {
+		reported  string
+		voters    []string
+		others    []api.NodeStatus
+		readiness *api.Readiness
+		want      string
+	}{
+		"unknown to the queue servers": {natsstore.AbsentNode, []string{"a", "b", "c"}, nil, quorumRisk, "node c is not running"},
+		"unknown only to gossip":       {"c", []string{"a", "b", "c"}, nil, quorumRisk, "node c is not running"},
+		"not a voter":                  {natsstore.AbsentNode, []string{"a", "b"}, nil, nil, "queues are missing a replica on an absent node"},
+		"not needed for a quorum":      {"c", []string{"a", "b"}, []api.NodeStatus{{Name: "c", State: "left"}}, nil, "queues are missing a replica on node c"},
+	} {
+		server := &api.QueueServer{State: "running"}
+		for _, queue := range []string{"orders", "invoices", "notices"} {
+			server.Queues = append(server.Queues, api.Queue{Name: queue, Replicas: 3, Missing: []string{c.reported}})
+		}
+		s := &api.Status{Cluster: api.ClusterStatus{Quorum: true, Voters: c.voters}}
+		s.Nodes = append(c.others, api.NodeStatus{Name: "a", State: "alive", QueueServer: server, Readiness: c.readiness}, api.NodeStatus{Name: "b", State: "alive"})
+		if got := Of(s); len(got) != 1 || got[0].Title != c.want || !strings.Contains(got[0].Text, "missing a replica") {
+			t.Errorf("%s: got %+v, want only %q", name, got, c.want)
 		}
 	}
 }

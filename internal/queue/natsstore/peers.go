@@ -41,6 +41,9 @@ func PeerID(name string) string {
 	return string(id)
 }
 
+// AbsentNode stands for the node of a server whose name neither JetStream nor gossip knows.
+const AbsentNode = "an absent node"
+
 // UnnamedPeer returns the peer ID in the placeholder that JetStream reports instead of an unknown name.
 func UnnamedPeer(reported string) (id string, ok bool) {
 	_, id, ok = strings.Cut(reported, "(peerID: ")
