@@ -137,7 +137,10 @@ func renderErasePreview(p *page, preview *apitypes.ErasePreview) {
 	}
 	p.table([]string{"ID", "LOCATION", "RECEIVED", "NAME", "STATE"}, rows)
 	p.linef(bold, "%s to erase, and %d related (parts, items, responses and copies).", plural(len(rows), "message"), preview.Related)
-	renderNotErased(p, preview.Unfinished)
+	renderUnfinished(p, preview.Unfinished)
+	for line := range strings.SplitSeq(notErased, "\n") {
+		p.linef(dim, "%s", line)
+	}
 }
 
 func renderErased(p *page, reply *apitypes.EraseReply) {
@@ -145,15 +148,12 @@ func renderErased(p *page, reply *apitypes.EraseReply) {
 	if len(reply.Unconfirmed) == 0 {
 		p.linef(plain, "Every node has confirmed all erasures.")
 	}
-	renderNotErased(p, reply.Unfinished)
+	renderUnfinished(p, reply.Unfinished)
 }
 
-func renderNotErased(p *page, unfinished int) {
+func renderUnfinished(p *page, unfinished int) {
 	if unfinished > 0 {
 		p.linef(warn, "Skipped %s. Resume or discard such messages, and then run the command again.", plural(unfinished, "unfinished message"))
-	}
-	for line := range strings.SplitSeq(notErased, "\n") {
-		p.linef(dim, "%s", line)
 	}
 }
 

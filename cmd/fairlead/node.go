@@ -155,7 +155,6 @@ func renderNodeReply(p *page, r *api.NodeReply) {
 	if r.Readiness != nil {
 		renderReadiness(p, "If you stop "+r.Node+" now", r.Readiness)
 	}
-	renderOnlyHistory(p, r.Node, r.OnlyHistoryOf)
 	for _, warning := range r.Warnings {
 		p.linef(warn, "%s", warning)
 	}

@@ -62,7 +62,9 @@ func renderNode(p *page, n *api.NodeStatus) {
 		return
 	}
 	renderReadiness(p, "If "+n.Name+" fails now", n.Readiness)
-	renderOnlyHistory(p, n.Name, n.OnlyHistoryOf)
+	if len(n.OnlyHistoryOf) > 0 {
+		p.linef(plain, "Only %s has the oldest message history of %s.", n.Name, strings.Join(n.OnlyHistoryOf, ", "))
+	}
 }
 
 func journalText(j *apitypes.JournalStatus) string {
@@ -84,15 +86,6 @@ func renderJournal(p *page, nodes []api.NodeStatus) {
 		p.WriteByte('\n')
 		p.linef(plain, "journal: %s", journalText(oldest))
 	}
-}
-
-// renderOnlyHistory warns about the message history that would be lost with a node's disk.
-func renderOnlyHistory(p *page, node string, origins []string) {
-	if len(origins) == 0 {
-		return
-	}
-	p.linef(warn, "Only %s has the oldest message history of %s.", node, strings.Join(origins, ", "))
-	p.linef(plain, "Before you replace %s, save the history with `fairlead message export`.", node)
 }
 
 // renderReadiness lists the risks. Consecutive risks with the same cause share its explanation.

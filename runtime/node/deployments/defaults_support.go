@@ -103,25 +103,3 @@ func downgradeWarnings(before, after *config.Deployment) []string {
 	}
 	return nil
 }
-
-// retentionWarnings covers an application that returns to defaults that release 0.6.0 has, which is the
-// step before going back to it. That release ignores the period with which the cluster was created.
-func retentionWarnings(s *pb.State, before, after *config.Deployment) []string {
-	needsNewer := func(d *config.Deployment) bool { return slices.Contains(releasesWithout[d.Defaults], "0.6.0-dev") }
-	if !needsNewer(before) || needsNewer(after) || s.GetHistoryDays() == 0 || setsHistoryAge(s) {
-		return nil
-	}
-	return []string{fmt.Sprintf("warning: release 0.6.0 would delete the message history that is older than a week; "+
-		"before you return to it, run `fairlead cluster set history.max_age=%dd`", s.GetHistoryDays())}
-}
-
-// setsHistoryAge reports whether the cluster or a node file has chosen a period.
-func setsHistoryAge(s *pb.State) bool {
-	const key = "history.max_age"
-	for _, session := range s.GetSessions() {
-		if session.GetFileSettings()[key] != "" {
-			return true
-		}
-	}
-	return s.GetSettings().GetValues()[key] != ""
-}

@@ -103,9 +103,6 @@ func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deploym
 		reply.Warnings = append(reply.Warnings, changedDefaults(dp.cfg.Adapters, before.Deployment, ch.qualified)...)
 		reply.Warnings = append(reply.Warnings, widenedLocations(before.Deployment, ch.qualified)...)
 		reply.Warnings = append(reply.Warnings, downgradeWarnings(before.Deployment, ch.qualified)...)
-		dp.cfg.Ledger.View(func(s *pb.State) {
-			reply.Warnings = append(reply.Warnings, retentionWarnings(s, before.Deployment, ch.qualified)...)
-		})
 	}
 	c := ch.command(reply.Version)
 	warnings, err := dp.addDestinations(ctx, c, ch.qualified)

@@ -58,15 +58,6 @@ func schemes() string {
 	return strings.Join(all[:last], ", ") + " and " + all[last]
 }
 
-// UnnamedRecords implements the method that [sdk.Item].Record describes.
-func (p receiveProperties) UnnamedRecords() string {
-	switch schemeOf(p.Broker) {
-	case "kafka", "kafkas", "amqp1", "amqps1":
-		return ""
-	}
-	return "this broker's messages have no key or group, and a queue port passes on only the records of files, rows and keys, not the order of a caller's POST requests"
-}
-
 func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
 	return driverOf(p.Broker).openSource(ctx, p, env)
 }
