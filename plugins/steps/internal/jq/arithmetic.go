@@ -98,8 +98,8 @@ func (p *Program) calculate(op gojq.Operator, o operation, l, r any) any {
 	if op == gojq.OpAdd && isLeftText && isRightText {
 		return left + right
 	}
-	if op == gojq.OpMul && (isLeftText || isRightText) {
-		return errCannotCalculate(op, l, r)
+	if op == gojq.OpMul && (isLeftText && isNumber(r) || isRightText && isNumber(l)) { // jq would repeat the text
+		return p.refuse(fmt.Errorf(`%w, or repeat it with ([range(COUNT) | TEXT] | join(""))`, errCannotCalculate(op, l, r)))
 	}
 	result, err := o.other(nil, l, r)
 	if err != nil {
@@ -120,7 +120,7 @@ func conversionFor(values ...any) string {
 	for _, v := range values {
 		switch v.(type) {
 		case nil:
-			return "check the field's name, or give a missing value a default, as in (.amount // 0)"
+			return "check the field's name, skip such items with select(.amount != null), or give a default, as in (.amount // 0)"
 		case string:
 			return "convert text with tonumber, as in (.amount | tonumber)"
 		}

@@ -23,11 +23,12 @@ type comparison struct {
 	// bySize means that the order matters, and not only equality. A number then needs another number.
 	bySize bool
 	review func(l, r any, order int, bySize bool) // may be nil
+	refuse func(error) error                      // required with bySize
 	err    error
 }
 
 func (p *Program) newComparison(bySize bool) comparison {
-	c := comparison{bySize: bySize}
+	c := comparison{bySize: bySize, refuse: p.refuse}
 	if p.options.Review {
 		c.review = p.reviewComparison
 	}
@@ -60,7 +61,7 @@ func (c *comparison) compare(l, r any) int {
 		}
 	case c.bySize && isLeftNumber != isRightNumber:
 		if c.err == nil {
-			c.err = fmt.Errorf("cannot compare the size of %s and %s; %s", gojq.Preview(l), gojq.Preview(r), conversionFor(l, r))
+			c.err = c.refuse(fmt.Errorf("cannot compare the size of %s and %s; %s", gojq.Preview(l), gojq.Preview(r), conversionFor(l, r)))
 		}
 	case c.review != nil:
 		c.review(l, r, order, c.bySize)

@@ -35,9 +35,10 @@ func (p *Program) functions() []gojq.CompilerOption {
 		gojq.WithFunction("_box", 0, 0, box),
 		gojq.WithFunction("_unbox", 0, 0, unbox),
 		gojq.WithFunction("_report_missing", 1, 1, p.reportMissing),
+		gojq.WithFunction("_report_repeated", 0, 0, p.reportRepeated),
 
 		// For locate.go.
-		gojq.WithFunction("_enter", 0, 0, p.tracer.enter),
+		gojq.WithFunction("_enter", 0, 0, p.enter),
 		gojq.WithFunction("_unwind", 2, 2, p.tracer.unwind),
 	)
 }

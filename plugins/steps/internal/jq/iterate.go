@@ -108,7 +108,7 @@ func (p *Program) iteratesAsWritten(v any, _ []any) any {
 func (p *Program) checkValueOrder(v any, _ []any) any {
 	if object, ok := v.(map[string]any); ok && p.valueOrder == ambiguous {
 		if !slices.IsSorted(p.order.keys(object)) {
-			p.refusal = errAmbiguousOrder
+			return p.refuse(errAmbiguousOrder)
 		}
 	}
 	return v

@@ -22,13 +22,19 @@ type Failure struct {
 	Lines string
 	// Path leads from the record to the object that the program was working on. It may be empty.
 	Path Path
+
+	caught bool // the program tried to catch a check
 }
 
 func (f *Failure) Error() string {
-	if f.Lines == "" {
-		return "the program failed: " + f.Reason
+	reason := f.Reason
+	if f.caught {
+		reason += "; try and ? cannot catch this check"
 	}
-	return "the program failed on " + f.Lines + ": " + f.Reason
+	if f.Lines == "" {
+		return "the program failed: " + reason
+	}
+	return "the program failed on " + f.Lines + ": " + reason
 }
 
 func reasonOf(err error) string {
@@ -62,11 +68,16 @@ func (p *Program) Locate(ctx context.Context, f *Failure, record any, number int
 	if err != nil {
 		return
 	}
-	defer p.tracer.enter(nil, nil) // releases the record
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	p.refusal, p.stopTrace = nil, stop
+	defer func() { p.tracer = tracer{} }() // releases the record
 	results := code.RunWithContext(ctx, record, p.variables(number)...)
-	for v, ok := results.Next(); ok; v, ok = results.Next() {
-		if err, failed := v.(error); failed {
-			if reasonOf(err) == f.Reason {
+	for ok := true; ok; {
+		var v any
+		v, ok = results.Next()
+		if again := p.failureAt(v); again != nil {
+			if again.Reason == f.Reason {
 				f.Lines = p.tracer.lines
 				f.Path = innermost(record, p.tracer.subjects)
 			}
@@ -118,9 +129,13 @@ type tracer struct {
 	subjects  []map[string]any
 }
 
-// enter forgets an error that the program has caught.
-func (t *tracer) enter(v any, _ []any) any {
-	*t = tracer{}
+// enter forgets an error that the program has caught. A caught check ends the run, to keep its position.
+func (p *Program) enter(v any, _ []any) any {
+	if p.refusal != nil {
+		p.stopTrace()
+	} else {
+		p.tracer = tracer{}
+	}
 	return v
 }
 

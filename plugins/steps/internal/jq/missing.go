@@ -1,6 +1,7 @@
 package jq
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -232,4 +233,8 @@ func unbox(v any, _ []any) any {
 func (p *Program) reportMissing(_ any, args []any) any {
 	return p.refuseIfStrict(MissingValue, fmt.Errorf("%s has no value, which drops the data around it; "+
 		"allow that with a default, as in ((EXPRESSION) // null), or filter with select beforehand", args[0]))
+}
+
+func (p *Program) reportRepeated(any, []any) any {
+	return p.refuse(errors.New("a member has several matches, which duplicates its object; collect them with [...], or take one with first(...)"))
 }

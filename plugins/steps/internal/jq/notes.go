@@ -30,10 +30,18 @@ func (p *Program) notef(topic Topic, format string, args ...any) {
 	}
 }
 
-// refuseIfStrict returns the problem in a strict program. Any other keeps its result and gets a note.
+// refuse fails the current record, even if the program catches the returned error.
+func (p *Program) refuse(problem error) error {
+	if p.refusal == nil {
+		p.refusal = problem
+	}
+	return problem
+}
+
+// refuseIfStrict fails the record in a strict program. Any other keeps its result and gets a note.
 func (p *Program) refuseIfStrict(topic Topic, problem error) error {
 	if p.options.Strict {
-		return problem
+		return p.refuse(problem)
 	}
 	p.notef(topic, "%v", problem)
 	return nil

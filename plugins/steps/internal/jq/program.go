@@ -9,6 +9,7 @@ package jq
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -64,8 +65,9 @@ type Program struct {
 	MayMisalign bool
 
 	// traced compiles the copy of the program that reports to tracer.
-	traced func() (*gojq.Code, error)
-	tracer tracer
+	traced    func() (*gojq.Code, error)
+	tracer    tracer
+	stopTrace func()
 
 	options    Options
 	notes      Notes
@@ -73,7 +75,7 @@ type Program struct {
 	order      *keyOrder
 	literals   [][]string // the keys of the object literals
 	valueOrder valueOrder
-	// refusal fails the current record. Unlike an error in the program, try and ? cannot hide it.
+	// refusal is the first check that the current record has failed. Unlike an error in the program, try and ? cannot hide it.
 	refusal error
 	// decimalComma means that numbers in the current record may have a decimal comma.
 	decimalComma bool
@@ -208,16 +210,25 @@ func (p *Program) Run(record any, number int) iter.Seq2[any, error] {
 		p.notes = Notes{}
 		p.decimalComma = hasDecimalComma(record)
 		results := p.code.Run(record, p.variables(number)...)
-		for v, ok := results.Next(); ok && p.refusal == nil; v, ok = results.Next() {
-			if err, failed := v.(error); failed {
-				yield(nil, &Failure{Reason: reasonOf(err)})
+		for {
+			v, ok := results.Next()
+			if failure := p.failureAt(v); failure != nil {
+				yield(nil, failure)
 				return
-			} else if !yield(v, nil) {
+			}
+			if !ok || !yield(v, nil) {
 				return
 			}
 		}
-		if p.refusal != nil {
-			yield(nil, p.refusal)
-		}
 	}
+}
+
+// failureAt returns why the record has failed, or nil. v is the program's latest result.
+func (p *Program) failureAt(v any) *Failure {
+	raised, _ := v.(error)
+	err := cmp.Or(p.refusal, raised)
+	if err == nil {
+		return nil
+	}
+	return &Failure{Reason: reasonOf(err), caught: !errors.Is(raised, err)}
 }

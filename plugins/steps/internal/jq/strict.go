@@ -1,6 +1,7 @@
 package jq
 
 import (
+	"errors"
 	"reflect"
 
 	"github.com/itchyny/gojq"
@@ -46,17 +47,17 @@ func (p *Program) strictFunctions() []gojq.CompilerOption {
 		gojq.WithFunction("_tonumber", 0, 0, p.toNumber),
 		gojq.WithFunction("_review_condition", 0, 0, p.reviewCondition),
 		gojq.WithFunction("_review_piece", 0, 0, p.reviewPiece),
-		gojq.WithFunction("_total", 0, 0, p.total),
-		gojq.WithFunction("_whole", 1, 1, roundToWhole),
-		gojq.WithFunction("_power", 2, 2, power),
+		gojq.WithFunction("_total", 0, 0, p.withDigitLimit(p.total)),
+		gojq.WithFunction("_whole", 1, 1, p.withDigitLimit(roundToWhole)),
+		gojq.WithFunction("_power", 2, 2, p.withDigitLimit(power)),
 		gojq.WithFunction("_sorted", 1, 1, p.sorted),
 		gojq.WithFunction("_grouped", 1, 1, p.grouped),
 		gojq.WithFunction("_extreme", 2, 2, p.extreme),
 	}
 	for op, operation := range arithmetic {
-		options = append(options, gojq.WithFunction(functionOf(op), 2, 2, func(_ any, args []any) any {
+		options = append(options, gojq.WithFunction(functionOf(op), 2, 2, p.withDigitLimit(func(_ any, args []any) any {
 			return p.calculate(op, operation, args[0], args[1])
-		}))
+		})))
 	}
 	for op, holds := range comparisons {
 		bySize := op != gojq.OpEq && op != gojq.OpNe
@@ -66,4 +67,15 @@ func (p *Program) strictFunctions() []gojq.CompilerOption {
 		}))
 	}
 	return options
+}
+
+// withDigitLimit fails the record if a calculation has too many digits, which is no error in jq.
+func (p *Program) withDigitLimit(f func(any, []any) any) func(any, []any) any {
+	return func(v any, args []any) any {
+		result := f(v, args)
+		if err, failed := result.(error); failed && errors.Is(err, errTooManyDigits) {
+			return p.refuse(err)
+		}
+		return result
+	}
 }

@@ -1,14 +1,13 @@
 # In a strict program, these replace the functions that use floating point or order any two types.
 # Their operators are rewritten like the program's.
 
-def _single(f): [limit(2; f)] | if length < 2 then .[] else
-  error("a member has several matches, which duplicates its object; collect them with [...], or take one with first(...)") end;
+def _single(f): [limit(2; f)] | if length < 2 then .[] else _report_repeated end;
 
 def tonumber: _tonumber;
 def _add_others: add;
 def add: _total as $total | if $total then $total else _add_others end;
 def add(f): [f] | add;
-def abs: if . < 0 then -. end;
+def abs: if . == null or . < 0 then -. end; # null fails in the negation, which a program may catch
 def fabs: abs;
 def floor: _whole("floor");
 def ceil: _whole("ceiling");
