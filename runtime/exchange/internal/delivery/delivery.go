@@ -265,10 +265,12 @@ func (d *Delivery) retryInLane(ctx context.Context, err error) error {
 			return err
 		}
 		d.journal.to.Status.Note(d.journal.name(), err)
-		if !d.fate.isDelivered() {
+		if d.fate.isDelivered() {
+			d.journal.log().Warn("item delivered, but not yet settled at its source", "error", err)
+		} else {
 			d.journal.noteUndelivered(reasons.OfError(err))
+			d.journal.log().Warn("item not delivered", "error", err)
 		}
-		d.journal.log().Warn("item not delivered", "error", err)
 		if !d.blocksLane(err) {
 			return err
 		}

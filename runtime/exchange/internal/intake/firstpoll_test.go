@@ -56,3 +56,17 @@ func TestNoteLastsUntilTheHandlerWithdrawsIt(t *testing.T) {
 		t.Errorf("a new handler inherits the note %q", got)
 	}
 }
+
+func TestAnItemsErrorDoesNotHideTheSourcesFailure(t *testing.T) {
+	s := newSimulation(t, false)
+	s.stateChanged(&adapterpb.EndpointState{State: adapterpb.EndpointState_BACKING_OFF, Error: &adapterpb.Error{Text: "connection refused"}})
+	s.Progress.Note("order.edi", errors.New("not listed yet"))
+	if got := s.Status().LastError; got != "connection refused" {
+		t.Errorf("during the outage, got the error %q", got)
+	}
+	s.stateChanged(&adapterpb.EndpointState{State: adapterpb.EndpointState_IDLE})
+	s.Progress.Note("order.edi", errors.New("permission denied"))
+	if got := s.Status().LastError; got != "permission denied" {
+		t.Errorf("after the outage, got the error %q", got)
+	}
+}

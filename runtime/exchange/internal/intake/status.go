@@ -67,6 +67,11 @@ func (m *Machine) stateChanged(s *adapterpb.EndpointState) {
 // HasPolled reports whether the handler has ever started to list its source.
 func (s *status) HasPolled() bool { return s.pollStarted || s.pollCompleted }
 
+// lacksListing reports whether the source is failing, or its first poll is unfinished.
+func (s *status) lacksListing() bool {
+	return s.endpointState == "backing-off" || s.pollStarted && !s.pollCompleted
+}
+
 // SetError shows an error in the location's status.
 func (s *status) SetError(err error) { s.lastError = err.Error() }
 
@@ -123,6 +128,9 @@ func (m *Machine) Status() apitypes.LocationStatus {
 	s.BacklogUnknown = !m.knowsBacklog()
 	s.PickedUp, s.WaitingFor = m.countPickedUp()
 	coded := t.sourceError
+	if t.endpointState != "idle" && coded.Text != "" { // the errors of items follow from the source's
+		s.LastError = coded.Text
+	}
 	if reason := m.blockedReason(); reason != "" {
 		s.State = "backing-off"
 		s.LastError = reason

@@ -23,6 +23,7 @@ type storedItems struct {
 	parking  *parking
 	enqueuer *enqueuer
 	gap      *gap
+	status   *status
 
 	queued map[string]bool // items queued for delivery
 	unsent map[string]bool // stored messages whose first delivery has not started
@@ -121,8 +122,12 @@ func (s *storedItems) enqueue(stored kept.Item) {
 	if s.holds.stopped || taken {
 		return
 	}
-	if s.parking.isParked(key) || items.ActionFor(fate, c.Item.GetKept(), false) == items.NoAction {
+	action := items.ActionFor(fate, c.Item.GetKept(), false)
+	if s.parking.isParked(key) || action == items.NoAction {
 		return
+	}
+	if action == items.SettleItem && c.Kind == items.Listed && s.status.lacksListing() {
+		return // a handler can settle only what it has listed
 	}
 	if fate == nil && items.IsCorrection(c.Item) { // its lane is not known yet
 		return

@@ -6,13 +6,15 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // simulatedStore holds the items that its simulation has not delivered yet.
 type simulatedStore struct {
 	items.ContentStore
-	s *simulation
+	s      *simulation
+	polled bool // otherwise the items are requests
 }
 
 func (simulatedStore) Ready(string) string      { return "" }
@@ -20,7 +22,11 @@ func (f simulatedStore) Has(_, key string) bool { return slices.Contains(f.s.sou
 
 func (f simulatedStore) Items(string) (all []kept.Item) {
 	for _, key := range f.s.source {
-		all = append(all, kept.Item{Item: &adapterpb.Item{Key: key, Request: &adapterpb.Request{}}})
+		item := &adapterpb.Item{Key: key}
+		if !f.polled {
+			item.Request = &adapterpb.Request{}
+		}
+		all = append(all, kept.Item{Item: item})
 	}
 	return all
 }
@@ -49,5 +55,28 @@ func TestStoredItemsCountUntilTheyAreDelivered(t *testing.T) {
 				s.advance(s.running[0])
 			}
 		}
+	}
+}
+
+func TestADeliveredStoredItemIsSettledOnlyAfterAListing(t *testing.T) {
+	const key = "/out/1"
+	s := newSimulation(t, false)
+	s.cfg.Store.Contents = simulatedStore{s: s, polled: true}
+	s.source = []string{key}
+	s.SetFate(key, &pb.Fate{State: pb.Fate_DELIVERED}, false)
+	for _, state := range []adapterpb.EndpointState_State{adapterpb.EndpointState_POLLING, adapterpb.EndpointState_BACKING_OFF} {
+		s.stateChanged(&adapterpb.EndpointState{State: state})
+		s.Store.StoreChecked()
+		s.Tick(false)
+		if s.perform(); len(s.running) > 0 {
+			t.Fatalf("a settle started while the unlisted source was %v", state)
+		}
+	}
+	s.listed(&adapterpb.Listing{Final: true}) // the item has left the source
+	s.stateChanged(&adapterpb.EndpointState{State: adapterpb.EndpointState_IDLE})
+	s.Store.StoreChecked()
+	s.Tick(false)
+	if s.perform(); len(s.running) != 1 {
+		t.Errorf("after the listing, %v are running, want the item", s.running)
 	}
 }

@@ -73,7 +73,7 @@ func (m *Machine) connect(from Inherited) {
 	}
 	m.Store = &storedItems{
 		cfg: cfg, source: m.Source, fates: m.Fates, holds: m.Holds, flights: m.flights, parking: m.Parking,
-		backlog: m.Backlog, enqueuer: m.Enqueuer, records: m.records, gap: m.Gap,
+		backlog: m.Backlog, enqueuer: m.Enqueuer, records: m.records, gap: m.Gap, status: m.Progress,
 		queued: map[string]bool{}, unsent: map[string]bool{},
 	}
 	m.Requests = &requests{
