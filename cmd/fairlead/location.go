@@ -119,7 +119,7 @@ func locationLine(l *api.LocationStatus) string {
 	if l.NextPoll != nil {
 		line += ", next poll at " + localTime(l.NextPoll)
 	}
-	return line + withReason(l.LastError)
+	return line + withReason(cmp.Or(l.LastError, l.Note))
 }
 
 func renderLocations(p *page, locations []api.LocationStatus) {

@@ -32,6 +32,7 @@ type record struct {
 	// Items of at least refusedSize are not uploaded before refusedUntil. Only maintain uses these.
 	refusedSize  int64
 	refusedUntil time.Time
+	loadFailed   bool // in the latest call of open
 
 	mu    sync.Mutex
 	why   string // why the record is not open, or "" if it is
@@ -57,6 +58,12 @@ func (r *record) problem() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.why
+}
+
+func (r *record) hasLoaded() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.items != nil
 }
 
 func (r *record) setProblem(why string) {
@@ -99,11 +106,15 @@ func (r *record) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	found, err := r.stored(ctx, s, owner)
-	if err != nil {
-		return err
+	if r.problem() != "" && !r.loadFailed { // the claim has disproved any other problem
+		r.setProblem(StillLoading)
 	}
-	if err := r.purgeAbandoned(ctx, s, found); err != nil {
+	found, err := r.stored(ctx, s, owner)
+	if err == nil {
+		err = r.purgeAbandoned(ctx, s, found)
+	}
+	r.loadFailed = err != nil
+	if err != nil {
 		return err
 	}
 	r.mu.Lock()

@@ -31,6 +31,7 @@ type Shared struct {
 	cfg     SharedConfig
 	cancel  context.CancelFunc
 	tasks   sync.WaitGroup
+	opened  time.Time
 	records map[string]*record
 }
 
@@ -53,10 +54,10 @@ type SharedConfig struct {
 func OpenShared(cfg SharedConfig) *Shared {
 	cfg.Servers.start()
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &Shared{cfg: cfg, cancel: cancel, records: map[string]*record{}}
+	s := &Shared{cfg: cfg, cancel: cancel, opened: time.Now(), records: map[string]*record{}}
 	for _, name := range cfg.Records {
 		if s.records[name] == nil {
-			r := &record{cfg: &s.cfg, name: name, publishLock: make(chan struct{}, 1), why: "the stored items have not been loaded yet", indeterminate: map[string]bool{}}
+			r := &record{cfg: &s.cfg, name: name, publishLock: make(chan struct{}, 1), why: StillLoading, indeterminate: map[string]bool{}}
 			s.records[name] = r
 			s.tasks.Go(func() { r.maintain(ctx) })
 		}
@@ -75,6 +76,15 @@ func (s *Shared) Close() {
 	}
 }
 
+// Ready returns these while a record's items are being loaded. Neither is a failure.
+const (
+	Loading      = "loading its stored messages"
+	StillLoading = "still loading its stored messages; it receives again when that is done"
+)
+
+// normalLoad is how long a new store may take to connect and load. Failed attempts are normal during that time.
+const normalLoad = 10 * time.Second
+
 // Ready returns why items cannot currently be picked up from a record's source, or "" if they can.
 func (s *Shared) Ready(record string) string {
 	r := s.records[record]
@@ -83,10 +93,13 @@ func (s *Shared) Ready(record string) string {
 	}
 	why := s.cfg.Servers.cfg.Problem()
 	if why == "" {
+		if !r.hasLoaded() && time.Since(s.opened) < normalLoad {
+			return Loading
+		}
 		why = r.problem()
 	}
-	if why == "" {
-		return ""
+	if why == "" || why == StillLoading {
+		return why
 	}
 	return "not picking up items, because their content must be stored on the queue servers (keep: cluster): " + why
 }

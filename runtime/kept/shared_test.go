@@ -196,6 +196,10 @@ func TestLocalItemsAreUploaded(t *testing.T) {
 	if err := n.put(t, "at the source", false, inline("x")); !errors.Is(err, ErrUnavailable) {
 		t.Errorf("an item that is still at its source: %v, want that the queue servers are away", err)
 	}
+	if why := n.Ready("record"); why != Loading {
+		t.Errorf("a store that has just been opened reports %q", why)
+	}
+	n.opened = n.opened.Add(-normalLoad)
 	waiting.Until(t, "Ready reports the problem", func() bool { return strings.Contains(n.Ready("record"), "it does not run") })
 	if n.keys() != "from before without servers" {
 		t.Errorf("without queue servers: items %q", n.keys())
@@ -457,4 +461,35 @@ func TestClosedConnectionIsNotRetried(t *testing.T) {
 	if !errors.Is(err, ErrUnavailable) || attempts != 1 {
 		t.Errorf("got %v after %d attempts, want ErrUnavailable after one", err, attempts)
 	}
+}
+
+func TestALongLoadReplacesTheProblemThatPrecededIt(t *testing.T) {
+	q := startQueueServer(t, 1<<30)
+	n := q.node(t).awaitReady(t)
+	s, err := n.cfg.Servers.current()
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The load logs a damaged header, which lets the test see its state.
+	if _, err := s.js.Publish(t.Context(), itemSubjects("other")+".damaged", []byte("x")); err != nil {
+		t.Fatal(err)
+	}
+	cfg := n.cfg
+	r := &record{cfg: &cfg, name: "other", why: "not connected"}
+	store := &Shared{cfg: cfg, records: map[string]*record{"other": r}}
+	var during string
+	cfg.Log = slog.New(slog.NewTextHandler(onWrite(func() { during = store.Ready("other") }), nil))
+	if err := r.open(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if after := store.Ready("other"); during != StillLoading || after != "" {
+		t.Errorf("got %q during the load and %q after it", during, after)
+	}
+}
+
+type onWrite func()
+
+func (f onWrite) Write(p []byte) (int, error) {
+	f()
+	return len(p), nil
 }

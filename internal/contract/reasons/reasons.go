@@ -75,6 +75,7 @@ const (
 
 // Codes of the failures of endpoints and groups.
 const (
+	Loading            = "loading" // a location is slow to load its stored messages
 	LoginPaused        = "login-paused"
 	PortNotRunning     = "port-not-running"
 	PartnerUnreachable = "partner-unreachable"

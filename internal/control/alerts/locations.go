@@ -19,6 +19,12 @@ func (l *list) location(s *api.LocationStatus) {
 			typ: typeLocationStopped, id: "stopped", title: name + " was stopped by an operator",
 			action: "start it when ready", command: "fairlead location start " + s.Name,
 		}))
+	case s.ErrorCode == reasons.Loading:
+		l.add(of, alert{
+			typ: typeLocationLoading, id: idLocationOutage, title: name + " is still loading its stored messages",
+			cause:  "it takes no new items until then, and a large backlog takes longer",
+			action: "it resumes automatically; for details", command: show,
+		})
 	case s.State == "stopped" && s.LastError != "":
 		l.add(of, alert{
 			typ: typeLocationBlocked, id: idLocationOutage, title: name + " is not receiving", cause: s.LastError,

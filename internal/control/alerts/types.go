@@ -104,6 +104,7 @@ var (
 	// Some messages are waiting.
 	typeRehearsal            = define("rehearsal", Warning, Type{mutedBy: nothing})
 	typeHostStarting         = define("host-starting", Warning, Type{Label: "starting", mutedBy: startingHosts})
+	typeLocationLoading      = define("location-loading", Warning, Type{Label: "loading", needsRunning: true})
 	typeHostStopped          = define("host-stopped", Warning, Type{Label: "stopped"})
 	typePortStopped          = define("port-stopped", Warning, Type{Label: "stopped"})
 	typeLocationStopped      = define("location-stopped", Warning, Type{Label: "stopped"})

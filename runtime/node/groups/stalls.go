@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/reach"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
@@ -103,7 +104,7 @@ func (g *group) downStores(now time.Time) map[reach.Endpoint]string {
 			continue
 		}
 		switch why := l.store.Ready(cmp.Or(l.Record, name)); {
-		case why == "":
+		case why == "", why == kept.StillLoading: // another node would have to start over
 			l.storeDownSince = time.Time{}
 		case l.storeDownSince.IsZero():
 			l.storeDownSince = now

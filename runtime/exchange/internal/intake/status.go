@@ -8,6 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -140,9 +141,18 @@ func (m *Machine) Status() apitypes.LocationStatus {
 		s.LastError = why.Text
 		coded = why
 	}
+	note := t.note
 	switch held := m.Holds.reason(); {
 	case m.Holds.IsRestored():
 		s.State, s.LastError = m.describeHold()
+	case held == kept.Loading:
+		s.State = "stopped"
+		s.LastError = ""
+		note = held
+	case held == kept.StillLoading:
+		s.State = "stopped"
+		s.LastError = held
+		coded = reasons.Reason{Code: reasons.Loading, Text: held}
 	case held != "":
 		s.State = "stopped"
 		s.LastError = held
@@ -165,9 +175,9 @@ func (m *Machine) Status() apitypes.LocationStatus {
 		s.ErrorSubject = coded.Subject
 		s.LastError += m.removalHold()
 	} else {
-		s.Note = t.note
+		s.Note = note
 		if s.State != "stopped" { // a stopped location with an error counts as blocked
-			s.LastError = t.note
+			s.LastError = note
 		}
 	}
 	return s
@@ -177,7 +187,7 @@ func (m *Machine) Status() apitypes.LocationStatus {
 func (m *Machine) knowsBacklog() bool {
 	switch {
 	case m.cfg.Listens:
-		return true
+		return m.cfg.Store.Unavailable() == ""
 	case !m.Holds.IsReceiving(), m.Progress.endpointState == "backing-off", m.schedule.pollFailed:
 		return false
 	case m.Backlog.broker.report != nil:

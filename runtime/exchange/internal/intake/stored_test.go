@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -13,11 +15,12 @@ import (
 // simulatedStore holds the items that its simulation has not delivered yet.
 type simulatedStore struct {
 	items.ContentStore
-	s      *simulation
-	polled bool // otherwise the items are requests
+	s           *simulation
+	polled      bool // otherwise the items are requests
+	unavailable string
 }
 
-func (simulatedStore) Ready(string) string      { return "" }
+func (f simulatedStore) Ready(string) string    { return f.unavailable }
 func (f simulatedStore) Has(_, key string) bool { return slices.Contains(f.s.source, key) }
 
 func (f simulatedStore) Items(string) (all []kept.Item) {
@@ -78,5 +81,24 @@ func TestADeliveredStoredItemIsSettledOnlyAfterAListing(t *testing.T) {
 	s.Tick(false)
 	if s.perform(); len(s.running) != 1 {
 		t.Errorf("after the listing, %v are running, want the item", s.running)
+	}
+}
+
+func TestALoadingStoreIsNoFailure(t *testing.T) {
+	for why, want := range map[string]string{kept.Loading: "", kept.StillLoading: "location-loading", "no majority": "location-blocked"} {
+		s := newSimulation(t, false)
+		s.cfg.Listens = true
+		s.cfg.Store.Contents = simulatedStore{s: s, unavailable: why}
+		status := s.Status()
+		if status.Note+status.LastError != why || !status.BacklogUnknown {
+			t.Errorf("%s: got %+v, want that reason and an unknown backlog", why, status)
+		}
+		got := ""
+		for _, a := range alerts.Of(&apitypes.Status{Cluster: apitypes.ClusterStatus{Quorum: true}, ReceiveLocations: []apitypes.LocationStatus{status}}) {
+			got += a.Type
+		}
+		if got != want {
+			t.Errorf("%s: got the alert %q, want %q", why, got, want)
+		}
 	}
 }
