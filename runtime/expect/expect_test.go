@@ -132,6 +132,9 @@ func TestNamePattern(t *testing.T) {
 			t.Errorf("%s counts: %v, want %v", name, !want, want)
 		}
 	}
+	if !rule(t, Spec{Name: "\u00dc*", By: "06:30"}).Counts("U\u0308bersicht") {
+		t.Error("a decomposed name does not count")
+	}
 }
 
 func TestInvalidSpecNamesKeyAndRemedy(t *testing.T) {

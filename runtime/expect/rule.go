@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 	"github.com/fairlead-io/fairlead/runtime/schedule"
 )
 
@@ -27,22 +28,13 @@ type Period struct {
 }
 
 // Counts reports whether an item with the given name counts toward the rule.
-func (r *Rule) Counts(name string) bool { return matches(r.spec.Name, name) }
+func (r *Rule) Counts(name string) bool { return matches(r.spec.Name, name, false) }
 
 // CountsIgnoringCase is Counts for a location that matches names in any case.
-func (r *Rule) CountsIgnoringCase(name string) bool {
-	return matches(strings.ToLower(r.spec.Name), strings.ToLower(name))
-}
+func (r *Rule) CountsIgnoringCase(name string) bool { return matches(r.spec.Name, name, true) }
 
-func matches(pattern, name string) bool {
-	if pattern == "" {
-		return true
-	}
-	if ok, err := path.Match(pattern, name); ok && err == nil {
-		return true
-	}
-	ok, err := path.Match(pattern, path.Base(name))
-	return ok && err == nil
+func matches(pattern, name string, ignoreCase bool) bool {
+	return pattern == "" || filename.Match(pattern, name, ignoreCase) || filename.Match(pattern, path.Base(name), ignoreCase)
 }
 
 // AtLeast returns the number of items expected in each period.

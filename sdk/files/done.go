@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 )
 
 const (
@@ -29,8 +30,8 @@ type doneFiles struct {
 	before, behind string
 	ignoreCase     bool
 
-	// spelled holds the last doneIndex of each directory in which the case of a done file may differ
-	// from the property's.
+	// spelled holds the last doneIndex of each directory in which the case or Unicode form of a done
+	// file may differ from the property's.
 	spelled sync.Map
 }
 
@@ -60,12 +61,11 @@ func (d *doneFiles) missing(base string) rejection {
 	return rejection{reasons.NoDoneFile, fmt.Sprintf("done_file %q is missing", d.of(base))}
 }
 
+func (d *doneFiles) fold(name string) string { return filename.Fold(name, d.ignoreCase) }
+
 // is reports whether base names a done file, whether or not the matching data file exists.
 func (d *doneFiles) is(base string) bool {
-	text, before, behind := d.text, d.before, d.behind
-	if d.ignoreCase {
-		base, text, before, behind = strings.ToLower(base), strings.ToLower(text), strings.ToLower(before), strings.ToLower(behind)
-	}
+	base, text, before, behind := d.fold(base), d.fold(d.text), d.fold(d.before), d.fold(d.behind)
 	if !d.own {
 		return base == text
 	}
@@ -75,11 +75,11 @@ func (d *doneFiles) is(base string) bool {
 // doneIndex indexes the done files of one directory.
 type doneIndex struct {
 	done *doneFiles
-	// names holds every name in the directory. folded maps lowercase names to done files,
-	// omitting those that already match a file exactly. It is nil unless ignore_case is set.
+	// names holds every name in the directory. folded maps folded names to done files,
+	// omitting those that already match a file exactly.
 	names  map[string]bool
 	folded map[string]string
-	// handovers lists the handovers by the lowercase name of their done file.
+	// handovers lists the handovers by the folded, lowercase name of their done file.
 	handovers map[string][]string
 }
 
@@ -88,22 +88,19 @@ func (d *doneFiles) among(names []string) doneIndex {
 	for _, base := range names {
 		r.names[base] = true
 		if made, ok := parseHandover(base); ok {
-			done := strings.ToLower(made.name)
+			done := filename.Fold(made.name, true)
 			r.handovers[done] = append(r.handovers[done], base)
 		}
 	}
-	if !d.ignoreCase {
-		return r
-	}
-	r.folded = make(map[string]string, len(names))
+	r.folded = map[string]string{}
 	for _, base := range names {
 		if d.is(base) {
-			r.folded[strings.ToLower(base)] = base
+			r.folded[d.fold(base)] = base
 		}
 	}
 	for _, base := range names {
 		if exact := d.of(base); d.own && r.names[exact] {
-			delete(r.folded, strings.ToLower(exact))
+			delete(r.folded, d.fold(exact))
 		}
 	}
 	return r
@@ -115,7 +112,7 @@ func (r doneIndex) by(base string) (string, bool) {
 	if r.names[exact] {
 		return exact, true
 	}
-	other, ok := r.folded[strings.ToLower(exact)]
+	other, ok := r.folded[r.done.fold(exact)]
 	return other, ok
 }
 
@@ -131,7 +128,7 @@ func (r doneIndex) usedBy(base string) (names []string) {
 	if done, ok := r.by(base); ok {
 		names = append(names, done)
 	}
-	return append(names, r.handovers[strings.ToLower(r.done.of(base))]...)
+	return append(names, r.handovers[filename.Fold(r.done.of(base), true)]...)
 }
 
 // remember keeps a directory's index for [Filter.DoneFile].

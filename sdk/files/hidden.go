@@ -51,5 +51,5 @@ func (f *Filter) hides(info fs.FileInfo) bool {
 func (f *Filter) hidesFile(n Name, info fs.FileInfo) bool {
 	base := path.Base(n.Path)
 	return f.hides(info) && n.At == n.Path &&
-		!strings.HasPrefix(base, ".") && !strings.HasPrefix(base, lockPrefix) && !strings.EqualFold(base, f.pattern)
+		!strings.HasPrefix(base, ".") && !strings.HasPrefix(base, lockPrefix) && !strings.EqualFold(f.folded(base), f.pattern)
 }

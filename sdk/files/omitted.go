@@ -67,14 +67,7 @@ func (f *Filter) Omitted() iter.Seq[sdk.Omission] {
 // purpose and are not reported.
 func (f *Filter) excludes(name string) bool {
 	base := f.folded(name)
-	return slices.ContainsFunc(f.exclude, func(pattern string) bool { return matches(pattern, base) })
-}
-
-func (f *Filter) folded(name string) string {
-	if base := path.Base(name); !f.selection.IgnoreCase {
-		return base
-	}
-	return strings.ToLower(path.Base(name))
+	return slices.ContainsFunc(f.selection.Exclude, func(pattern string) bool { return f.matches(pattern, base) })
 }
 
 // omission describes a rejection without the details of one file, so that files can be grouped by reason.
@@ -86,7 +79,7 @@ func (f *Filter) omission(name string, why rejection) sdk.Omission {
 	case reasons.Incomplete:
 		base := f.folded(name)
 		o.Reason = "still being written, or abandoned by its writer (" + path.Ext(base) + ")"
-		o.Unwanted = !matches(f.pattern, strings.TrimSuffix(base, path.Ext(base))) // a.edi.part is wanted if a.edi would be
+		o.Unwanted = !f.matches(f.pattern, strings.TrimSuffix(base, path.Ext(base))) // a.edi.part is wanted if a.edi would be
 	case reasons.NoDoneFile:
 		o.Reason = fmt.Sprintf("waiting for the done file (done_file %q)", f.selection.DoneFile)
 	case reasons.TooLarge:

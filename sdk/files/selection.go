@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -79,12 +80,9 @@ var partialSuffixes = []string{".part", ".tmp", ".filepart"}
 // Deprecated: For Fairlead's own use.
 type Filter struct {
 	selection Selection
-	pattern   string
-	exclude   []string
+	pattern   string         // folded
 	regexp    *regexp.Regexp // nil matches any name
 	done      *doneFiles     // nil if no done file is required
-
-	excludeDirectories []string
 
 	rejected rejections // for [Filter.Omitted]
 
@@ -164,7 +162,7 @@ func (s Selection) compile() (*regexp.Regexp, error) {
 	if s.IgnoreCase {
 		flags += "i"
 	}
-	re, err := regexp.Compile("(?" + flags + `)\A(?:` + s.Regexp + `)\z`)
+	re, err := regexp.Compile("(?" + flags + `)\A(?:` + filename.Fold(s.Regexp, false) + `)\z`)
 	if err != nil {
 		return nil, fmt.Errorf("regexp: %w", err)
 	}
@@ -178,16 +176,7 @@ func (s Selection) Filter() (*Filter, error) {
 	if err := errors.Join(s.Problems()...); err != nil {
 		return nil, err
 	}
-	f := &Filter{selection: s, pattern: s.Pattern, exclude: slices.Clone(s.Exclude), excludeDirectories: slices.Clone(s.ExcludeDirectories), done: parseDone(s.DoneFile, s.IgnoreCase)}
-	if s.IgnoreCase {
-		for i := range f.excludeDirectories {
-			f.excludeDirectories[i] = strings.ToLower(f.excludeDirectories[i])
-		}
-		f.pattern = strings.ToLower(f.pattern)
-		for i := range f.exclude {
-			f.exclude[i] = strings.ToLower(f.exclude[i])
-		}
-	}
+	f := &Filter{selection: s, pattern: filename.Fold(s.Pattern, s.IgnoreCase), done: parseDone(s.DoneFile, s.IgnoreCase)}
 	var err error
 	f.regexp, err = s.compile()
 	return f, err
@@ -205,10 +194,7 @@ func (f *Filter) Knows(name string) bool {
 
 func (f *Filter) rejectsName(name string) rejection {
 	given := path.Base(name)
-	folded := given
-	if f.selection.IgnoreCase {
-		folded = strings.ToLower(given)
-	}
+	folded := f.folded(name)
 	if strings.HasPrefix(given, TemporaryPrefix) {
 		return ignored("temporary file that Fairlead is writing (name starts with " + TemporaryPrefix + ")")
 	}
@@ -226,26 +212,29 @@ func (f *Filter) rejectsName(name string) rejection {
 			return rejection{reasons.Incomplete, "still being written: name ends in " + suffix + ", but pattern does not"}
 		}
 	}
-	if !matches(f.pattern, folded) {
+	if !f.matches(f.pattern, folded) {
 		return rejection{reasons.Unmatched, fmt.Sprintf("pattern %q", f.selection.Pattern)}
 	}
-	if f.regexp != nil && !f.regexp.MatchString(given) {
+	if f.regexp != nil && !f.regexp.MatchString(filename.Fold(given, false)) {
 		return rejection{reasons.Unmatched, fmt.Sprintf("regexp %q", f.selection.Regexp)}
 	}
 	if f.done != nil && f.done.is(given) {
 		return ignored(fmt.Sprintf("done_file %q: this is a done file, not a message", f.selection.DoneFile))
 	}
-	for i, pattern := range f.exclude {
-		if matches(pattern, folded) {
-			return ignored(fmt.Sprintf("exclude %q", f.selection.Exclude[i]))
+	for _, pattern := range f.selection.Exclude {
+		if f.matches(pattern, folded) {
+			return ignored(fmt.Sprintf("exclude %q", pattern))
 		}
 	}
 	return rejection{}
 }
 
-func matches(pattern, name string) bool {
-	ok, err := path.Match(pattern, name)
-	return ok && err == nil
+func (f *Filter) matches(pattern, base string) bool {
+	return filename.Match(pattern, base, f.selection.IgnoreCase)
+}
+
+func (f *Filter) folded(name string) string {
+	return filename.Fold(path.Base(name), f.selection.IgnoreCase)
 }
 
 // Rejects returns the reason why a file is not picked up now, or "" if it is accepted.

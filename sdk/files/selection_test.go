@@ -114,3 +114,28 @@ func TestSort(t *testing.T) {
 		}
 	}
 }
+
+func TestFilterIgnoresTheUnicodeForm(t *testing.T) {
+	forms := []string{"\u00dc", "U\u0308"}
+	for _, own := range forms {
+		for _, theirs := range forms {
+			f := filter(t, func(s *Selection) {
+				s.Pattern, s.Regexp, s.Exclude = own+"*", own+`\w.*`, []string{"*-" + own}
+				s.MaxDepth, s.ExcludeDirectories, s.DoneFile = 1, []string{own}, "{{name}}."+own
+			})
+			data, done := theirs+"a", own+"a."+theirs
+			var taken []string
+			for _, n := range f.Sift("in", []string{data, done, data + "-" + theirs, data + "-" + theirs + "." + theirs}, nil) {
+				if n.Rejected == "" {
+					taken = append(taken, n.Path)
+				}
+			}
+			if !slices.Equal(taken, []string{"in/" + data}) || f.DoneFile("in/"+data) != "in/"+done {
+				t.Errorf("settings in %+q: took %+q with the done file %+q, want %+q with %+q", own, taken, f.DoneFile("in/"+data), data, done)
+			}
+			if !f.rejectsDirectory(theirs) {
+				t.Errorf("exclude_directories %+q misses %+q", own, theirs)
+			}
+		}
+	}
+}

@@ -107,8 +107,5 @@ func (f *Filter) rejectsDirectory(base string) bool {
 	if strings.HasPrefix(base, ".") && !f.selection.IncludeHidden {
 		return true
 	}
-	if f.selection.IgnoreCase {
-		base = strings.ToLower(base)
-	}
-	return slices.ContainsFunc(f.excludeDirectories, func(pattern string) bool { return matches(pattern, base) })
+	return slices.ContainsFunc(f.selection.ExcludeDirectories, func(pattern string) bool { return f.matches(pattern, base) })
 }

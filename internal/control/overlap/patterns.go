@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 )
 
 // longestName is the maximum pattern length. Longer patterns are treated as not overlapping.
@@ -38,6 +40,7 @@ func haveNameInCommon(a, b string) bool {
 // patternParts splits a pattern into parts, each of which is * or matches one character.
 func patternParts(pattern string) []string {
 	var parts []string
+	pattern = filename.Fold(pattern, false)
 	for pattern != "" {
 		_, n := utf8.DecodeRuneInString(pattern)
 		switch {

@@ -22,3 +22,9 @@ func FuzzPatternsWithANameInCommon(f *testing.F) {
 		}
 	})
 }
+
+func TestPatternsOverlapInEitherUnicodeForm(t *testing.T) {
+	if !haveNameInCommon("\u00dc*", "U\u0308b*") {
+		t.Error("the two forms of a letter have no name in common")
+	}
+}

@@ -1,4 +1,4 @@
-// Package filename finds the extension of a file name, so that a suffix can go before it.
+// Package filename matches file names against patterns, and finds their extensions.
 package filename
 
 import (

@@ -262,7 +262,7 @@ func TestContextIsBounded(t *testing.T) {
 func TestFileNamesAreSanitized(t *testing.T) {
 	for in, want := range map[string]string{
 		"a.txt": "a.txt", "../../a": "a", `C:\dir\a.doc`: "a.doc", "..": "", "/": "", ".": "", "": "",
-		"a\x00b\r\n.txt": "a b  .txt", "=?utf-8?Q?=C3=A4?=.txt": "ä.txt", strings.Repeat("x", 300): strings.Repeat("x", 255),
+		"a\x00b\r\n.txt": "a b  .txt", "=?utf-8?Q?=C3=A4?=.txt": "ä.txt",
 	} {
 		if got := fileName(in); got != want {
 			t.Errorf("%q became %q, want %q", in, got, want)

@@ -28,7 +28,16 @@ func fileName(name string) string {
 	if strings.Trim(name, "._") == "" {
 		return ""
 	}
-	return cut(name, nameMax)
+	return name
+}
+
+// shorten returns a name of at most limit bytes that keeps its extension, with mark before that.
+func shorten(name, mark string, limit int) string {
+	extension := filename.Ext(name)
+	if len(extension) > 20 {
+		extension = ""
+	}
+	return cut(strings.TrimSuffix(name, extension), limit-len(mark)-len(extension)) + mark + extension
 }
 
 // isPath distinguishes paths that mail clients send, such as C:\orders\a.xml, from names that
@@ -49,7 +58,7 @@ var extensions = map[string]string{
 // that with the extension of its declared type. Mail clients declare any text as text/plain, and a
 // spreadsheet as a ZIP or XML file, so only the type of a PDF outranks an extension.
 func namesToMatch(p parts.Part) []string {
-	name := strings.ToLower(fileName(p.Name))
+	name := filename.Fold(fileName(p.Name), true)
 	extension := extensions[p.MediaType]
 	isDocument := strings.HasPrefix(p.MediaType, "application/") || extension == ".xml" || extension == ".csv"
 	lacksExtension := path.Ext(name) == "" && (p.Attached || name != "")
@@ -87,18 +96,12 @@ func uniqueName(l *leaf, taken map[string]bool) string {
 	if name[0] == '.' {
 		name = "_" + name[1:] // avoid hidden files, which are easily overlooked
 	}
-	ending := filename.Ext(name)
-	if len(ending) > 20 {
-		ending = ""
+	unique := shorten(name, "", attachmentMax)
+	for n := 2; taken[strings.ToLower(unique)]; n++ {
+		unique = shorten(name, fmt.Sprintf("-%d", n), attachmentMax)
 	}
-	stem := strings.TrimSuffix(name, ending)
-	name = cut(stem, attachmentMax-len(ending)) + ending
-	for n := 2; taken[strings.ToLower(name)]; n++ {
-		mark := fmt.Sprintf("-%d", n)
-		name = cut(stem, attachmentMax-len(ending)-len(mark)) + mark + ending
-	}
-	taken[strings.ToLower(name)] = true
-	return name
+	taken[strings.ToLower(unique)] = true
+	return unique
 }
 
 // mailName returns the file name for an email that split delivers whole.

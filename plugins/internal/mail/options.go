@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -126,10 +127,7 @@ func (d PartOptions) dropReason(p parts.Part) string {
 		return len(wanted) == 0 || slices.ContainsFunc(wanted, fits)
 	}
 	fitsName := func(pattern string) bool {
-		return slices.ContainsFunc(namesToMatch(p), func(name string) bool {
-			fits, _ := path.Match(strings.ToLower(pattern), name)
-			return fits
-		})
+		return slices.ContainsFunc(namesToMatch(p), func(name string) bool { return filename.Match(pattern, name, true) })
 	}
 	fitsType := func(wanted string) bool {
 		return isOfType(p.MediaType, wanted) || p.Guessed && p.MediaType == "text/xml" && isOfType("application/xml", wanted)

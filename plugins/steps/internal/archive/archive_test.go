@@ -135,6 +135,7 @@ func TestSplit(t *testing.T) {
 			[]string{"__MACOSX/._a", "m", "._a", "\x00\x05\x16\x07m", "d/.DS_Store", "m", "a", "1", "._mine", "content"},
 			[]string{"a a 1", "._mine ._mine content"}, "3"},
 		{"pattern", with{"pattern": "*.csv"}, []string{"a.txt", "1", "d/B.CSV", "2"}, []string{"B.CSV d/B.CSV 2"}, "1"},
+		{"decomposed name", with{"pattern": "\u00fc*"}, []string{"U\u0308b", "1"}, []string{"U\u0308b U\u0308b 1"}, "0"},
 		{"pattern with a directory", with{"pattern": "d/*"}, []string{"a", "1", "d/b", "2"}, []string{"b d/b 2"}, "1"},
 		{"CP437", nil, []string{"M\x81ller", "1", "Köln", "2"}, []string{"Müller Müller 1", "Köln Köln 2"}, "0"},
 		{"CP850", with{"name_encoding": "cp850"}, []string{"\x9dre", "1"}, []string{"Øre Øre 1"}, "0"},

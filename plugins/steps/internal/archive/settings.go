@@ -7,6 +7,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -39,8 +40,7 @@ func (s Settings) matches(p string) bool {
 	if !strings.Contains(s.Pattern, "/") {
 		p = path.Base(p)
 	}
-	ok, _ := path.Match(strings.ToLower(s.Pattern), strings.ToLower(p)) // Validate has checked the pattern
-	return ok
+	return filename.Match(s.Pattern, p, true)
 }
 
 func (s Settings) tooManyEntries() error {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/archive"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
@@ -61,8 +62,7 @@ func (s settings) Validate() error {
 
 func (s settings) ignores(sheet string) bool {
 	return !strings.EqualFold(sheet, s.Sheet) && slices.ContainsFunc(s.IgnoreSheets, func(pattern string) bool {
-		ok, _ := path.Match(strings.ToLower(pattern), strings.ToLower(sheet)) // Validate has checked the pattern
-		return ok
+		return filename.Match(pattern, sheet, true)
 	})
 }
 
