@@ -77,7 +77,11 @@ func (c *cli) examineNode(cmd *cobra.Command, file string) ([]doctor.Finding, er
 		return nil, err
 	}
 	if err != nil {
-		return append(findings, doctor.Finding{About: "node", State: doctor.Warning, Text: err.Error(), Remedy: "start the node to check the cluster too"}), nil
+		remedy := "start the node to check the cluster too"
+		if isTimeout(err) {
+			remedy = "check the load on this machine, or wait longer with --timeout"
+		}
+		return append(findings, doctor.Finding{About: "node", State: doctor.Warning, Text: err.Error(), Remedy: remedy}), nil
 	}
 	return append(findings, doctor.Cluster(s)...), nil
 }

@@ -136,7 +136,7 @@ func message(err error) string {
 	case errors.As(err, &distrusted):
 		return text + "\nSet --ca or $" + authorityEnv + " to the cluster's CA certificate, which is tls/ca.pem in each node's data_dir."
 	case errors.Is(err, context.DeadlineExceeded):
-		return text + "\nIncrease --timeout, or try another node with --address."
+		return text + "\nCheck the load on the node's machine. Wait longer with --timeout, or try another node with --address."
 	case errors.Is(err, fs.ErrPermission):
 		return text + "\nRun this command as root or as a member of the socket's group."
 	default:

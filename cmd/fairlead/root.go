@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net/http/httptrace"
 	"os"
 	"slices"
 	"strings"
@@ -18,7 +20,8 @@ import (
 )
 
 const (
-	readTimeout   = 10 * time.Second
+	// readTimeout is longer than the 30 seconds that a node allows itself for a read.
+	readTimeout   = 40 * time.Second
 	changeTimeout = 2 * time.Minute
 )
 
@@ -130,7 +133,7 @@ Exit status: ` + exitSummary() + ".",
 	f := root.PersistentFlags()
 	c.addConnectionFlags(root)
 	f.StringVarP(&c.output, "output", "o", "table", "output format: table, wide (nothing truncated), json or yaml")
-	f.DurationVar(&c.timeout, "timeout", 0, "maximum time to wait for the node (default 10s, or 2m for changes)")
+	f.DurationVar(&c.timeout, "timeout", 0, "maximum time to wait for the node (default 2m, with at most 40s for each answer to a read)")
 	must(root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(outputs, cobra.ShellCompDirectiveNoFileComp)))
 	addCommands(root, c)
 	addMovedCommands(root, c)
@@ -209,12 +212,21 @@ func groupOnly(cmd *cobra.Command) {
 
 // withTimeout returns the command's context with a timeout, and shows progress until it is canceled.
 func (c *cli) withTimeout(cmd *cobra.Command, timeout time.Duration) (context.Context, context.CancelFunc) {
-	if c.timeout > 0 {
-		timeout = c.timeout
-	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
+	ctx, cancel := whileAnswering(cmd.Context(), cmp.Or(c.timeout, timeout), cmp.Or(c.timeout, max(timeout, changeTimeout)))
 	c.startProgress(ctx, progressLabel(cmd), nil)
 	return ctx, cancel
+}
+
+// whileAnswering returns a context that ends after limit, or when no answer has arrived for silence.
+func whileAnswering(ctx context.Context, silence, limit time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	if silence >= limit {
+		return ctx, cancel
+	}
+	ctx, expire := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(silence, func() { expire(context.DeadlineExceeded) })
+	trace := &httptrace.ClientTrace{GotFirstResponseByte: func() { timer.Reset(silence) }}
+	return httptrace.WithClientTrace(ctx, trace), func() { timer.Stop(); cancel() }
 }
 
 // callNode calls the node and prints the result.

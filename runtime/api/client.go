@@ -12,6 +12,7 @@ import (
 	"mime"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"os"
 	"strings"
@@ -29,8 +30,24 @@ const (
 )
 
 // ErrUnreachable is returned when the node did not respond: nothing is listening, the connection
-// broke, or the request timed out. A requested change may still have been applied.
+// broke, or the request timed out. A requested change may still have been applied. Its text is
+// used only if no connection was made.
 var ErrUnreachable = errors.New("cannot reach the node")
+
+// unansweredError is an ErrUnreachable from a node that has accepted the connection.
+type unansweredError struct {
+	address string
+	cause   error
+}
+
+func (e *unansweredError) Unwrap() []error { return []error{ErrUnreachable, e.cause} }
+
+func (e *unansweredError) Error() string {
+	if errors.Is(e.cause, context.DeadlineExceeded) {
+		return "the node at " + e.address + " is slow: it accepted the connection, but did not answer in time"
+	}
+	return fmt.Sprintf("lost the connection to the node at %s: %v", e.address, e.cause)
+}
 
 // Client talks to one node. It is a [Backend] whose errors are *Problem or wrap ErrUnreachable.
 // Create it with Dial. It is safe for concurrent use. Each method waits until its context is
@@ -177,7 +194,7 @@ func (c *Client) file(ctx context.Context, method, path, kind string, body any) 
 	}
 	data, err := io.ReadAll(resp.Body) // fails if the response is truncated
 	if err != nil {
-		return nil, c.unreachable(ctx, err)
+		return nil, c.unreachable(ctx, err, true)
 	}
 	return data, nil
 }
@@ -199,7 +216,7 @@ func (c *Client) call(ctx context.Context, method, path string, body, into any) 
 	}
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
 	if err != nil {
-		return c.unreachable(ctx, err)
+		return c.unreachable(ctx, err, true)
 	}
 	if len(data) > maxResponse {
 		return fmt.Errorf("the response from %s is larger than %d bytes", c.address, maxResponse)
@@ -212,6 +229,11 @@ func (c *Client) call(ctx context.Context, method, path string, body, into any) 
 
 // send returns the response to a successful request. The caller must close its body.
 func (c *Client) send(ctx context.Context, method, path, accept string, body any) (*http.Response, error) {
+	var connected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GetConn: func(string) { connected.Store(false) }, // a retry needs a new connection
+		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
+	})
 	req, err := newRequest(ctx, method, c.base+path, body)
 	if err != nil {
 		return nil, fmt.Errorf("request %s: %w", path, err)
@@ -222,7 +244,7 @@ func (c *Client) send(ctx context.Context, method, path, accept string, body any
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
-		return nil, c.unreachable(ctx, err)
+		return nil, c.unreachable(ctx, err, connected.Load())
 	}
 	if resp.StatusCode/100 == 2 {
 		c.stale.Store(resp.Header.Get(noQuorumHeader) != "")
@@ -253,12 +275,11 @@ func newRequest(ctx context.Context, method, address string, body any) (*http.Re
 }
 
 // unreachable wraps err in ErrUnreachable, unless the caller canceled the request.
-func (c *Client) unreachable(ctx context.Context, err error) error {
-	if errors.Is(ctx.Err(), context.Canceled) {
+func (c *Client) unreachable(ctx context.Context, err error, connected bool) error {
+	if errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+		err = fmt.Errorf("timed out: %w", context.DeadlineExceeded)
+	} else if ctx.Err() != nil {
 		return ctx.Err()
-	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fmt.Errorf("%w at %s: timed out: %w", ErrUnreachable, c.address, context.DeadlineExceeded)
 	}
 	// Strip the socket's placeholder URL, and avoid repeating the address.
 	var op *url.Error
@@ -268,6 +289,9 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 	var dial *net.OpError
 	if errors.As(err, &dial) && dial.Op == "dial" {
 		err = dial.Err
+	}
+	if connected {
+		return &unansweredError{c.address, err}
 	}
 	return fmt.Errorf("%w at %s: %w", ErrUnreachable, c.address, err)
 }

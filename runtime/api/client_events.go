@@ -93,10 +93,10 @@ func (c *Client) streamError(caller, stream context.Context, err error) error {
 	case errors.As(err, &p):
 		return p
 	case stream.Err() != nil:
-		return fmt.Errorf("%w at %s: %w", ErrUnreachable, c.address, context.Cause(stream))
+		return &unansweredError{c.address, context.Cause(stream)}
 	case errors.Is(err, ErrUnreachable):
 		return err
 	default:
-		return fmt.Errorf("%w at %s: %w", ErrUnreachable, c.address, err)
+		return &unansweredError{c.address, err}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"path/filepath"
 	"reflect"
 	"runtime"
@@ -37,15 +38,32 @@ func TestClosedPortIsUnreachable(t *testing.T) {
 	}
 }
 
-func TestTimeoutIsUnreachable(t *testing.T) {
+func TestASlowNodeIsCalledSlow(t *testing.T) {
 	b := sample()
 	b.hold = make(chan struct{})
 	_, socket := serveOn(t, b, Options{})
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
+	ctx, expire := context.WithCancelCause(t.Context())
+	defer expire(nil)
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { expire(context.DeadlineExceeded) }})
 	_, err := dial(t, socket).Status(ctx)
+	if err == nil || !strings.Contains(err.Error(), "is slow") || strings.Contains(err.Error(), "cannot reach") {
+		t.Errorf("got %v, want a slow node", err)
+	}
 	if !errors.Is(err, ErrUnreachable) || !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v, want ErrUnreachable by deadline", err)
+	}
+}
+
+func TestOnlyAFailedConnectionIsCalledUnreachable(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer server.Close()
+	c := dial(t, server.URL)
+	if _, err := c.MessageExport(within(t), MessageFilter{}); !errors.Is(err, ErrUnreachable) || !strings.HasPrefix(err.Error(), "lost the connection") {
+		t.Errorf("an aborted export: got %v", err)
+	}
+	server.Close()
+	if _, err := c.MessageExport(within(t), MessageFilter{}); !errors.Is(err, ErrUnreachable) || !strings.HasPrefix(err.Error(), "cannot reach") {
+		t.Errorf("a closed port: got %v", err)
 	}
 }
 

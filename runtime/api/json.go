@@ -82,6 +82,8 @@ func (s *Server) toProblem(r *http.Request, err error) *Problem {
 	switch {
 	case errors.As(err, &p):
 		return p
+	case errors.Is(err, context.DeadlineExceeded) && r.Method == http.MethodGet:
+		return TimedOut("the node is slow, and could not finish the request in time; check `fairlead status` and the node's load, or ask for less")
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return TimedOut("the request timed out on the node, but may still take effect; check `fairlead status`")
 	default:

@@ -100,7 +100,7 @@ func TestBackendErrorsReachClient(t *testing.T) {
 		"no quorum":            {Unavailable("no leader"), Problem{Type: TypeNoQuorum, Status: 503, Detail: "no leader"}},
 		"findings":             {Invalid("a.yaml:1:2: x", "a.yaml:3:4: y"), Problem{Type: TypeInvalid, Status: 422, Detail: "the input has 2 problems", Findings: []string{"a.yaml:1:2: x", "a.yaml:3:4: y"}}},
 		"conflict":             {Conflict("not now"), Problem{Type: TypeConflict, Status: 409, Detail: "not now"}},
-		"time is up":           {context.DeadlineExceeded, Problem{Type: TypeTimeout, Status: 504, Detail: "the request timed out on the node, but may still take effect; check `fairlead status`"}},
+		"time is up":           {context.DeadlineExceeded, Problem{Type: TypeTimeout, Status: 504, Detail: "the node is slow, and could not finish the request in time; check `fairlead status` and the node's load, or ask for less"}},
 		"inner error":          {errors.New("password=hunter2"), Problem{Type: TypeInternal, Status: 500, Detail: "internal error; see the node's log for details"}},
 	} {
 		t.Run(name, func(t *testing.T) {
