@@ -4,9 +4,7 @@
 package smime
 
 import (
-	"bufio"
 	"crypto/rand"
-	"encoding/base64"
 	"fmt"
 	"io"
 	"mime/quotedprintable"
@@ -15,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
+	"github.com/fairlead-io/fairlead/plugins/internal/mimebase64"
 )
 
 // Entity is a MIME header with its body. Use [Open] to read its sections.
@@ -90,10 +89,10 @@ func (s *Scratch) Decode(e Entity) (*io.SectionReader, error) {
 }
 
 func (s *Scratch) decodeBase64(text *io.SectionReader) (*io.SectionReader, error) {
-	return s.Copy(base64.NewDecoder(base64.StdEncoding, withoutBlanks{bufio.NewReader(Open(text))}))
+	return s.Copy(mimebase64.NewReader(withoutBlanks{Open(text)}))
 }
 
-// withoutBlanks drops spaces and tabs, because Go's Base64 decoder skips only line endings.
+// withoutBlanks drops spaces and tabs, which the decoder does not allow inside a line.
 type withoutBlanks struct{ io.Reader }
 
 func (r withoutBlanks) Read(p []byte) (n int, err error) {

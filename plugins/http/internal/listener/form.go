@@ -1,7 +1,6 @@
 package listener
 
 import (
-	"encoding/base64"
 	"fmt"
 	"io"
 	"mime"
@@ -11,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/fairlead-io/fairlead/plugins/http/internal/inspect"
+	"github.com/fairlead-io/fairlead/plugins/internal/mimebase64"
 )
 
 const (
@@ -104,7 +104,7 @@ func (f *form) add(p *multipart.Part, b *body) error {
 	}
 	var content io.Reader = p
 	if strings.EqualFold(p.Header.Get("Content-Transfer-Encoding"), "base64") {
-		content = base64.NewDecoder(base64.StdEncoding, p)
+		content = mimebase64.NewReader(p)
 	}
 	if !isFile && isFieldType(mediaType(http.Header(p.Header))) {
 		return f.addField(field, content)

@@ -49,6 +49,7 @@ func TestBadFormDeliversNoFile(t *testing.T) {
 	bad := []string{
 		formOf("name=only", "fields"), after("name=x", "\xff"), after("name=x", strings.Repeat("x", maxFieldBytes)), after(`name="`, ""),
 		after("name=f; filename="+strings.Repeat("x", maxLabelBytes), ""), after("name=f\r\nContent-Type: multipart/mixed; boundary=c", ""),
+		after("name=f; filename=a\r\nContent-Transfer-Encoding: base64", "QUJD\r\n\r\nConfidential"),
 		strings.Repeat(strings.TrimSuffix(after(), "--b--"), maxFormParts) + after(),
 	}
 	for n := range len(threeFiles) {

@@ -18,6 +18,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/internal/mimebase64"
 )
 
 const (
@@ -120,9 +122,9 @@ func (m *Mail) measure() error {
 		if err != nil {
 			return fmt.Errorf("part %d: %w", i+1, err)
 		}
-		if d, ok := content.(*base64Reader); ok && d.footer != "" {
+		if d, ok := content.(*mimebase64.Reader); ok && d.Footer != "" {
 			m.StrayText = true
-			m.remark("dropped text after the end of part %d: %q", i+1, d.footer)
+			m.remark("dropped text after the end of part %d: %q", i+1, Text(d.Footer))
 		}
 		m.Parts[i].Size = n
 		m.Parts[i].StartsAsPDF = string(start) == pdfSignature

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/mimebase64"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -77,7 +78,7 @@ func readPart(parts *multipart.Reader) (textproto.MIMEHeader, []byte, error) {
 	}
 	var r io.Reader = part
 	if strings.EqualFold(part.Header.Get("Content-Transfer-Encoding"), "base64") {
-		r = base64.NewDecoder(base64.StdEncoding, part)
+		r = mimebase64.NewReader(part)
 	}
 	data, err := io.ReadAll(r)
 	return part.Header, data, err
