@@ -22,6 +22,8 @@
 //     implements it.
 //   - A leader that commits nothing, has diverged or has a slow disk stays in office, so another node
 //     starts an election (progress.go, resign.go).
+//   - A restarted node has only its last snapshot until it finds a leader, so replay.go applies the
+//     entries that it knows to be committed.
 //   - Timeouts ignore a request's size, which makes a slow link look dead, so chunking.go splits
 //     commands over 256 KiB.
 package ledger

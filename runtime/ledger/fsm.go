@@ -20,6 +20,10 @@ type fsm struct {
 	// onEntry and beforeSnapshot are those of Config.
 	onEntry        func(Entry)
 	beforeSnapshot func()
+	// remember durably stores that the entries up to index are committed. It may be nil.
+	remember func(index uint64)
+	// ahead is true while raft delivers entries that the state already has from a replay.
+	ahead bool
 
 	mu      sync.RWMutex
 	machine *Machine
@@ -51,11 +55,13 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 	f.batches.Add(1)
 	defer f.batches.Add(1)
 	responses := make([]any, len(logs))
+	committed := logs[len(logs)-1].Index
+	f.ahead = committed < f.machine.State().GetIndex()
 	for i, l := range logs {
-		if l.Type != raft.LogCommand {
+		if l.Type != raft.LogCommand || l.Index <= f.machine.State().GetIndex() {
 			continue
 		}
-		if err := f.applyOne(l); err != nil {
+		if err := f.applyOne(l, committed); err != nil {
 			responses[i] = err
 		}
 	}
@@ -63,11 +69,14 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 	return responses
 }
 
-func (f *fsm) applyOne(l *raft.Log) error {
+func (f *fsm) applyOne(l *raft.Log, committed uint64) error {
 	c, err := Decode(l.Data)
 	if err != nil {
 		// Every node rejects the entry in the same way, so the replicas stay identical.
 		return fmt.Errorf("entry %d: %w", l.Index, err)
+	}
+	if f.remember != nil && !isRoutine(c) {
+		f.remember(committed)
 	}
 	f.mu.Lock()
 	entry, err := f.machine.applyEntry(l.Index, c)
@@ -140,6 +149,9 @@ func (f *fsm) changes() (<-chan struct{}, func()) {
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.ahead { // raft would label the snapshot with too low an index
+		return nil, raft.ErrNothingNewToSnapshot
+	}
 	return &snapshot{fsm: f, machine: f.machine, frozen: f.machine.freeze()}, nil
 }
 
@@ -149,6 +161,10 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	m, err := readSnapshot(r)
 	if err != nil {
 		return err
+	}
+	f.ahead = m.State().GetIndex() < f.machine.State().GetIndex()
+	if f.ahead { // the state never goes back
+		return nil
 	}
 	f.mu.Lock()
 	f.machine = m

@@ -48,7 +48,7 @@ type Config struct {
 	Timing  Timing
 	Log     *slog.Logger
 	// OnApply is called in log order after this replica has applied a command. err is the state
-	// machine's rejection, if any. OnApply must not block.
+	// machine's rejection, if any. OnApply must not block. Like OnEntry, it may be called before Open returns.
 	OnApply func(index uint64, c *pb.Command, err error)
 	// OnEntry is called in log order for each command of a cluster, before any reader can see its effects.
 	// It must not block, call the ledger or modify the entry.
@@ -167,6 +167,9 @@ func (l *Ledger) open() error {
 	disk := &l.fitness.disk
 	disk.limit = writeLimit(l.cfg.Timing)
 	err = l.startRaft(func() (err error) {
+		if rc.NoSnapshotRestoreOnStart, err = l.replayCommitted(); err != nil {
+			return err
+		}
 		l.raft, err = raft.NewRaft(rc, l.fsm, timedLogs{l.cfg.Logs, disk}, timedVotes{l.cfg.Votes, disk}, l.cfg.Snapshots, l.transport)
 		return err
 	})

@@ -130,33 +130,12 @@ func Replay(node, dataDir string, onEntry func(Entry)) error {
 func (d *offline) replay(onEntry func(Entry)) (*Machine, error) {
 	f := newFSM(nil)
 	f.onEntry = onEntry
-	list, err := d.snapshots.List()
-	if err != nil {
-		return nil, fmt.Errorf("list snapshots: %w", err)
-	}
-	for _, meta := range list {
-		_, r, err := d.snapshots.Open(meta.ID)
-		if err != nil {
-			continue // an older snapshot may be readable
-		}
-		if err = f.Restore(r); err == nil {
-			break
-		}
-	}
 	last, err := d.store.LastIndex()
 	if err != nil {
 		return nil, fmt.Errorf("read ledger log: %w", err)
 	}
-	for i := f.machine.State().GetIndex() + 1; i <= last; i++ {
-		var l raft.Log
-		if err := d.store.GetLog(i, &l); errors.Is(err, raft.ErrLogNotFound) {
-			continue // the entry is already in the snapshot
-		} else if err != nil {
-			return nil, fmt.Errorf("read ledger log entry %d: %w", i, err)
-		}
-		f.Apply(&l)
-	}
-	return f.machine, nil
+	_, err = f.replay(d.snapshots, d.store, last)
+	return f.machine, err
 }
 
 // Recover turns a stopped node into a new cluster that contains all entries on its disk. Use it

@@ -57,10 +57,7 @@ const sumEvery = 64
 // applied is called for every entry by every replica, right after the replica has applied
 // the entry.
 func (c *checker) applied(p *process, index uint64, cmd *pb.Command, err error) {
-	answer := "done"
-	if err != nil {
-		answer = err.Error()
-	}
+	answer := answerOf(err)
 	p.n.w.mu.Lock()
 	l := p.ledger
 	p.n.w.mu.Unlock()
@@ -88,6 +85,22 @@ func (c *checker) applied(p *process, index uint64, cmd *pb.Command, err error) 
 	})
 	if endless {
 		time.Sleep(time.Millisecond)
+	}
+}
+
+func answerOf(err error) string {
+	if err != nil {
+		return err.Error()
+	}
+	return "done"
+}
+
+// replayed checks an entry that a starting node applies from its own log. It must have been committed.
+func (c *checker) replayed(p *process, index uint64, err error) {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	if c.answers[index] != answerOf(err) {
+		c.w.failLocked("%s replayed entry %d as %q, but it was committed as %q", p.name, index, answerOf(err), c.answers[index])
 	}
 }
 

@@ -157,9 +157,14 @@ func (n *node) start() {
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.wire = &wire{p: p, consumer: make(chan raft.RPC, 64)}
 	s := &store{p, d}
+	var opened atomic.Bool
 	l, err := ledger.Open(ledger.Config{
 		Node: n.name, Disk: p.disk, Timing: n.w.profile().Raft, Logs: s, Votes: s, Snapshots: raft.NewDiscardSnapshotStore(),
 		Transport: p.wire, OnApply: func(index uint64, c *pb.Command, err error) {
+			if !opened.Load() {
+				n.w.check.replayed(p, index, err)
+				return
+			}
 			n.w.check.applied(p, index, c, err)
 			n.replica.wait(p.gone)
 		},
@@ -173,6 +178,7 @@ func (n *node) start() {
 	p.leave = leave
 	n.w.mu.Lock()
 	p.ledger = l
+	opened.Store(true)
 	crashed := n.starting != p
 	if !crashed {
 		n.p, n.starting = p, nil

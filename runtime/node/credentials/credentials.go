@@ -208,7 +208,7 @@ func (c *Credentials) follow(ctx context.Context) {
 
 // catchUp reports whether the replica has caught up since the node started, which is the case
 // once it contains this incarnation's registration. Until the node hears from a leader, the
-// replica is as old as its latest snapshot and may hold keys from before a rotation. All other
+// replica may hold keys from before a rotation that happened while it was down. All other
 // nodes would reject a node that used those keys.
 func (c *Credentials) catchUp() bool {
 	if !c.upToDate {

@@ -17,8 +17,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// cacheFile, in the data directory, has the last known values. A node that restarts without a
-// quorum needs it, because raft applies the log after the last snapshot only under a leader.
+// cacheFile, in the data directory, has the last known values. A starting node needs them
+// before it opens the ledger.
 const cacheFile = "settings.json"
 
 // cached is the content of cacheFile.
