@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -172,38 +171,4 @@ func (q *queues) report() queueserver.Report {
 		r.Ready, r.Problem = false, fmt.Sprintf("no quorum: fewer than a majority of the %d queue servers are connected", m.Size)
 	}
 	return r
-}
-
-// logger writes the server's log. Notices become debug messages.
-type logger struct {
-	log        *slog.Logger
-	writeError *atomic.Pointer[string]
-	fatal      *atomic.Bool
-}
-
-var _ server.Logger = logger{}
-
-func (l logger) Noticef(format string, v ...any) { l.log.Debug(fmt.Sprintf(format, v...)) }
-func (l logger) Debugf(string, ...any)           {}
-func (l logger) Tracef(string, ...any)           {}
-
-func (l logger) Fatalf(format string, v ...any) {
-	l.log.Error(fmt.Sprintf(format, v...))
-	l.fatal.Store(true)
-}
-
-// Errorf records write errors. The server's health check omits those of queues with one replica.
-func (l logger) Errorf(format string, v ...any) {
-	text := fmt.Sprintf(format, v...)
-	l.log.Error(text)
-	if strings.Contains(strings.ToLower(format), "critical write error") {
-		l.writeError.CompareAndSwap(nil, &text)
-	}
-}
-
-func (l logger) Warnf(format string, v ...any) {
-	// The passwords are random, valid for this process only, and not in a configuration file.
-	if !strings.HasPrefix(format, "Plaintext passwords") {
-		l.log.Warn(fmt.Sprintf(format, v...))
-	}
 }

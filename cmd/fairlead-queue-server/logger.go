@@ -1,0 +1,61 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/nats-io/nats-server/v2/server"
+)
+
+// waitsForPeers are the lines that NATS logs in every start of a cluster, until its peers have
+// started too. The status reports a wait that lasts.
+var waitsForPeers = []string{
+	"Error trying to connect to route (attempt 1)",
+	"Waiting for routing to be established",
+	"JetStream has not established contact with a meta leader",
+}
+
+// logger writes the server's log. Notices become debug messages.
+type logger struct {
+	log        *slog.Logger
+	writeError *atomic.Pointer[string]
+	fatal      *atomic.Bool
+}
+
+var _ server.Logger = logger{}
+
+func (l logger) Noticef(format string, v ...any) { l.log.Debug(fmt.Sprintf(format, v...)) }
+func (l logger) Debugf(string, ...any)           {}
+func (l logger) Tracef(string, ...any)           {}
+
+func (l logger) Fatalf(format string, v ...any) {
+	l.log.Error(fmt.Sprintf(format, v...))
+	l.fatal.Store(true)
+}
+
+// Errorf records write errors. The server's health check omits those of queues with one replica.
+func (l logger) Errorf(format string, v ...any) {
+	text := fmt.Sprintf(format, v...)
+	l.write(slog.LevelError, text)
+	if strings.Contains(strings.ToLower(format), "critical write error") {
+		l.writeError.CompareAndSwap(nil, &text)
+	}
+}
+
+func (l logger) Warnf(format string, v ...any) {
+	// The passwords are random, valid for this process only, and not in a configuration file.
+	if !strings.HasPrefix(format, "Plaintext passwords") {
+		l.write(slog.LevelWarn, fmt.Sprintf(format, v...))
+	}
+}
+
+func (l logger) write(level slog.Level, text string) {
+	if slices.ContainsFunc(waitsForPeers, func(start string) bool { return strings.HasPrefix(text, start) }) {
+		level = slog.LevelInfo
+	}
+	l.log.Log(context.Background(), level, text)
+}

@@ -1,0 +1,26 @@
+package main
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+)
+
+func TestWaitingForPeersIsNoWarning(t *testing.T) {
+	const unreachable = "Error trying to connect to route (attempt %v): %v"
+	for name, tt := range map[string]struct {
+		write func(logger)
+		want  string
+	}{
+		"first attempt":  {func(l logger) { l.Errorf(unreachable, 1, "refused") }, "level=INFO"},
+		"later attempt":  {func(l logger) { l.Errorf(unreachable, 10, "refused") }, "level=ERROR"},
+		"no route yet":   {func(l logger) { l.Warnf("Waiting for routing to be established...") }, "level=INFO"},
+		"other warnings": {func(l logger) { l.Warnf("Filestore lost %d messages", 2) }, "level=WARN"},
+	} {
+		var out strings.Builder
+		tt.write(logger{log: slog.New(slog.NewTextHandler(&out, nil))})
+		if !strings.Contains(out.String(), tt.want) {
+			t.Errorf("%s: got %q, want %s", name, out.String(), tt.want)
+		}
+	}
+}
