@@ -35,7 +35,7 @@ func (e *endpoint) wireDropped(all []Dropped) []*adapterpb.Dropped {
 	for i, d := range all {
 		out[i] = &adapterpb.Dropped{Name: sanitize(d.Name), Reason: sanitize(d.Reason)}
 		if e.isNewDrop(out[i].Reason) {
-			e.log.Warn("part of a message is not forwarded; further cases with this reason are not logged",
+			e.log.Info("part of a message is not forwarded; further cases with this reason are not logged",
 				"part", out[i].Name, "reason", out[i].Reason)
 		}
 	}

@@ -93,7 +93,7 @@ class Endpoint:
                 if d.reason in self._logged_drops or len(self._logged_drops) >= _MAX_LOGGED_DROPS:
                     continue
                 self._logged_drops.add(d.reason)
-            self.log.warning(
+            self.log.info(
                 "part of a message is not forwarded; further cases with this reason are not logged",
                 extra={"part": d.name, "reason": d.reason},
             )
