@@ -175,6 +175,8 @@ func (k *janitor) sweep(ctx context.Context) error {
 	if streams.Err() != nil {
 		names = nil // a stream that is not in a partial list may well have a leader
 	}
+	others := newFollowers(k.admin)
+	_, previous, _ := k.list()
 	for _, info := range infos {
 		if seen[info.Config.Name] { // while a queue has no leader, the list has gaps and duplicates
 			continue
@@ -199,6 +201,9 @@ func (k *janitor) sweep(ctx context.Context) error {
 		if err != nil {
 			k.log.Debug("cannot check a queue", "queue", info.Config.Name, "error", err)
 		}
+		for _, name := range others.missing(ctx, info, previous[q.Name]) {
+			q.Missing = append(q.Missing, serverName(name, k.currentMembers()))
+		}
 		found = append(found, q)
 	}
 	return streams.Err()
@@ -215,9 +220,6 @@ func (k *janitor) trim(ctx context.Context, info *jetstream.StreamInfo, now time
 		}
 		for _, r := range c.Replicas {
 			q.Holders = append(q.Holders, serverName(r.Name, members))
-			if r.Offline || !r.Current {
-				q.Missing = append(q.Missing, serverName(r.Name, members))
-			}
 		}
 	}
 	if err := queuestore.CheckLeader(info); err != nil {

@@ -2,13 +2,11 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -21,9 +19,6 @@ const (
 	// slowestReplication, in bytes per second, limits the wait for a restored stream's replicas.
 	slowestReplication = 256 << 10
 	restoredInterval   = 50 * time.Millisecond
-	// replicaTimeout limits the wait for one server's list of its replicas.
-	replicaTimeout  = 2 * time.Second
-	replicasSubject = "$SYS.REQ.ACCOUNT." + server.DEFAULT_GLOBAL_ACCOUNT + ".JSZ"
 )
 
 // awaitRestored waits for a stream's replicas and readers, which a cluster creates after it has
@@ -81,28 +76,11 @@ func serversBehind(ctx context.Context, admin *nats.Conn, info *jetstream.Stream
 		return nil
 	}
 	var behind []string
+	others := newFollowers(admin)
 	for _, r := range info.Cluster.Replicas {
-		if !r.Current || !hasReplica(ctx, admin, r.Name, info) {
+		if !r.Current || !others.has(ctx, r.Name, info.Config.Name, info.State.LastSeq) {
 			behind = append(behind, r.Name)
 		}
 	}
 	return behind
-}
-
-// hasReplica reports whether the named server says that it stores a stream up to its last message.
-func hasReplica(ctx context.Context, admin *nats.Conn, name string, info *jetstream.StreamInfo) bool {
-	ctx, cancel := context.WithTimeout(ctx, replicaTimeout)
-	defer cancel()
-	request, _ := json.Marshal(server.JszEventOptions{ // never fails
-		JSzOptions:         server.JSzOptions{Streams: true},
-		EventFilterOptions: server.EventFilterOptions{Name: name, ExactMatch: true},
-	})
-	answer, err := admin.RequestWithContext(ctx, replicasSubject, request)
-	var reply struct{ Data server.AccountDetail }
-	if err != nil || json.Unmarshal(answer.Data, &reply) != nil {
-		return false
-	}
-	return slices.ContainsFunc(reply.Data.Streams, func(s server.StreamDetail) bool {
-		return s.Name == info.Config.Name && s.State.LastSeq >= info.State.LastSeq
-	})
 }
