@@ -6,6 +6,8 @@
 // destinations received, status_test.go checks what an operator sees, and proof_test.go checks receipts
 // and outcomes. All produce findings, which must match testdata/known-failures.yaml.
 //
+// TestQuiet runs the same flows without any mishap, and fails if the cluster raises a false alarm.
+//
 // The servers are real, with these exceptions:
 //
 //   - Local HTTPS services stand in for web APIs, and Azurite for Azure Blob Storage.

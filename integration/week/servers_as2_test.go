@@ -136,7 +136,11 @@ func connectAS2Senders(t *testing.T, e *endpoint) {
 		confirmed := func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
-			return partner.Send(ctx, "http://"+address, m) == nil
+			err := partner.Send(ctx, "http://"+address, m)
+			if err != nil {
+				e.app.week.disturbances.add("%s refused a request: %v", e.fullName(), err)
+			}
+			return err == nil
 		}
 		sending.Go(func() { await.Every(t.Context(), 5*time.Second, time.Hour, confirmed) })
 		return nil

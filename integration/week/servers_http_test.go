@@ -193,10 +193,15 @@ func connectUploader(t *testing.T, e *endpoint) {
 		r.Header.Set("X-Api-Key", apiKey)
 		response, err := client.Do(r)
 		if err != nil {
+			e.app.week.disturbances.add("%s refused a request: %v", e.fullName(), err)
 			return false
 		}
 		response.Body.Close()
-		return response.StatusCode == http.StatusAccepted
+		if response.StatusCode != http.StatusAccepted {
+			e.app.week.disturbances.add("%s refused a request: %s", e.fullName(), response.Status)
+			return false
+		}
+		return true
 	}
 	e.pauses = true
 	e.put = func(it *item) error {

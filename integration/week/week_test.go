@@ -97,10 +97,12 @@ type week struct {
 	nodeDisks   map[string]*disks.Disk
 	// disksMade counts the disks, which alternate between the kinds.
 	disksMade int
+	// disturbances has everything that a healthy cluster would not do. Only TestQuiet fails on them.
+	disturbances disturbances
 }
 
-func start(t *testing.T, flows []flow) *week {
-	testcluster.Reserve(t)
+func start(t *testing.T, flows []flow, options ...testcluster.Option) *week {
+	testcluster.Reserve(t, options...)
 	certificate, err := certificates.New(nil, nil)
 	must(t, err)
 	w := &week{dir: testcluster.TempDir(t), certificate: certificate}
@@ -113,11 +115,12 @@ func start(t *testing.T, flows []flow) *week {
 	}
 
 	w.mountNodeDisks(t)
-	w.cluster = testcluster.Start(t, nodes, testcluster.TLS, testcluster.QueueServers, testcluster.InDir(w.dir), func(cfg *cluster.Config) {
+	options = append(options, testcluster.TLS, testcluster.QueueServers, testcluster.InDir(w.dir), func(cfg *cluster.Config) {
 		cfg.Wrap = func(_ int, command []string) []string {
 			return append([]string{"env", "SSL_CERT_DIR=" + trusted, "FAIRLEAD_SECRETS__COMMAND_DIR=" + commands}, command...)
 		}
 	})
+	w.cluster = testcluster.Start(t, nodes, options...)
 	w.awaitCluster(t)
 	for _, a := range w.applications {
 		a.deploy(t)
