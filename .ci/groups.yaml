@@ -183,7 +183,7 @@ long:
     in: [gate]
     tests:
       - integration/compat TestAdapterKeys
-      - integration/compat TestAPICheckRefusesUnlistedExportsUnderRuntime
+      - integration/compat TestAPICheckCoversOnlyImportablePackages
       - integration/upgrade TestStoredDataOfEveryReleaseOpensIntact
       - integration/regression TestMainDeliversWhatTheReleasesDid
       - integration/regression TestEveryExampleRunsOrSaysWhyNot
@@ -210,8 +210,8 @@ long:
       - integration/netns TestFiveNodesSurviveFaults/owner/it_is_cut_off_from_the_nodes_but_not_from_the_server
       - integration/netns TestFiveNodesSurviveFaults/leader_is_cut_off
       - integration/netns TestFiveNodesSurviveFaults/verdict
-      - integration/upgrade TestRollingUpgradeWithApplicationsAndBatches/0.7.0
-      - integration/upgrade TestUpgradeWithoutANewLedgerVersion/0.7.0
+      - integration/upgrade TestRollingUpgradeWithApplicationsAndBatches/0.8.0
+      - integration/upgrade TestRollingUpgradeKeepsJournalErasuresAndRevocations
 
 # The parts of the full suite, which run their tests without -short. Keep each under 25 minutes on two cores.
 # A part with `race` first runs its short tests under the race detector, and then only those that skipped or did less.
@@ -374,6 +374,10 @@ parts:
       - integration/week TestWeek/kill
       - integration/week TestWeek/power-cut
       - integration/week TestWeek/restore
+
+  - name: quiet
+    about: every recipe on a healthy cluster for twenty minutes, without an alert or a warning
+    tests: [integration/week TestQuiet]
 
   - name: soak
     about: long runs

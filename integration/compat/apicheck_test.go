@@ -31,77 +31,60 @@ type Sink = moved.Sink
 type Kind = moved.Kind
 type Box[T any] = moved.Box[T]
 const Large = moved.Large`
-		user = `package b; import "m/a"; func Use(*a.Item) {}`
+		user = `package b; import "m/sdk/a"; func Use(*a.Item) {}`
 	)
 	apicheck := buildAPICheck(t)
-	before := recordModule(t, apicheck, map[string]string{"a": "package a" + declarations, "b": user, "internal/gone": "package gone; type T int"})
+	before := recordModule(t, apicheck, map[string]string{"sdk/a": "package a" + declarations, "sdk/b": user, "internal/gone": "package gone; type T int"})
 	for _, tt := range []struct{ name, from, to, want string }{
 		{"moved and renamed", "", "", ""},
 		{"field added", "Size int;", "Size, Count int;", ""},
-		{"private field added", "Name string", "Name string; tags []string", "./a.Item: old is comparable, new is not\n./a.Meta: old is comparable, new is not"},
-		{"field removed", "Size int;", "", "./a.Item.Size: removed"},
-		{"field changed", "Size int", "Size string", "./a.Item.Size: changed from int to string"},
-		{"promoted field removed", "Name string", "", "./a.Item.Name: removed\n./a.Meta.Name: removed"},
-		{"generic field removed", "Value T", "", "./a.Box.Value: removed"},
-		{"method removed", "Read(", "read(", "./a.(*Item).Read: removed"},
-		{"signature changed", "Read(int)", "Read()", "./a.(*Item).Read: changed from func(int) to func()"},
+		{"private field added", "Name string", "Name string; tags []string", "./sdk/a.Item: old is comparable, new is not\n./sdk/a.Meta: old is comparable, new is not"},
+		{"field removed", "Size int;", "", "./sdk/a.Item.Size: removed"},
+		{"field changed", "Size int", "Size string", "./sdk/a.Item.Size: changed from int to string"},
+		{"promoted field removed", "Name string", "", "./sdk/a.Item.Name: removed\n./sdk/a.Meta.Name: removed"},
+		{"generic field removed", "Value T", "", "./sdk/a.Box.Value: removed"},
+		{"method removed", "Read(", "read(", "./sdk/a.(*Item).Read: removed"},
+		{"signature changed", "Read(int)", "Read()", "./sdk/a.(*Item).Read: changed from func(int) to func()"},
 		{"interface extended", "Send(", "Close(); Send(", "./internal/moved.Sink.Close: added"},
-		{"constant changed", "= 1", "= 2", "./a.Large: value changed from 1 to 2"},
-		{"alias removed", "type Sink = moved.Sink", "", "./a.Sink: removed"},
-		{"another type used", "*a.Item", "*a.Meta", "./b.Use: changed from func(*./a.Item) to func(*./a.Meta)"},
+		{"constant changed", "= 1", "= 2", "./sdk/a.Large: value changed from 1 to 2"},
+		{"alias removed", "type Sink = moved.Sink", "", "./sdk/a.Sink: removed"},
+		{"another type used", "*a.Item", "*a.Meta", "./sdk/b.Use: changed from func(*./sdk/a.Item) to func(*./sdk/a.Meta)"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			after := map[string]string{"a": aliases, "b": user, "internal/moved": "package moved" + strings.ReplaceAll(declarations, "Item", "Message")}
+			after := map[string]string{"sdk/a": aliases, "sdk/b": user, "internal/moved": "package moved" + strings.ReplaceAll(declarations, "Item", "Message")}
 			for dir, source := range after {
 				after[dir] = strings.Replace(source, tt.from, tt.to, 1)
 			}
 			changes := compareAPI(t, apicheck, writeModule(t, after), before)
-			if got := strings.ReplaceAll(strings.Join(changes.incompatible, "\n"), "1.0.0 ", ""); got != tt.want {
+			if got := strings.Join(changes, "\n"); got != tt.want {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})
 	}
 }
 
-func TestAPICheckRefusesUnlistedExportsUnderRuntime(t *testing.T) {
+func TestAPICheckCoversOnlyImportablePackages(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds apidiff")
 	}
 	t.Parallel()
+	before, after := map[string]string{}, map[string]string{}
+	for _, dir := range []string{"sdk", "sdk/files", "sdk/internal/a", "runtime/node", "runtime/node/groups", "runtime/ledger"} {
+		before[dir], after[dir] = "package p; func Gone() {}", "package p; func New() {}"
+	}
 	apicheck := buildAPICheck(t)
-	before := recordModule(t, apicheck, map[string]string{"runtime/a": "package a; type Node struct{}"})
-	changes := compareAPI(t, apicheck, writeModule(t, map[string]string{
-		"runtime/a":            "package a; type Node struct{ Name string }; func (*Node) Stop() {}; func New() {}; func private() {}",
-		"runtime/b":            "package b; const Limit = 1",
-		"runtime/a/internal/c": "package c; func Hidden() {}",
-		"sdk":                  "package sdk; func Serve() {}",
-	}), before)
-	added := []string{
-		"1.0.0 ./runtime/a.(*Node).Stop: added", "1.0.0 ./runtime/a.New: added",
-		"1.0.0 ./runtime/a.Node.Name: added", "1.0.0 ./runtime/b.Limit: added",
-	}
-	check := func(listed ...string) []string {
-		list := writeTemporary(t, "list.txt", "# The reason.\n"+strings.Join(listed, "\n"))
-		return checkNewExports(t, changes, "1.0.0", list)
-	}
-	if problems := check(added...); len(problems) > 0 {
-		t.Errorf("every name is listed: got %q, want no problem", problems)
-	}
-	for i, name := range added {
-		problems := check(slices.Concat(added[:i], added[i+1:])...)
-		if len(problems) != 1 || !strings.HasSuffix(problems[0], name) {
-			t.Errorf("got %q, want a refusal of %s", problems, name)
-		}
-	}
-	if problems := check(append(added, "1.0.0 ./runtime/a.Gone: added")...); len(problems) != 1 {
-		t.Errorf("got %q, want a refusal of the obsolete entry", problems)
+	got := compareAPI(t, apicheck, writeModule(t, after), recordModule(t, apicheck, before))
+	slices.Sort(got)
+	want := []string{"./runtime/node.Gone: removed", "./sdk.Gone: removed", "./sdk/files.Gone: removed"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-// recordModule records a module as version 1.0.0, and returns the file.
+// recordModule records a module, and returns the file.
 func recordModule(t *testing.T, apicheck string, sources map[string]string) string {
 	t.Helper()
-	return writeTemporary(t, "1.0.0.txt", released.Run(t, "", apicheck, "record", writeModule(t, sources)))
+	return writeTemporary(t, "api.txt", released.Run(t, "", apicheck, "record", writeModule(t, sources)))
 }
 
 // writeModule creates the module m from one source file per directory.

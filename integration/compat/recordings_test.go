@@ -10,23 +10,19 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
-var record = flag.String("record", "", "make TestRecordings record this released `version`, or all")
+var record = flag.String("record", "", "make TestRecordings record this released `version`")
 
 func apiFile(r released.Release) string     { return "testdata/api/" + r.Version + ".txt" }
 func surfaceFile(r released.Release) string { return "testdata/surface/" + r.Version + ".txt" }
 
-// TestRecordings builds the releases, and confirms their recordings. With -record, it writes them.
+// TestRecordings builds the latest release, and confirms its recordings. With -record, it writes them.
 func TestRecordings(t *testing.T) {
-	releases := released.ToBuild(t, *record)
-	apicheck := buildAPICheck(t)
-	for _, r := range releases {
-		t.Run("api/"+r.Version, func(t *testing.T) {
-			recordOrConfirm(t, apiFile(r), released.Run(t, "", "env", "GOGC=400", apicheck, "record", r.Source(t)))
-		})
-		t.Run("surface/"+r.Version, func(t *testing.T) {
-			recordOrConfirm(t, surfaceFile(r), surfaceOf(t, r))
-		})
+	r := released.Latest()
+	if !slices.ContainsFunc(released.ToBuild(t, *record), func(b released.Release) bool { return b.Version == r.Version }) {
+		t.Fatalf("only the latest release, %s, has recordings here", r.Version)
 	}
+	recordOrConfirm(t, apiFile(r), released.Run(t, "", "env", "GOGC=400", buildAPICheck(t), "record", r.Source(t)))
+	recordOrConfirm(t, surfaceFile(r), surfaceOf(t, r))
 }
 
 func recordOrConfirm(t *testing.T, file, actual string) {

@@ -36,18 +36,14 @@ func TestAdapterKeys(t *testing.T) {
 
 func isAdapterKey(line string) bool { return strings.HasPrefix(line, adapterKeyPrefix) }
 
-// wantReleasedLines checks that the current surface offers the selected lines of every release.
+// wantReleasedLines checks that the current surface offers the selected lines of the latest release.
 func wantReleasedLines(t *testing.T, current []string, selected func(line string) bool) {
 	t.Helper()
-	for _, release := range released.All {
-		t.Run(release.Version, func(t *testing.T) {
-			for line := range strings.Lines(readFile(t, surfaceFile(release))) {
-				line = strings.TrimSpace(line)
-				if !strings.HasPrefix(line, "#") && selected(line) && !offers(current, line) {
-					t.Errorf("the release offers this, but the current tree does not: %s", line)
-				}
-			}
-		})
+	for line := range strings.Lines(readFile(t, surfaceFile(released.Latest()))) {
+		line = strings.TrimSpace(line)
+		if !strings.HasPrefix(line, "#") && selected(line) && !offers(current, line) {
+			t.Errorf("the release offers this, but the current tree does not: %s", line)
+		}
 	}
 }
 

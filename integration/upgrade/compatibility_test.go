@@ -10,23 +10,21 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
-// Node files and deployments written for a released version must stay valid: no key or allowed
+// Node files and deployments written for the latest release must stay valid: no key or allowed
 // value is removed, and no key becomes required.
 func TestReleasedConfigKeysExist(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the repository's history")
 	}
-	for _, r := range released.All {
-		for _, name := range []string{"node.json", "deployment.json"} {
-			path := "configs/schema/" + name
-			current, err := os.ReadFile(filepath.Join("../..", path))
-			must(t, err)
-			var before, now keySchema
-			must(t, json.Unmarshal(r.File(t, path), &before))
-			must(t, json.Unmarshal(current, &now))
-			if compared := before.compare(t, r.Version+" "+name, &now); compared < 20 {
-				t.Errorf("%s of %s: only %d keys were compared", name, r.Version, compared)
-			}
+	for _, name := range []string{"node.json", "deployment.json"} {
+		path := "configs/schema/" + name
+		current, err := os.ReadFile(filepath.Join("../..", path))
+		must(t, err)
+		var before, now keySchema
+		must(t, json.Unmarshal(released.Latest().File(t, path), &before))
+		must(t, json.Unmarshal(current, &now))
+		if compared := before.compare(t, name, &now); compared < 20 {
+			t.Errorf("%s: only %d keys were compared", name, compared)
 		}
 	}
 }

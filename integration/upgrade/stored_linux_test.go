@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"bytes"
 	"context"
 	"database/sql"
 	"encoding/csv"
@@ -37,6 +38,8 @@ var storedChecks = []struct {
 	{released.Fifth, storedNode.wantResponseAndCounter},
 	{released.Sixth, storedNode.wantCallNotRepeated},
 	{released.Seventh, storedNode.wantReceipts},
+	{released.Eighth, storedNode.wantEvents},
+	{released.Eighth, storedNode.wantErasure},
 	{released.First, storedNode.wantKeptFilesNotSentAgain},
 	{released.Second, storedNode.wantBackupRestored},
 }
@@ -116,6 +119,7 @@ func startStoredNode(t *testing.T, r released.Release) storedNode {
 		"FAIRLEAD_ADDRESS=" + storedAddress,
 		"FAIRLEAD_NODE__ADAPTER_DIRS=" + testcluster.AdapterDir(t, "file", "queue", "steps", "sql", "http", "fairlead-batch"),
 		"FAIRLEAD_HISTORY__MAX_AGE=36500d", // the archives get older every day
+		"FAIRLEAD_JOURNAL__MAX_AGE=36500d",
 		"FAIRLEAD_PASSPHRASE=released-data",
 	}
 	var err error
@@ -310,18 +314,38 @@ func (n storedNode) wantCallNotRepeated(t *testing.T) {
 	await.Until(t, "the order leaves its source", func() bool { return !slices.Contains(files(t, n.path("calls-in")), "2.json") })
 }
 
-// wantReceipts compares an export with the release's own. Later versions may add columns at the end.
 func (n storedNode) wantReceipts(t *testing.T) {
-	want, err := csv.NewReader(strings.NewReader(n.read(t, "receipts.csv"))).ReadAll()
+	n.wantExport(t, "receipts.csv", 20, "message", "export", "--location", "kept")
+}
+
+func (n storedNode) wantEvents(t *testing.T) {
+	n.wantExport(t, "events.csv", 5, "events", "--since", "2027-01-01", "--kind", "deployed", "--csv")
+}
+
+// wantExport compares a command's output with the release's own. Later versions may add columns at the end.
+func (n storedNode) wantExport(t *testing.T, file string, rows int, command ...string) {
+	want, err := csv.NewReader(strings.NewReader(n.read(t, file))).ReadAll()
 	must(t, err)
-	got, err := csv.NewReader(strings.NewReader(n.Run("message", "export", "--location", "kept"))).ReadAll()
+	output, err := n.Command(command...).Output()
 	must(t, err)
-	if len(got) != 21 || len(want) != 21 {
-		t.Fatalf("got %d rows, and the release %d, want a heading and 20 receipts", len(got), len(want))
+	got, err := csv.NewReader(bytes.NewReader(output)).ReadAll()
+	must(t, err)
+	if len(got) != rows+1 || len(want) != rows+1 {
+		t.Fatalf("%s: got %d rows, and the release %d, want a heading and %d rows", file, len(got), len(want), rows)
 	}
 	for i, row := range want {
 		if !slices.Equal(got[i][:len(row)], row) {
-			t.Errorf("row %d: got %q, want %q", i, got[i], row)
+			t.Errorf("%s, row %d: got %q, want %q", file, i, got[i], row)
+		}
+	}
+}
+
+func (n storedNode) wantErasure(t *testing.T) {
+	for _, m := range n.awaitMessages(t, api.MessageFilter{Application: "hub", History: true}, 2) {
+		if m.Location == "hub.from-globex" {
+			n.AwaitOutput(`"amount"`, "message", "content", m.ID)
+		} else if output, err := n.Try("message", "content", m.ID); err == nil || !strings.Contains(output, "was erased") {
+			t.Errorf("the content of the erased message: got %q, %v, want a refusal", output, err)
 		}
 	}
 }

@@ -75,9 +75,9 @@ func TestUpgradeCanBeUndoneUntilADeploymentNeedsIt(t *testing.T) {
 	})
 }
 
-// Releases since 0.6.0 have the current ledger version, so they can always return, but they lack the latest defaults.
+// Releases 0.6.0 and 0.7.0 have the current ledger version, so they can always return, but they lack the latest defaults.
 func TestUpgradeWithoutANewLedgerVersion(t *testing.T) {
-	eachRelease(t, since(released.Sixth), []string{"file", "http"}, func(t *testing.T, before, now testcluster.Build) {
+	eachRelease(t, only(released.Sixth, released.Seventh), []string{"file", "http"}, func(t *testing.T, before, now testcluster.Build) {
 		in, out := t.TempDir(), t.TempDir()
 		service := httptest.NewServer(http.NotFoundHandler())
 		defer service.Close()

@@ -18,7 +18,7 @@ import (
 	"testing"
 )
 
-// Release is a version whose programs, API and stored data must keep working.
+// Release is a version whose stored data must keep working.
 type Release struct {
 	Version string
 	Commit  string
@@ -52,7 +52,9 @@ var (
 
 	Seventh = Release{Version: "0.7.0", Commit: "f1ab214e", adapters: Fourth.adapters}
 
-	All = []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh}
+	Eighth = Release{Version: "0.8.0", Commit: "14a5f9bb", adapters: Fourth.adapters}
+
+	All = []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth}
 )
 
 // Latest returns the most recent release.

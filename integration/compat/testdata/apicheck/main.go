@@ -1,10 +1,9 @@
-// Command apicheck records the API of a module, and compares a module with such recordings:
+// Command apicheck records the API of a module, and compares a module with such a recording:
 //
 //	apicheck record DIRECTORY
-//	apicheck compare DIRECTORY RECORDING...
+//	apicheck compare DIRECTORY RECORDING
 //
-// compare prints one line for each change: the recording's file name without its extension,
-// "compatible" or "incompatible", and apidiff's message.
+// compare prints apidiff's message for each incompatible change.
 //
 // apidiff follows an alias only within one package, so apicheck presents each version to it as a
 // single package. A type is then compared by its fields and methods, wherever it has moved.
@@ -15,7 +14,6 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -26,10 +24,10 @@ func main() {
 	switch {
 	case len(os.Args) == 3 && os.Args[1] == "record":
 		err = record(os.Args[2])
-	case len(os.Args) > 3 && os.Args[1] == "compare":
-		err = compare(os.Args[2], os.Args[3:])
+	case len(os.Args) == 4 && os.Args[1] == "compare":
+		err = compare(os.Args[2], os.Args[3])
 	default:
-		err = errors.New("usage: apicheck record DIRECTORY, or apicheck compare DIRECTORY RECORDING...")
+		err = errors.New("usage: apicheck record DIRECTORY, or apicheck compare DIRECTORY RECORDING")
 	}
 	if err != nil {
 		log.Fatal(err)
@@ -59,29 +57,21 @@ func record(dir string) error {
 	return nil
 }
 
-func compare(dir string, files []string) error {
-	var texts []string
-	for _, file := range files {
-		data, err := os.ReadFile(file)
-		if err != nil {
-			return err
-		}
-		texts = append(texts, string(data))
-	}
-	source, dependencies, err := loadSource(dir, dependenciesOf(texts...))
+func compare(dir, file string) error {
+	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	current := source.merge()
-	for i, file := range files {
-		recorded, err := readRecording(texts[i], dependencies)
-		if err != nil {
-			return fmt.Errorf("read %s: %w", file, err)
-		}
-		name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
-		for _, change := range changes(recorded.merge(), current) {
-			fmt.Println(name, change)
-		}
+	source, dependencies, err := loadSource(dir, dependenciesOf(string(text)))
+	if err != nil {
+		return err
+	}
+	recorded, err := readRecording(string(text), dependencies)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", file, err)
+	}
+	for _, change := range changes(recorded.merge(), source.merge()) {
+		fmt.Println(change)
 	}
 	return nil
 }

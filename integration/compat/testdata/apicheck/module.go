@@ -54,20 +54,21 @@ func (m module) relative(path string) string {
 	return path
 }
 
-// isPublic reports whether other modules can name an object. Internal types count as unexported:
+// importable matches the packages that the README offers for import.
+var importable = regexp.MustCompile(`^\./(sdk(/.*)?|runtime/(api|config|node))$`)
+
+// isPublic reports whether users may name an object. The types of other packages count as unexported:
 // they matter only where a public name exposes them.
 func isPublic(path string, object types.Object) bool {
-	return object.Exported() && !slices.Contains(strings.Split(path, "/"), "internal")
+	return object.Exported() && importable.MatchString(path) && !slices.Contains(strings.Split(path, "/"), "internal")
 }
 
-// changes returns apidiff's findings for two merged packages.
+// changes returns apidiff's incompatible findings for two merged packages.
 func changes(before, after *types.Package) (lines []string) {
 	for _, change := range apidiff.Changes(before, after).Changes {
-		kind := "incompatible "
-		if change.Compatible {
-			kind = "compatible "
+		if !change.Compatible {
+			lines = append(lines, method.ReplaceAllString(strings.ReplaceAll(change.Message, exported, ""), "$2$1"))
 		}
-		lines = append(lines, kind+method.ReplaceAllString(strings.ReplaceAll(change.Message, exported, ""), "$2$1"))
 	}
 	return lines
 }

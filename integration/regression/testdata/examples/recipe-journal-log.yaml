@@ -1,0 +1,5 @@
+service:
+  /v1/journal:
+    body: '{"chunks": [{"id": "c:17", "date": "2026-03-02", "records": [{"id": "c:17:1"}]}], "more": false, "next": "c:17"}'
+  /_bulk:
+    body: '{"errors": false}'
