@@ -11,12 +11,14 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// waitsForPeers are the lines that NATS logs in every start of a cluster, until its peers have
-// started too. The status reports a wait that lasts.
+// waitsForPeers are the lines that NATS logs while a cluster starts, or while a new queue or reader
+// elects its leader. The status reports a wait that lasts.
 var waitsForPeers = []string{
 	"Error trying to connect to route (attempt 1)",
 	"Waiting for routing to be established",
 	"JetStream has not established contact with a meta leader",
+	"Did not receive all stream info results",
+	"Did not receive all consumer info results",
 }
 
 // logger writes the server's log. Notices become debug messages.
