@@ -93,6 +93,9 @@ type Env struct {
 
 // Warn raises an alert about an endpoint that works but needs an operator, such as one whose queue
 // discards messages. The text must name the remedy. An empty text clears the alert.
+//
+// To report a past event, start the text with the event's time in RFC 3339, a colon and a space. An
+// operator can then acknowledge the warning, and it raises an alert for at most 24 hours.
 func (e Env) Warn(text string) { e.WarnAbout(reasons.Other, text) }
 
 // WarnAbout is like Warn, but replaces or clears only the warning with the same code, such as

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/fairlead-io/fairlead/internal/contract/pastevent"
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/lib/confine"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
@@ -169,7 +170,7 @@ func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) 
 	if err == nil && state == adapterpb.EndpointState_IDLE {
 		// Only IDLE carries warnings and notes, because an error with STOPPED is a failure. So a
 		// paused location reports IDLE for a moment when its warning changes.
-		warning := strings.Join(slices.Sorted(maps.Values(e.warnings)), "; also, ")
+		warning := strings.Join(slices.Sorted(maps.Values(e.warnings)), pastevent.Separator)
 		if !paused || warning != e.sentWarning {
 			e.sentWarning = warning
 			e.sendStateLocked(state, e.noticeLocked(warning))

@@ -25,7 +25,7 @@ const lockTimeout = 3 * time.Second
 func newClusterCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{Use: "cluster", Short: "Create, join, configure and recover a cluster", Example: "  fairlead cluster init edi"}
 	cmd.AddCommand(newClusterInitCommand(c), newClusterTokenCommand(c), newClusterJoinCommand(c), newClusterRotateCommand(c), newClusterRecoverCommand(c),
-		newClusterSettingsCommand(c), newClusterSetCommand(c), newClusterUnsetCommand(c), newClusterCACommand(c))
+		newClusterSettingsCommand(c), newClusterSetCommand(c), newClusterUnsetCommand(c), newClusterCACommand(c), newAcknowledgeCommand(c, "cluster", "", nil))
 	groupOnly(cmd)
 	return cmd
 }

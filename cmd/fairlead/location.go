@@ -54,6 +54,7 @@ location stays stopped across failovers, restarts and deployments until you star
 		newLocationActionCommand(c, api.LocationPoll, "Poll a source now, regardless of its schedule",
 			`Poll a location's source now. The command returns when the poll is requested and does not wait for
 it to finish. It fails if the location is stopped or outside its service window.`),
+		newAcknowledgeCommand(c, "location", "supplier-orders", locationNames),
 		newLocationPositionCommand(c),
 		newLocationReleaseCommand(c),
 		newLocationTrafficCommand(c),

@@ -19,6 +19,7 @@ func newNodeCommand(c *cli) *cobra.Command {
 	}
 	groupOnly(cmd)
 	cmd.AddCommand(
+		newAcknowledgeCommand(c, "node", "node-a", nodeNames),
 		&cobra.Command{
 			Use:     "list",
 			Short:   "List nodes, their state and the groups they own",

@@ -53,9 +53,9 @@ not stopped.`),
 			`Stop sending through a port. Sends in progress finish. Other messages wait without using up their
 retries, and their locations stop receiving when they reach their in-flight limit. The port stays
 stopped across failovers, restarts and deployments until you start it.`),
-		newPortActionCommand(c, api.PortAcknowledge, "Clear a port's alerts about possible duplicates and replaced files",
-			`Clear a port's alerts about possible duplicates and replaced files after you have checked the
-destination. Otherwise they clear 24 hours after the last incident. The next incident raises a
+		newPortActionCommand(c, api.PortAcknowledge, "Clear the port's alerts about past events, until the next event",
+			`Clear a port's alerts about past events, such as possible duplicates and replaced files, after you
+have checked the destination. Otherwise they clear within 24 hours. The next event raises a
 new alert, and 'fairlead message list --notice' still finds the acknowledged messages.`),
 	)
 	return cmd

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"github.com/fairlead-io/fairlead/internal/contract/pastevent"
 )
 
 const (
@@ -62,13 +64,14 @@ func newAlerts(log *slog.Logger) *alerts {
 	return &alerts{log: log, logLimit: rate.NewLimiter(rate.Every(time.Second), logBurst), active: map[alertKey]alert{}, refusals: map[string][]refusedAlert{}}
 }
 
-func (a *alerts) raise(key alertKey, lifetime time.Duration, text string) {
+func (a *alerts) raise(key alertKey, lifetime time.Duration, text string) alert {
 	if key.Kind == lostMDN || a.logLimit.Allow() {
 		a.log.Warn("AS2 exchange failed", "error", text)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.active[key] = alert{text, time.Now().Add(lifetime)}
+	a.active[key] = alert{pastevent.Warning(time.Now(), text), time.Now().Add(lifetime)}
+	return a.active[key]
 }
 
 func (a *alerts) clear(key alertKey) {
@@ -79,12 +82,12 @@ func (a *alerts) clear(key alertKey) {
 
 // refused raises a partner's alert until all of its refused messages have been accepted, or have expired.
 func (a *alerts) refused(partner, messageID, text string) {
-	a.raise(alertKey{refusedMessage, partner}, alertLifetime, text)
+	raised := a.raise(alertKey{refusedMessage, partner}, alertLifetime, text)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	others := a.otherRefusalsLocked(partner, messageID)
 	others = others[:min(len(others), maxRefusals-1)]
-	a.refusals[partner] = append(others, refusedAlert{alert{text, time.Now().Add(alertLifetime)}, messageID})
+	a.refusals[partner] = append(others, refusedAlert{raised, messageID})
 }
 
 // accepted removes one message from its partner's alert.
@@ -129,7 +132,8 @@ func (a *alerts) text() string {
 	}
 	slices.Sort(texts)
 	if more := len(texts) - maxAlertsShown; more > 0 {
-		texts = append(texts[:maxAlertsShown], fmt.Sprintf("the log has %d more", more))
+		texts = texts[more:] // they start with their times, so these are the latest
+		texts[0] += fmt.Sprintf("; the log has %d more", more)
 	}
-	return strings.Join(texts, "; ")
+	return strings.Join(texts, pastevent.Separator)
 }

@@ -102,7 +102,7 @@ func TestMDNsThatExceedTheCheckpointAreReported(t *testing.T) {
 	}
 	data := store.encode()
 	kept := len(newMDNStore(nil, a).restore(data))
-	if len(data) > sdk.MaxCheckpoint || kept < 400 || !strings.HasPrefix(a.text(), fmt.Sprint(maxPendingMDNs-kept, " pending MDNs were lost")) {
+	if len(data) > sdk.MaxCheckpoint || kept < 400 || !strings.Contains(a.text(), fmt.Sprint(": ", maxPendingMDNs-kept, " pending MDNs were lost")) {
 		t.Errorf("kept %d MDNs in %d bytes, with the alert %q", kept, len(data), a.text())
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/pastevent"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -42,6 +43,8 @@ type alert struct {
 	at   time.Time
 }
 
+func pastEvent(text string) alert { return alert{pastevent.Warning(time.Now(), text), time.Now()} }
+
 // update applies a change and refreshes the alert.
 func (r *receiverState) update(change func()) {
 	r.mu.Lock()
@@ -53,7 +56,7 @@ func (r *receiverState) update(change func()) {
 			texts = append(texts, a.text)
 		}
 	}
-	if text := strings.Join(texts, "; also, "); text != r.shown {
+	if text := strings.Join(texts, pastevent.Separator); text != r.shown {
 		r.shown = text
 		r.warn(text)
 	}
@@ -105,15 +108,15 @@ func (r *receiverState) noteMissingApplicationACK(controlID string, timedOut boo
 	r.log.Warn("message counts as delivered after CA, without its application ACK", "control_id", printable(controlID))
 	r.update(func() {
 		r.timedOut = r.timedOut || timedOut
-		r.missing = alert{"messages got CA but not the application ACK that MSH-16 asks for, and count as delivered; " +
-			"check the logged control IDs at the receiver, or set application_ack: ignore if CA is enough", time.Now()}
+		r.missing = pastEvent("messages got CA but not the application ACK that MSH-16 asks for, and count as delivered; " +
+			"check the logged control IDs at the receiver, or set application_ack: ignore if CA is enough")
 	})
 }
 
 func (r *receiverState) noteLateRefusal(a *ack) {
 	r.log.Error("the receiver refused a message that already counts as delivered", "control_id", printable(a.controlID), "code", a.code, "reason", a.reason())
 	r.update(func() {
-		r.refused = alert{fmt.Sprintf("the receiver answered %s %q for control ID %q after it had accepted the message; correct and resend it, and check the log for others",
-			a.code, a.reason(), printable(a.controlID)), time.Now()}
+		r.refused = pastEvent(fmt.Sprintf("the receiver answered %s %q for control ID %q after it had accepted the message; correct and resend it, and check the log for others",
+			a.code, a.reason(), printable(a.controlID)))
 	})
 }

@@ -208,7 +208,7 @@ func (c *session) acknowledge(h header, r result, text string, response *sdk.Res
 	case level == "":
 		err := fmt.Errorf("message %q was not delivered (%s), and its sender asks for no negative ACK; have the sender resend it", printable(h.field(mshControlID)), text)
 		c.env.ReportError(err)
-		c.lost.Store(&alert{err.Error(), time.Now()})
+		c.lost.Store(new(pastEvent(err.Error())))
 		return err
 	case reply == nil:
 		reply = h.newACK(level+string(r), text, time.Now())

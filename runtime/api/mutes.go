@@ -21,7 +21,13 @@ type Muter interface {
 	Unmute(ctx context.Context, r apitypes.UnmuteRequest) (*apitypes.Mute, error)
 }
 
-var muteRoutes = []*route{listMutes, muteAlerts, unmuteAlerts}
+// Acknowledger is a [Backend] whose alerts about past events an operator can end.
+type Acknowledger interface {
+	// Acknowledge authorizes the caller, and returns the alerts that it has acknowledged.
+	Acknowledge(ctx context.Context, r apitypes.AcknowledgeRequest) ([]Attention, error)
+}
+
+var muteRoutes = []*route{listMutes, muteAlerts, unmuteAlerts, acknowledgeAlerts}
 
 var listMutes = newRoute(routes.Route{
 	Pattern: "GET /v1/alerts/mutes", ID: "listMutes", Role: RoleViewer, Access: routes.Filtered,
@@ -48,6 +54,14 @@ var unmuteAlerts = newRoute(routes.Route{
 	return muter.Unmute(r.Context(), request)
 })))
 
+var acknowledgeAlerts = newRoute(routes.Route{
+	Pattern: "POST /v1/alerts/acknowledge", ID: "acknowledgeAlerts", Role: RoleOperator, Access: routes.Filtered,
+	Summary: "Clear an object's alerts that have `event_at`, until the next event.",
+	Body:    apitypes.AcknowledgeRequest{}, Reply: []Attention{},
+}, change(withBody(maxSmallBody, func(r *http.Request, b Acknowledger, request apitypes.AcknowledgeRequest) (any, error) {
+	return b.Acknowledge(r.Context(), request)
+})))
+
 var (
 	_ MuteLister = (*Client)(nil)
 	_ Muter      = (*Client)(nil)
@@ -66,6 +80,12 @@ func (c *Client) Mute(ctx context.Context, r apitypes.MuteRequest) (*apitypes.Mu
 // Unmute implements Muter.
 func (c *Client) Unmute(ctx context.Context, r apitypes.UnmuteRequest) (*apitypes.Mute, error) {
 	return post[apitypes.Mute](ctx, c, unmuteAlerts.path(), r)
+}
+
+// Acknowledge implements Acknowledger.
+func (c *Client) Acknowledge(ctx context.Context, r apitypes.AcknowledgeRequest) ([]Attention, error) {
+	acknowledged, err := post[[]Attention](ctx, c, acknowledgeAlerts.path(), r)
+	return *acknowledged, err
 }
 
 // AuthorizeAll returns an error unless the caller may operate everything in an application. An

@@ -330,6 +330,41 @@ paths:
         "503": {$ref: '#/components/responses/Unavailable'}
         "504": {$ref: '#/components/responses/TimedOut'}
         default: {$ref: '#/components/responses/Problem'}
+  /v1/alerts/acknowledge:
+    post:
+      operationId: acknowledgeAlerts
+      tags: [Status]
+      summary: Clear an object's alerts that have `event_at`, until the next event.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/AcknowledgeRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/Attention'}
+                type: array
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
   /v1/events:
     get:
       operationId: listEvents
@@ -1703,7 +1738,7 @@ paths:
     post:
       operationId: acknowledgePort
       tags: [Locations and ports]
-      summary: Clear the alerts about possible duplicates and replaced files.
+      summary: Clear the alerts about past events, such as possible duplicates and replaced files.
       x-required-role: operator
       security:
         - token: [operator]
@@ -4159,6 +4194,17 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
   schemas:
+    AcknowledgeRequest:
+      properties:
+        kind:
+          type: string
+          description: '`kind` is location, port, node or cluster.'
+        name:
+          type: string
+          description: '`name` is not needed for the cluster.'
+      additionalProperties: false
+      type: object
+      description: AcknowledgeRequest names the object whose alerts about past events are acknowledged.
     Adapter:
       properties:
         name: {type: string}
@@ -4336,6 +4382,10 @@ components:
           type: string
           format: date-time
           description: '`last_failure` is the time of the newest failure in an alert that counts failures, such as suspended messages. A later time than before means that something new has failed.'
+        event_at:
+          type: string
+          format: date-time
+          description: '`event_at` is set if the alert reports past events, which an operator can acknowledge. It is the time of the latest.'
         text:
           type: string
           description: '`text` is the whole alert on one line: `title`, `cause`, `action` and `order`.'
@@ -6295,6 +6345,10 @@ components:
         refused:
           type: integer
           description: '`refused` is the number of requests that the destination has refused since it last accepted a message. It is 0 below three, and a day after the last refusal.'
+        refused_at:
+          type: string
+          format: date-time
+          description: '`refused_at` is the time of the latest of those refusals.'
         resent:
           type: integer
           format: int64
@@ -6582,6 +6636,10 @@ components:
         rebuilt_from:
           type: string
           description: '`rebuilt_from` is the node from whose replicas alone the queues were rebuilt in the last 24 hours.'
+        rebuilt_at:
+          type: string
+          format: date-time
+          description: '`rebuilt_at` is the time of that rebuild.'
         damaged:
           type: boolean
           description: '`damaged` is true while the server is stopped because its files are damaged.'

@@ -44,7 +44,7 @@ var startPort = newRoute(routes.Route{
 
 var acknowledgePort = newRoute(routes.Route{
 	Pattern: "POST /v1/ports/{name}/acknowledge", ID: "acknowledgePort", Role: RoleOperator, Access: routes.ByObject,
-	Summary: "Clear the alerts about possible duplicates and replaced files.",
+	Summary: "Clear the alerts about past events, such as possible duplicates and replaced files.",
 	Reply:   PortStatus{},
 }, portCommand(PortAcknowledge))
 

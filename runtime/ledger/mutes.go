@@ -15,6 +15,10 @@ const VersionOfMutes = 7
 // The nodes count as one application.
 const MaxMutes = 100
 
+// MuteOfEvents is the kind of a mute that stores an acknowledgment. Its name is an alert's key, and it
+// covers that alert's events up to its start. Nodes that do not know this kind store it, and ignore it.
+const MuteOfEvents = "alert"
+
 // setMute replaces or ends an object's mute, and drops the expired ones. It is idempotent, so it can
 // be retried after an indeterminate result.
 func (m *Machine) setMute(o *pb.Mute) error {

@@ -24,10 +24,18 @@ import (
 // desk is an adapter that has two items and fails every send, so that both are suspended.
 var desk = sdk.Adapter{
 	Name: "desk", Version: "1.0.0", Summary: "Has two items and sends none.",
-	Receive: sdk.Polled(func(_ context.Context, _ struct{}, env sdk.Env) (sdk.PolledSource, error) {
+	Receive: sdk.Polled(func(_ context.Context, p deskProperties, env sdk.Env) (sdk.PolledSource, error) {
+		env.Warn(p.Warning)
 		return &bookmarked{env: env}, nil
 	}),
-	Send: sdk.Sends(func(context.Context, struct{}, sdk.Env) (sdk.Sink, error) { return drawer{}, nil }),
+	Send: sdk.Sends(func(_ context.Context, p deskProperties, env sdk.Env) (sdk.Sink, error) {
+		env.Warn(p.Warning)
+		return drawer{}, nil
+	}),
+}
+
+type deskProperties struct {
+	Warning string `json:"warning,omitempty"`
 }
 
 type drawer struct{}
@@ -202,6 +210,7 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 		"/v1/credentials/rotate":                    {nil, "secret-set"},        // see TestClientCertificateAccess
 		"/v1/adapter-versions/push":                 {nil, "adapter-pushed"},    // see TestRefusedPushChangesNothing
 		"/v1/cluster/upgrade/finish":                {nil, "upgraded"},          // see integration/upgrade
+		"/v1/alerts/acknowledge":                    {nil, "alerts-muted"},      // see TestAcknowledgmentHoldsOnEveryNodeUntilTheNextEvent
 		"/v1/join-tokens":                           {nil, "token-made"},
 		"/v1/queues/{name}/put":                     {nil, "queue-put"}, // integration/queues has all three
 		"/v1/queues/{name}/purge":                   {nil, "queue-purged"},

@@ -15,6 +15,7 @@ func muteForAnHour(kind, name string) apitypes.MuteRequest {
 // checkMutes checks that a team mutes its own objects, and neither sees nor changes other mutes.
 func (c *teams) checkMutes(token string) {
 	const mute, unmute = "POST /v1/alerts/mute", "POST /v1/alerts/unmute"
+	const acknowledge = "POST /v1/alerts/acknowledge"
 	const valid = `, "reason": "new server", "duration_ms": 3600000`
 	body := func(kind, name, rest string) string {
 		return fmt.Sprintf(`{"kind": %q, "name": %q%s}`, kind, name, rest)
@@ -29,6 +30,7 @@ func (c *teams) checkMutes(token string) {
 			c.expect(token, mute, body(kind, name, valid), http.StatusForbidden, "")
 			c.expect(token, mute, body(kind, name+"-unknown", valid), http.StatusForbidden, "")
 			c.expect(token, unmute, body(kind, name, ""), http.StatusForbidden, "")
+			c.expect(token, acknowledge, body(kind, name, ""), http.StatusForbidden, "")
 		}
 	}
 	for _, path := range []string{"/v1/alerts/mutes", "/v1/events", "/metrics"} {
@@ -43,6 +45,7 @@ func (c *teams) checkMutes(token string) {
 	} {
 		c.expect(token, mute, body("application", "billing", rest), http.StatusBadRequest, want)
 	}
+	c.expect(token, acknowledge, body("cluster", "billing.in", ""), http.StatusForbidden, "")
 	c.expect(token, mute, body("cluster", "edi", valid), http.StatusBadRequest, "invalid kind")
 	c.expect(token, mute, body("port", "billing.unknown", valid), http.StatusNotFound, "")
 

@@ -139,6 +139,7 @@ func runCommands(t *testing.T, c *openapitest.Client, first, second string) {
 		{"POST /v1/alerts/mute", `{"kind": "port", "name": "out", "reason": "maintenance", "duration_ms": 3600000}`},
 		{"GET /v1/alerts/mutes", ""},
 		{"POST /v1/alerts/unmute", `{"kind": "port", "name": "out"}`},
+		{"POST /v1/alerts/acknowledge", `{"kind": "port", "name": "out"}`},
 		{"POST /v1/ports/out/start", "{}"},
 		{"POST /v1/counters/file/set", `{"key": "a", "next": 7}`},
 		{"GET /v1/counters/file", ""},

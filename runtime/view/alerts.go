@@ -145,11 +145,12 @@ func stopsOf(s *pb.State, d *config.Deployment) map[[2]string]alerts.Stop {
 	return stops
 }
 
-// recordedAlerts returns the alerts that are open in the ledger.
+// recordedAlerts returns the alerts that are open in the ledger, and not acknowledged.
 func (v *View) recordedAlerts() (open []apitypes.Attention) {
 	v.cfg.Ledger.View(func(s *pb.State) {
+		acknowledged := acknowledgments(s)
 		for _, c := range s.GetConcerns() {
-			if c.GetEndedMs() == 0 {
+			if c.GetEndedMs() == 0 && acknowledged[c.GetKey()].UnixMilli() < c.GetSinceMs() {
 				open = append(open, apitypes.Attention{
 					Key: c.GetKey(), Kind: c.GetKind(), Name: c.GetName(), Type: c.GetType(), Text: c.GetText(),
 					Applications: apitypes.AudienceOf(c.GetApplications()...),

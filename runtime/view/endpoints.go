@@ -176,6 +176,9 @@ func addPort(sum, one api.PortStatus) api.PortStatus {
 	sum.Sent += one.Sent
 	sum.Untested = sum.Untested || one.Untested
 	sum.Refused += one.Refused
+	if one.RefusedAt.After(sum.RefusedAt) {
+		sum.RefusedAt = one.RefusedAt
+	}
 	sum.Resent += one.Resent
 	sum.Retrying += one.Retrying
 	sum.RetryError = cmp.Or(sum.RetryError, one.RetryError)
@@ -184,9 +187,7 @@ func addPort(sum, one api.PortStatus) api.PortStatus {
 		sum.ErrorCode = one.ErrorCode
 	}
 	sum.Down = sum.Down || one.Down
-	if sum.Steps == nil || sum.Steps.Error == "" && one.Steps != nil && one.Steps.Error != "" {
-		sum.Steps = one.Steps // nodes usually agree, so one report stands for all
-	}
+	sum.Steps = worseSteps(sum.Steps, one.Steps)
 	sum.DownSince, sum.RetryAt = earlier(sum.DownSince, one.DownSince), earlier(sum.RetryAt, one.RetryAt)
 	return sum
 }

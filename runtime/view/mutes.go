@@ -21,6 +21,9 @@ func (v *View) mutes() alerts.Mutes {
 	mutes := alerts.Mutes{}
 	v.cfg.Ledger.View(func(s *pb.State) {
 		for _, m := range ledger.MutesAt(s, time.Now()) {
+			if m.Kind == ledger.MuteOfEvents {
+				continue
+			}
 			mutes = append(mutes, apitypes.Mute{
 				Kind: m.Kind, Name: m.Name, Reason: m.Reason, By: m.By,
 				Since: time.UnixMilli(m.SinceMs).UTC(), Until: time.UnixMilli(m.UntilMs).UTC(),
@@ -29,6 +32,17 @@ func (v *View) mutes() alerts.Mutes {
 	})
 	slices.SortStableFunc(mutes, func(a, b apitypes.Mute) int { return a.Until.Compare(b.Until) })
 	return mutes
+}
+
+// acknowledgments returns the value of [alerts.Facts.Acknowledged].
+func acknowledgments(s *pb.State) map[string]time.Time {
+	all := map[string]time.Time{}
+	for _, m := range ledger.MutesAt(s, time.Now()) {
+		if m.Kind == ledger.MuteOfEvents {
+			all[m.Name] = time.UnixMilli(m.SinceMs)
+		}
+	}
+	return all
 }
 
 // mutedObjects returns the names of the muted nodes, groups, locations and ports, by kind.

@@ -166,7 +166,7 @@ func (r *Report) AddExchange(node string, locations []api.LocationStatus, ports 
 	for _, p := range ports {
 		r.Ports[p.Name] = addPort(r.Ports[p.Name], api.PortStatus{
 			Sent: p.Sent, Resent: p.PossibleDuplicates, Retrying: p.Retrying, Refused: p.Refused, LastError: p.LastError, RetryError: p.RetryError,
-			ErrorCode: p.ErrorCode, Untested: p.Untested,
+			RefusedAt: p.RefusedAt.UTC(), ErrorCode: p.ErrorCode, Untested: p.Untested,
 			Down: p.Down, DownSince: api.Time(p.DownSince), RetryAt: api.Time(p.RetryAt),
 		})
 	}

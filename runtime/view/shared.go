@@ -34,9 +34,7 @@ func sharedStatus(name string, reports map[string]Report, tally ledger.Tally) (s
 		st.Settling += one.Settling
 		st.LastItem, st.NotRemoved = cmp.Or(st.LastItem, one.LastItem), cmp.Or(st.NotRemoved, one.NotRemoved)
 		st.ListingSince = earlier(st.ListingSince, one.ListingSince)
-		if st.Steps == nil || st.Steps.Error == "" && one.Steps != nil {
-			st.Steps = one.Steps
-		}
+		st.Steps = worseSteps(st.Steps, one.Steps)
 		for node, n := range one.KeptOn {
 			if st.KeptOn == nil {
 				st.KeptOn = map[string]int{}

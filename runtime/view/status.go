@@ -95,6 +95,7 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 			facts.FindingOwners = v.cfg.FindingOwners()
 		}
 		s.Nodes = v.nodeStatuses(state, reports, failed, voters)
+		facts.Acknowledged = acknowledgments(state)
 		facts.Stops = stopsOf(state, v.cfg.Deployed.Of(state))
 		facts.Overloaded = overloadedNodes(state, reports, time.Now())
 		s.Cluster.AbsentNodes = absentNodes(state, s.Nodes, time.Now())

@@ -7,6 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // alert is an alert prepared for display. Its command becomes a button or a link if there is one
@@ -47,6 +48,10 @@ func (r *request) alerts(all []api.Attention) []alert {
 		post, verb := requestOf(a)
 		if post != "" && r.mayResolve(a) {
 			out[i].Actions = []action{{Label: capitalize(verb), Post: post}}
+		}
+		if a.EventAt != nil && r.mayResolve(a) {
+			request := apitypes.AcknowledgeRequest{Kind: a.Kind, Name: a.Name}
+			out[i].Actions = []action{command("Acknowledge", "acknowledgeAlerts").with(request)}
 		}
 		if post != "" || readOnlyCommand.MatchString(a.Order) {
 			out[i].Advice, out[i].Command = leadIn.ReplaceAllString(a.Action, ""), ""

@@ -4,7 +4,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/pastevent"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -19,6 +22,18 @@ func TestMuteFormOffersOnlyObjectsInScope(t *testing.T) {
 		}
 		if got := strings.Join(names, " "); got != want {
 			t.Errorf("%s: got %q, want %q", kind, got, want)
+		}
+	}
+}
+
+func TestAnAlertAboutAPastEventHasAButton(t *testing.T) {
+	e := newEstate(0)
+	e.status.ReceiveLocations[0].Warning = pastevent.Warning(time.Now(), "an order was refused")
+	e.status.Attention = alerts.Of(&e.status)
+	h := handlerOf(t, e, api.Options{})
+	for token, want := range map[string]bool{"night": true, "mail-team": false} {
+		if got := strings.Contains(browse(t, h, token, "/alerts").Body.String(), `data-post="/v1/alerts/acknowledge"`); got != want {
+			t.Errorf("%s: has the button: %t, want %t", token, got, want)
 		}
 	}
 }

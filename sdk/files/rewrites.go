@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/pastevent"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -83,7 +84,7 @@ func (r *rewrites) observe(items []sdk.Item, now time.Time) {
 
 func (r *rewrites) alert(now time.Time, text string) {
 	r.alerted = now
-	r.warn(text)
+	r.warn(pastevent.Warning(now, text))
 }
 
 // waitShortened replaces a file's alert about lost versions with one about incomplete ones.

@@ -61,6 +61,8 @@ type Facts struct {
 	FindingOwners map[string]string
 	// Recorded has the alerts that are open in the ledger.
 	Recorded []api.Attention
+	// Acknowledged has, by an alert's key, the time up to which an operator has acknowledged its events.
+	Acknowledged map[string]time.Time
 	// Recording omits the recorded alerts that cannot be observed, because [ToRecord] keeps their original text.
 	Recording bool
 	// FormerFolders has the folder that each former source was read from.
@@ -212,6 +214,8 @@ type alert struct {
 	since                         *time.Time
 	planned                       bool
 	lastFailure                   *time.Time
+	// eventAt is the time of the latest event, if the alert is about past events.
+	eventAt time.Time
 	// applications is the audience of an alert about the cluster or a node.
 	applications []string
 	// symptomOf has the keys of the outages that explain the alert, if any.
@@ -219,11 +223,17 @@ type alert struct {
 }
 
 func (l *list) add(of subject, a alert) {
+	if l.isAcknowledged(of.key(a.id), a.eventAt) {
+		return
+	}
+	if !a.eventAt.IsZero() {
+		a.action = withAcknowledgment(of, a.action)
+	}
 	raised := api.Attention{
 		Key: of.key(a.id), Kind: of.kind, Name: of.name, Type: a.typ,
 		Severity: TypeOf(a.typ).Severity, Description: l.descriptions[of],
 		Title: a.title, Cause: errtext.Readable(a.cause), Action: a.action, Order: a.command,
-		Since: a.since, Planned: a.planned, LastFailure: a.lastFailure,
+		Since: a.since, Planned: a.planned, LastFailure: a.lastFailure, EventAt: api.Time(a.eventAt),
 		Applications: Audience(of.kind, of.name, a.applications),
 	}
 	if len(a.symptomOf) == 0 {

@@ -30,7 +30,7 @@ func (l *list) journal(n *api.NodeStatus) {
 	}
 	if j.DamagedAt != nil {
 		l.add(of, alert{
-			typ: typeJournalDamaged, id: "journal damage", since: j.DamagedAt, title: "the journal of node " + n.Name + " was damaged",
+			typ: typeJournalDamaged, id: "journal damage", since: j.DamagedAt, eventAt: *j.DamagedAt, title: "the journal of node " + n.Name + " was damaged",
 			cause:  "a file failed its check; the node copies the lost entries from any other node that has them",
 			action: "check the node's disk; its log names the file",
 		})
@@ -43,6 +43,7 @@ func (l *list) journal(n *api.NodeStatus) {
 	case j.HoleFrom != nil:
 		incomplete.cause = "no running node has the entries from " + dateTime(j.HoleFrom, l.zone) + " to " + dateTime(j.HoleTo, l.zone)
 		incomplete.action = "start any node that is down; otherwise, exports of that period stay incomplete"
+		incomplete.eventAt = *j.HoleTo
 	default:
 		return
 	}

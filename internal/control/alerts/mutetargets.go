@@ -58,10 +58,10 @@ func MuteTargetOf(s *api.Status, kind, name string) MuteTarget {
 	return t
 }
 
-// Application returns the application that owns the target, or "" for a node.
+// Application returns the application that owns the target, or "" for a node or the cluster.
 func (t MuteTarget) Application() string {
 	switch t.Kind {
-	case "node":
+	case "node", "cluster":
 		return ""
 	case "application":
 		return t.Name

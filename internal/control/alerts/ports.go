@@ -74,8 +74,8 @@ func (l *list) port(p *api.PortStatus) {
 	l.steps(of, p.Steps)
 	if p.Refused > 0 {
 		l.add(of, alert{
-			typ: typePortFailing, id: "refusing", title: "port " + p.Name + " has refused " + Count(p.Refused, "request") + " in a row", cause: p.LastError,
-			action: "check the port's credentials and destination, then ask the senders to repeat their requests", command: "fairlead port show " + p.Name,
+			typ: typePortFailing, id: "refusing", title: "port " + p.Name + " has refused " + Count(p.Refused, "request") + " in a row", cause: p.LastError, eventAt: p.RefusedAt,
+			action: "check the port's credentials and destination, and ask the senders to repeat their requests; for details", command: "fairlead port show " + p.Name,
 		})
 	}
 	onlyBlocked := p.State == "ready" && p.LastError == "" && blockerOf(p) != ""

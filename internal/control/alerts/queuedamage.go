@@ -42,7 +42,7 @@ func (l *list) queueLosses() {
 		}
 		added[a.id] = true
 		a.typ, a.since, a.applications = typeQueueLoss, &loss.Detected, l.usersOf(loss.Queue)
-		a.action += "; this alert clears after 24 hours"
+		a.eventAt = loss.Detected
 		l.add(l.clusterSubject(), a)
 	}
 }
@@ -80,7 +80,7 @@ func lossAlert(loss apitypes.QueueLoss) alert {
 		id:      "skip of " + which + " by reader " + loss.Reader + " of queue " + loss.Queue,
 		title:   "reader " + loss.Reader + " of queue " + loss.Queue + " may have skipped " + which,
 		cause:   "it was served by a replica that could not read every message",
-		action:  "find the messages that did not arrive, save each with `fairlead queue peek QUEUE SEQUENCE`, and send it again",
+		action:  "find the messages that did not arrive, save each with `fairlead queue peek QUEUE SEQUENCE`, and send it again; for details",
 		command: fmt.Sprintf("fairlead queue peek %s --from %d", loss.Queue, loss.First),
 	}
 }

@@ -227,17 +227,17 @@ func (l *list) queueResets(q *api.QueueServer) {
 	}
 	for _, r := range q.Resets {
 		addOnce(alert{
-			typ: typeQueueReset, id: "reset of queue " + r.Queue, since: &r.Detected, applications: l.usersOf(r.Queue),
+			typ: typeQueueReset, id: "reset of queue " + r.Queue, since: &r.Detected, eventAt: r.Detected, applications: l.usersOf(r.Queue),
 			title: "queue " + r.Queue + " came back empty", cause: "its storage was lost, along with any messages that were still waiting",
-			action: "ask the senders to resend those messages; this alert clears after 24 hours",
+			action: "ask the senders to resend those messages",
 		})
 	}
 	if q.RebuiltFrom != "" {
 		addOnce(alert{
-			typ: typeQueueReset, id: "rebuilt queues", applications: l.usersOfAnyQueue(),
+			typ: typeQueueReset, id: "rebuilt queues", eventAt: q.RebuiltAt, applications: l.usersOfAnyQueue(),
 			title:  "queues and batches may lack their newest messages",
 			cause:  "they were rebuilt from node " + q.RebuiltFrom + " alone, which may have lagged behind the other nodes",
-			action: "that node's log shows where each queue ends; check the messages around that time for gaps and duplicates; this alert clears after 24 hours",
+			action: "that node's log shows where each queue ends; check the messages around that time for gaps and duplicates",
 		})
 	}
 }

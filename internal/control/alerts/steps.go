@@ -3,6 +3,7 @@ package alerts
 import (
 	"fmt"
 
+	"github.com/fairlead-io/fairlead/internal/contract/pastevent"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -28,8 +29,9 @@ func (l *list) steps(of subject, s *api.StepsStatus) {
 	count := map[string]int{}
 	for _, w := range warnings {
 		count[w.Step]++
+		eventAt, _ := pastevent.Parse(w.Text)
 		l.add(of, alert{
-			typ: typeStepWarning, id: fmt.Sprint(w.Step, " warning ", count[w.Step]), title: w.Step + " of " + name + " has a warning", cause: w.Text,
+			typ: typeStepWarning, id: fmt.Sprint(w.Step, " warning ", count[w.Step]), title: w.Step + " of " + name + " has a warning", cause: w.Text, eventAt: eventAt,
 			action: "follow the warning, which may require new settings or a new secret; for details", command: show,
 		})
 	}

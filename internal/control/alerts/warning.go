@@ -23,6 +23,7 @@ type partnerCertificate struct{ application, warning string }
 
 // warning adds the alert for an adapter's warning about a location or port, if there is one.
 func (l *list) warning(of subject, text, codes string) {
+	text, eventAt := l.openWarnings(of.key(idWarning), text)
 	if text == "" {
 		return
 	}
@@ -43,7 +44,7 @@ func (l *list) warning(of subject, text, codes string) {
 		return
 	}
 	l.add(of, alert{
-		typ: typeEndpointWarning, id: idWarning, title: of.kind + " " + of.name + " has a warning", cause: text,
+		typ: typeEndpointWarning, id: idWarning, title: of.kind + " " + of.name + " has a warning", cause: text, eventAt: eventAt,
 		action: "fix the cause soon; for details", command: "fairlead " + of.kind + " show " + of.name,
 	})
 }

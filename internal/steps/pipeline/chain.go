@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/contract/pastevent"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -74,10 +75,11 @@ type Warning struct{ Step, Text string }
 
 func (w Warning) String() string { return w.Step + ": " + w.Text }
 
-// Warnings is like [Chain.Check], with each warning as a line.
+// Warnings is like [Chain.Check], with each warning as a line, and without the times of events.
 func (c *Chain) Warnings(ctx context.Context) (lines []string, err error) {
 	warnings, err := c.Check(ctx)
 	for _, w := range warnings {
+		_, w.Text = pastevent.Parse(w.Text)
 		lines = append(lines, w.String())
 	}
 	return lines, err

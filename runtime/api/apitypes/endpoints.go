@@ -179,6 +179,8 @@ type PortStatus struct {
 	// Refused is the number of requests that the destination has refused since it last accepted a
 	// message. It is 0 below three, and a day after the last refusal.
 	Refused int `json:"refused,omitempty"`
+	// RefusedAt is the time of the latest of those refusals.
+	RefusedAt time.Time `json:"refused_at,omitzero"`
 	// Resent counts sends of messages that the destination may already have received. It resets
 	// when the sending host restarts.
 	Resent uint64 `json:"resent,omitempty"`

@@ -159,7 +159,7 @@ const (
 	PortStart = "start"
 	// PortStop stops sending. The port's messages wait without using up attempts.
 	PortStop = "stop"
-	// PortAcknowledge clears the port's alerts about possible duplicates and replaced files.
+	// PortAcknowledge clears the port's alerts about past events, such as possible duplicates.
 	PortAcknowledge = "acknowledge"
 )
 

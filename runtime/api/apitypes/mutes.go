@@ -40,3 +40,11 @@ type UnmuteRequest struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 }
+
+// AcknowledgeRequest names the object whose alerts about past events are acknowledged.
+type AcknowledgeRequest struct {
+	// Kind is location, port, node or cluster.
+	Kind string `json:"kind"`
+	// Name is not needed for the cluster.
+	Name string `json:"name,omitempty"`
+}

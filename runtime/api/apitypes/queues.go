@@ -97,6 +97,8 @@ type QueueServer struct {
 	Resets []QueueReset `json:"resets,omitempty"`
 	// RebuiltFrom is the node from whose replicas alone the queues were rebuilt in the last 24 hours.
 	RebuiltFrom string `json:"rebuilt_from,omitempty"`
+	// RebuiltAt is the time of that rebuild.
+	RebuiltAt time.Time `json:"rebuilt_at,omitzero"`
 	// Damaged is true while the server is stopped because its files are damaged.
 	Damaged bool `json:"damaged,omitempty"`
 	// DamagedCopy is the directory of damaged replicas that the node has replaced in the last 24 hours.

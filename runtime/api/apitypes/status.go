@@ -35,6 +35,9 @@ type Attention struct {
 	// LastFailure is the time of the newest failure in an alert that counts failures, such as
 	// suspended messages. A later time than before means that something new has failed.
 	LastFailure *time.Time `json:"last_failure,omitempty"`
+	// EventAt is set if the alert reports past events, which an operator can acknowledge. It is the time
+	// of the latest.
+	EventAt *time.Time `json:"event_at,omitempty"`
 	// Text is the whole alert on one line: Title, Cause, Action and Order.
 	Text string `json:"text"`
 	// Order is the command that resolves the alert or shows details. It is empty if no command

@@ -137,11 +137,12 @@ func (q *Queues) resets(detected map[string]time.Time) map[string]time.Time {
 	return all
 }
 
-// rebuiltFrom returns the node whose replicas were the only source of a recent import, or "".
-func (q *Queues) rebuiltFrom() string {
+// rebuiltFrom returns the node whose replicas were the only source of a recent import, or "", and the import's time.
+func (q *Queues) rebuiltFrom() (string, time.Time) {
 	record := q.importRecord()
-	if time.Since(time.UnixMilli(record.GetFinishedAtMs())) >= queueserver.ResetReportedFor {
-		return ""
+	at := time.UnixMilli(record.GetFinishedAtMs()).UTC()
+	if record.GetSurvivor() == "" || time.Since(at) >= queueserver.ResetReportedFor {
+		return "", time.Time{}
 	}
-	return record.GetSurvivor()
+	return record.GetSurvivor(), at
 }

@@ -186,7 +186,7 @@ func (q *Queues) Status() *api.QueueServer {
 	out := &api.QueueServer{State: st.State, Reason: st.Reason, Messages: st.Messages, Bytes: st.Bytes, MaxBytes: st.MaxBytes}
 	out.Queues, out.ClientAddress, out.ClientProblem = describeQueues(st.Queues, q.usage, time.Now()), st.ClientAddress, st.ClientProblem
 	out.Servers = st.Servers
-	out.RebuiltFrom = q.rebuiltFrom()
+	out.RebuiltFrom, out.RebuiltAt = q.rebuiltFrom()
 	q.describeDamage(st, out)
 	resets := q.resets(st.Resets)
 	for _, name := range slices.Sorted(maps.Keys(resets)) {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/pastevent"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -137,7 +138,8 @@ func (l *editLog) save(ctx context.Context) error {
 func (l *editLog) saveLocked(ctx context.Context) error {
 	l.warnings.set("changed", l.Changed.alert("rows changed during delivery, and the changes were not sent; to send one to every port, make its row pending again, or resume it if it is suspended; "+
 		"then, while no messages are in flight, set version to the columns that show an edit, or to the key if rows are never edited"))
-	l.warnings.set("unconfirmed", l.Unconfirmed.alert("after ran again because its commit was not confirmed; if an application had requeued a row in between, requeue it again"))
+	const unconfirmed = "after ran again because its commit was not confirmed; if an application had requeued a row in between, requeue it again"
+	l.warnings.set("unconfirmed", l.Unconfirmed.alert(pastevent.Warning(l.Unconfirmed.At, unconfirmed)))
 	if !l.unsaved {
 		return nil
 	}

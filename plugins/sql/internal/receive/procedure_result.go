@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/pastevent"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -147,7 +148,7 @@ const unconfirmedResult = "ports may have %s, whose commit was not confirmed and
 
 func (s *procedure) warnOfRepeat(format, name string) {
 	s.repeatedAt.Store(time.Now().Unix())
-	s.warnings.set("duplicate", fmt.Sprintf(format, name))
+	s.warnings.set("duplicate", pastevent.Warning(time.Now(), fmt.Sprintf(format, name)))
 }
 
 // selectRows returns the rows that match, given their index in the whole result.

@@ -4,6 +4,8 @@ package notice
 import (
 	"sync"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/contract/pastevent"
 )
 
 // Lifetime is how long the alert lasts.
@@ -20,7 +22,7 @@ type Latest struct {
 func (l *Latest) Raise(text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.text = text
+	l.text = pastevent.Warning(time.Now(), text)
 	l.expires = time.Now().Add(Lifetime)
 }
 

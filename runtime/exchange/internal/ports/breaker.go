@@ -270,6 +270,7 @@ func (b *Breaker) state(now time.Time) State {
 	}
 	if b.refusals >= minRefusals && now.Sub(b.refusedAt) < refusalsFor {
 		s.Refused = b.refusals
+		s.RefusedAt = b.refusedAt
 	}
 	return s
 }

@@ -28,7 +28,8 @@ type State struct {
 	// Shut is the reason why sending is paused, or "".
 	Shut string
 	// Refused is the number of requests that the destination has refused in a row, or 0 if they are few.
-	Refused int
+	Refused   int
+	RefusedAt time.Time // of the latest
 }
 
 // Set is an exchange's view of the deployed send ports. Safe for concurrent use.

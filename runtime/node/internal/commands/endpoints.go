@@ -6,6 +6,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/internal/peererr"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -99,7 +100,7 @@ func (rn *Runner) setPort(ctx context.Context, name string, stopped bool) error 
 	return rn.setEndpoint(ctx, name, false, stopped)
 }
 
-// acknowledge clears a port's alerts about notices, and returns when this node has applied that.
+// acknowledge clears a port's alerts about notices and other past events, and returns when this node has applied that.
 func (rn *Runner) acknowledge(ctx context.Context, port string) error {
 	if err := rn.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfProgress, "this command"); err != nil {
 		return err
@@ -108,7 +109,8 @@ func (rn *Runner) acknowledge(ctx context.Context, port string) error {
 	if err := rn.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_Note{Note: note}}); err != nil {
 		return api.Unavailable("cannot acknowledge the notices of port %s: %v", port, err)
 	}
-	return nil
+	_, err := rn.Acknowledge(ctx, apitypes.AcknowledgeRequest{Kind: "port", Name: port})
+	return err
 }
 
 // setEndpoint stops or starts an endpoint, and returns when this node has applied that.

@@ -119,7 +119,7 @@ func (rn *Runner) muteTarget(ctx context.Context, kind, name string) (target ale
 func (rn *Runner) commitMute(ctx context.Context, m *pb.Mute) error {
 	switch err := rn.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_SetMute{SetMute: m}}); {
 	case errors.Is(err, ledger.ErrIllegal):
-		return api.Conflict("the limit of %d mutes is reached; end some, and mute their host or application instead", ledger.MaxMutes)
+		return api.Conflict("the limit of %d mutes, including the last day's acknowledgments, is reached; end some mutes, and mute their host or application instead", ledger.MaxMutes)
 	case err != nil:
 		return api.Unavailable("the mute of %s %s may or may not have changed: %v; see `fairlead alert list`", m.Kind, m.Name, err)
 	}
