@@ -17,6 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
 	"github.com/fairlead-io/fairlead/runtime/kept"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -117,3 +118,6 @@ func (m *Resend) spoolPart(part int, path string, size int64) error {
 
 // IsResend reports whether an item's key and message ID are those of a resent message or a response.
 func IsResend(key, message string) bool { return items.IsResend(key, message) }
+
+// IsEarly reports whether a message was prepared before its turn, so that it follows changed routes.
+func IsEarly(f *pb.Fate) bool { return items.IsEarly(f) }

@@ -1,10 +1,12 @@
 package handler
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/url"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +28,27 @@ func (b Binary) Destination(properties map[string]any) map[string]any {
 	}
 	schema := b.Send.properties()
 	return schema.place(properties, slices.ContainsFunc(schema, property.marksDestination))
+}
+
+// Credentials returns the properties that may select the account at a send port's destination. A
+// key can be in any text, such as a header, so it omits only choices, numbers, booleans and durations.
+func (b Binary) Credentials(properties map[string]any) map[string]any {
+	all := map[string]any{}
+	maps.Copy(all, properties)
+	for _, p := range cmp.Or(b.Send, &Side{}).properties() {
+		v := properties[p.name]
+		text, isText := v.(string)
+		kind := reflect.ValueOf(v).Kind()
+		isFreeForm := kind == reflect.Map || kind == reflect.Slice || isText && p.choices == nil && !p.isDuration(text)
+		switch login := strings.LastIndex(text, "@"); {
+		case p.address && login >= 0:
+			all[p.name] = text[:login]
+		case p.secret:
+		case p.address, p.marksDestination(), !isFreeForm, reflect.DeepEqual(v, p.defaultValue):
+			delete(all, p.name)
+		}
+	}
+	return all
 }
 
 // place returns, in canonical form, the properties that may determine which place an endpoint uses.

@@ -51,3 +51,28 @@ func TestDestinationIdentity(t *testing.T) {
 		}
 	}
 }
+
+func TestCredentials(t *testing.T) {
+	b := Binary{Send: &Side{Schema: []byte(`{"properties":{
+		"url":{"x-fairlead-reach":true},"directory":{"x-fairlead-destination":"path"},
+		"user":{"default":"guest"},"pin":{"writeOnly":true},"headers":{},"connections":{},"trace":{},
+		"if_exists":{"enum":["fail","rename"]},"timeout":{"pattern":"^([0-9]+(ns|us|ms|s|m|h))+$"}}}`)}}
+	base := b.Credentials(map[string]any{"url": "https://h/in", "directory": "/out"})
+	for text, same := range map[string]bool{
+		`{"url":"https://H/in/","directory":"/out/","user":"guest"}`:         true,
+		`{"connections":2,"trace":true,"if_exists":"rename","timeout":"5s"}`: true,
+		`{"url":"https://u:p@h/in"}`:                                         false,
+		`{"user":"acme"}`:                                                    false,
+		`{"pin":1234}`:                                                       false,
+		`{"headers":{"X-Key":"a"}}`:                                          false,
+		`{"unlisted":1}`:                                                     false,
+	} {
+		var properties map[string]any
+		if err := json.Unmarshal([]byte(text), &properties); err != nil {
+			t.Fatal(err)
+		}
+		if got := b.Credentials(properties); reflect.DeepEqual(got, base) != same {
+			t.Errorf("%s has the credentials %v; want the same as %v: %v", text, got, base, same)
+		}
+	}
+}

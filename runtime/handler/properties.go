@@ -24,6 +24,7 @@ type property struct {
 	command        bool // the value is a program with its arguments
 	localPath      bool // the value is a path on the node
 	pattern        string
+	choices        []any
 	address        bool // the value contains addresses
 	replacesOthers bool // if set, its addresses replace those of all other properties
 	// ports holds the default ports for addresses without one. Its keys are conditions of the
@@ -117,7 +118,7 @@ func readProperty(name string, schema json.RawMessage) property {
 	for keyword, to := range map[string]any{
 		"default": &p.defaultValue, protocol.SourceKeyword: &p.source, protocol.ReachKeyword: &p.address,
 		protocol.ReachInsteadKeyword: &p.replacesOthers, protocol.ReachPortsKeyword: &p.ports,
-		protocol.DestinationKeyword: &p.destination, "writeOnly": &p.secret, "pattern": &p.pattern,
+		protocol.DestinationKeyword: &p.destination, "writeOnly": &p.secret, "pattern": &p.pattern, "enum": &p.choices,
 		protocol.CommandKeyword: &p.command, protocol.LocalPathKeyword: &p.localPath,
 	} {
 		_ = json.Unmarshal(keywords[keyword], to) // the field keeps its zero value on error

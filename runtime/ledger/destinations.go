@@ -15,6 +15,9 @@ import (
 // State.ports stores the first destination of every port name, and a fate records a destination
 // only if it is a different one. Most fates therefore record none, and fates from before
 // VersionOfDestinations need no migration.
+//
+// A deployment may also list a destination for a port that it removes, so that no other port
+// counts as its new name.
 
 // Destination is where a deployed send port delivers, with the port names that are needed to
 // recognize earlier deliveries to it. With the zero value, deliveries are compared by port name.

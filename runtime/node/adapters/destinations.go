@@ -42,6 +42,11 @@ func (b *Binaries) Destinations(ctx context.Context, d *config.Deployment) (map[
 	return all, nil
 }
 
+// Credentials returns the properties that may select the account of a send port.
+func (b *Binaries) Credentials(p config.SendPort) map[string]any {
+	return b.known(p.Adapter).Credentials(p.Endpoint)
+}
+
 // resolveLocally resolves references to variables and files on this node. On failure it returns
 // the text unchanged, because only the nodes that run the port need to have them.
 func resolveLocally(ctx context.Context, text string) string {

@@ -109,6 +109,7 @@ func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deploym
 	if err != nil {
 		return nil, nil, err
 	}
+	dp.portRemovals(c, ch.qualified).separateAccounts(dp.cfg.Adapters.With(ch.qualified.Adapters).Credentials)
 	reply.Warnings = append(reply.Warnings, warnings...)
 	if reply.Differences, err = dp.differences(ctx, current, dp.withInheritedDefaults(ch.written, current)); err != nil { // they are only informational
 		dp.cfg.Log.Warn("cannot compute the deployment's differences", "error", err)
