@@ -22,6 +22,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/internal/contract/tracecontext"
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -120,9 +121,9 @@ func (l *email) describe(made time.Time) error {
 		}
 		name = oneLine(l.nameOr(name, i))
 		if len(name) > nameMax {
-			l.m.ReportDropped("end of the attachment name "+shortName(name), "longer than 255 bytes")
+			l.m.ReportDropped("end of the attachment name "+filename.Shorten(name, "", nameMax), "longer than 255 bytes")
 		}
-		l.names = append(l.names, shortName(name))
+		l.names = append(l.names, filename.Shorten(name, "", nameMax))
 		t, err := l.typeOf(i)
 		if err != nil {
 			return sdk.Disconnected(fmt.Errorf("%w: %w", errContent, err))

@@ -104,17 +104,5 @@ func isUTF8(r io.Reader) (bool, error) {
 // the encoded name within one line.
 const nameMax = 255
 
-// shortName shortens a file name to nameMax bytes and keeps its extension.
-func shortName(name string) string {
-	if len(name) <= nameMax {
-		return name
-	}
-	extension := path.Ext(name)
-	if len(extension) > 20 {
-		extension = ""
-	}
-	return strings.ToValidUTF8(name[:nameMax-len(extension)], "") + extension
-}
-
 // foldWords breaks a header value between its encoded words.
 func foldWords(value string) string { return strings.ReplaceAll(value, "?= =?", "?=\r\n =?") }

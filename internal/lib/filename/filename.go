@@ -32,4 +32,17 @@ func Ext(name string) string {
 	return name[len(stem):]
 }
 
+// Shorten returns a name of at most limit bytes that keeps its extension, with mark before that.
+func Shorten(name, mark string, limit int) string {
+	extension := Ext(name)
+	if len(extension) > 20 {
+		extension = ""
+	}
+	stem := strings.TrimSuffix(name, extension)
+	if room := limit - len(mark) - len(extension); len(stem) > room {
+		stem = strings.ToValidUTF8(stem[:room], "")
+	}
+	return stem + mark + extension
+}
+
 func isWrapper(extension string) bool { return slices.Contains(wrappers, strings.ToLower(extension)) }

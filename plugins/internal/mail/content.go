@@ -12,6 +12,7 @@ import (
 
 	"github.com/emersion/go-message/charset"
 
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -119,7 +120,7 @@ func contextOf(m *parts.Mail, uid string) map[string]string {
 // part returns one part of a message, converted to UTF-8 if necessary.
 func (d PartOptions) part(m *parts.Mail, i int) sdk.Part {
 	p := m.Parts[i]
-	out := sdk.Part{Name: shorten(fileName(p.Name), "", nameMax), ContentType: cut(p.ContentType, valueMax), Reader: m.Open(i)}
+	out := sdk.Part{Name: filename.Shorten(fileName(p.Name), "", nameMax), ContentType: cut(p.ContentType, valueMax), Reader: m.Open(i)}
 	if !d.converts(p) {
 		return out
 	}

@@ -31,15 +31,6 @@ func fileName(name string) string {
 	return name
 }
 
-// shorten returns a name of at most limit bytes that keeps its extension, with mark before that.
-func shorten(name, mark string, limit int) string {
-	extension := filename.Ext(name)
-	if len(extension) > 20 {
-		extension = ""
-	}
-	return cut(strings.TrimSuffix(name, extension), limit-len(mark)-len(extension)) + mark + extension
-}
-
 // isPath distinguishes paths that mail clients send, such as C:\orders\a.xml, from names that
 // contain a slash.
 func isPath(slashed string) bool {
@@ -96,9 +87,9 @@ func uniqueName(l *leaf, taken map[string]bool) string {
 	if name[0] == '.' {
 		name = "_" + name[1:] // avoid hidden files, which are easily overlooked
 	}
-	unique := shorten(name, "", attachmentMax)
+	unique := filename.Shorten(name, "", attachmentMax)
 	for n := 2; taken[strings.ToLower(unique)]; n++ {
-		unique = shorten(name, fmt.Sprintf("-%d", n), attachmentMax)
+		unique = filename.Shorten(name, fmt.Sprintf("-%d", n), attachmentMax)
 	}
 	taken[strings.ToLower(unique)] = true
 	return unique
