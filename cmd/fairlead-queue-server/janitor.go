@@ -278,6 +278,9 @@ func (k *janitor) trim(ctx context.Context, info *jetstream.StreamInfo, now time
 	if first <= max(info.State.FirstSeq, 1) { // JetStream would treat 1 like 0, and purge everything
 		return q, nil
 	}
+	if err := natsstore.Dir(k.settings.Dir).PreparePurge(q.Name); err != nil {
+		return q, err
+	}
 	return q, stream.Purge(ctx, jetstream.WithPurgeSequence(first))
 }
 

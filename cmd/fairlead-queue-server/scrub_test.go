@@ -111,6 +111,25 @@ func TestGapIsReportedAndNotTrimmed(t *testing.T) {
 	check(t, queuestore.Verify(t.Context(), q.janitor.user, q.ns.Name(), "orders"))
 }
 
+// An index that outlives an interrupted purge would list the purged messages as missing.
+func TestTrimDeletesTheIndexFirst(t *testing.T) {
+	t.Parallel()
+	q, stream, reader := withOrders(t)
+	consume(t, reader, 3)
+	config := stream.CachedInfo().Config
+	config.DenyPurge = true // interrupts the trim
+	stream, err := connect(t, q).UpdateStream(t.Context(), config)
+	check(t, err)
+	index := filepath.Join(filepath.Dir(blockOf(q, "orders", 1)), "index.db")
+	check(t, os.WriteFile(index, nil, 0o600))
+	if _, err := q.janitor.trim(t.Context(), stream.CachedInfo(), time.Now().Add(2*retention)); err == nil {
+		t.Fatal("the purge was not denied")
+	}
+	if _, err := os.Stat(index); err == nil {
+		t.Error("the index still exists")
+	}
+}
+
 func TestReaderThatPassedDamageIsReported(t *testing.T) {
 	t.Parallel()
 	q, _, reader := withOrders(t)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 func (d Dir) markFile() string { return filepath.Join(d.Root(), "damage.json") }
@@ -87,18 +88,10 @@ func (d Dir) checkLog(ctx context.Context, dir string) ([]Damage, error) {
 			return nil, err
 		}
 	}
-	last := lastIndexed(dir)
-	switch {
-	case last <= scan.Highest || !d.isStream(dir):
+	if !d.isStream(dir) {
 		return nil, nil
-	case isReplicated(dir):
-		// A replica syncs its Raft log instead of its blocks, so a power cut can leave the index ahead.
-		// With that index, NATS would skip the missing messages instead of copying them again.
-		return nil, remove(indexFile(dir))
 	}
-	damage := d.DamageAt(dir, "lacks its newest messages")
-	damage.First, damage.Last = scan.Highest+1, last
-	return []Damage{damage}, nil
+	return d.checkIndex(dir, scan)
 }
 
 // checkConfig compares the configuration of a stream or a consumer with its checksum. After a
@@ -136,15 +129,16 @@ func modified(path string) time.Time {
 
 func indexFile(dir string) string { return filepath.Join(dir, "msgs", "index.db") }
 
-// lastIndexed returns the last sequence number in a stream's index. It returns 0 if the stream was
-// empty, or if NATS will rebuild the index.
-func lastIndexed(dir string) uint64 {
+// readIndex returns the range of a stream's messages, and the number of deleted ones within it. Both are
+// zero if the stream was empty, or if NATS will rebuild the index.
+func readIndex(dir string) (indexed extent, deleted uint64) {
 	data, _ := readSigned(indexFile(dir), filepath.Base(dir))
 	fields := stateFields(data) // messages, bytes, first sequence number, its time, last sequence number
-	if fields[0] == 0 {
-		return 0
+	messages, first, last := fields[0], fields[2], fields[4]
+	if messages == 0 {
+		return extent{}, 0
 	}
-	return fields[4]
+	return extent{first, last}, last - first + 1 - messages
 }
 
 // stateFields decodes the first numbers of a stream's state, in an index or a snapshot. Missing ones are 0.
@@ -157,13 +151,19 @@ func stateFields(data []byte) (fields [5]uint64) {
 	return fields
 }
 
-func isReplicated(dir string) bool {
-	var config struct {
-		Replicas int `json:"num_replicas"`
-	}
-	data, err := os.ReadFile(filepath.Join(dir, "meta.inf"))
-	return err == nil && json.Unmarshal(data, &config) == nil && config.Replicas > 1
+type streamConfig struct {
+	Replicas int               `json:"num_replicas"`
+	Metadata map[string]string `json:"metadata"`
 }
+
+// readConfig returns the configuration of a stream or a Raft group, or the zero value.
+func readConfig(dir string) (config streamConfig) {
+	data, _ := os.ReadFile(filepath.Join(dir, "meta.inf"))
+	_ = json.Unmarshal(data, &config) // checkConfig reports a damaged file
+	return config
+}
+
+func (c streamConfig) isQueue() bool { return c.Metadata[protocol.QueueKindKey] == protocol.QueueKind }
 
 // remove durably deletes a file, if it exists.
 func remove(path string) error {

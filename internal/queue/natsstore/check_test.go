@@ -76,10 +76,11 @@ func TestEveryFlippedBitAndCutInABlockIsFound(t *testing.T) {
 	d := stopped(t, nil)
 	whole, err := readBlock(blockOf(d, 1))
 	must(t, err)
+	indexed, _ := readIndex(d.StreamDir("orders"))
 	isFound := func(data []byte) bool {
 		var scan Scan
 		scan.add(block{whole.hash, data}, Damage{}, true)
-		return len(scan.Damage) > 0 || scan.Highest < lastIndexed(d.StreamDir("orders"))
+		return len(scan.Damage) > 0 || scan.Highest < indexed.last
 	}
 	if isFound(whole.data) {
 		t.Fatal("the intact block counts as damaged")
@@ -245,22 +246,6 @@ func TestStreamWithDamagedConfigurationKeepsItsMessages(t *testing.T) {
 	s.Shutdown()
 	s.WaitForShutdown()
 	wantMessages(t, d, 5, 1, 2, 3, 4, 5)
-}
-
-// NATS would take the loss of the first block for a purge.
-func TestEmptiedFirstBlockIsFound(t *testing.T) {
-	t.Parallel()
-	d := stopped(t, func(js jetstream.JetStream, _ jetstream.Stream) {
-		for range 12 {
-			_, err := js.Publish(t.Context(), "orders.b", make([]byte, 900<<10))
-			must(t, err)
-		}
-	})
-	must(t, d.Seal())
-	must(t, os.Truncate(blockOf(d, 1), 0))
-	if damage := check(t, d); len(damage) != 1 {
-		t.Errorf("got %+v", damage)
-	}
 }
 
 // NATS compacts a block that has only outdated tombstones to an empty file, and then deletes it.

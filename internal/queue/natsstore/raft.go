@@ -2,22 +2,51 @@ package natsstore
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 )
 
 // streamOf returns the name of the stream that a Raft group replicates, or "".
-func streamOf(group string) string {
-	var config struct {
-		Metadata map[string]string `json:"metadata"`
+func streamOf(group string) string { return readConfig(group).Metadata["stream"] }
+
+// streamGroups returns the directories of the Raft groups that replicate streams.
+func (d Dir) streamGroups() (groups []string) {
+	names, _ := fs.Glob(os.DirFS(d.Root()), "$SYS/_js_/S-*")
+	for _, name := range names {
+		groups = append(groups, filepath.Join(d.Root(), name))
 	}
-	data, err := os.ReadFile(filepath.Join(group, "meta.inf"))
-	if err != nil || json.Unmarshal(data, &config) != nil {
-		return ""
+	return groups
+}
+
+// purgeEntry matches a purge in a Raft entry. The number is that of the first message to keep.
+var purgeEntry = regexp.MustCompile(`"request":\{"seq":(\d+)\}`)
+
+// syncedPart returns the part of a range that the replica in dir must have in its blocks. Its Raft log
+// has the later messages, and a purge may have deleted the earlier ones.
+func (d Dir) syncedPart(dir string, whole extent) (extent, error) {
+	part := extent{first: whole.first}
+	for _, group := range d.streamGroups() {
+		if streamOf(group) != filepath.Base(dir) {
+			continue
+		}
+		snap := lastSnapshot(group)
+		part = extent{max(part.first, snap.firstSequence), min(whole.last, snap.lastSequence)}
+		paths, _, err := listBlocks(group)
+		if err != nil {
+			return part, err
+		}
+		for _, path := range paths {
+			data, _ := os.ReadFile(path) // checkLog reports an unreadable block
+			for _, match := range purgeEntry.FindAllSubmatch(data, -1) {
+				kept, _ := strconv.ParseUint(string(match[1]), 10, 64)
+				part.first = max(part.first, kept)
+			}
+		}
 	}
-	return config.Metadata["stream"]
+	return part, nil
 }
 
 func listSnapshots(group string) (paths []string) {
@@ -32,8 +61,8 @@ func listSnapshots(group string) (paths []string) {
 //
 //	term(8) index(8) peersLength(4) peers state checksum(8)
 type snapshot struct {
-	path                string
-	index, lastSequence uint64
+	path                               string
+	index, firstSequence, lastSequence uint64
 }
 
 // lastSnapshot returns the newest snapshot of a stream's Raft group, or the zero value.
@@ -49,7 +78,7 @@ func lastSnapshot(group string) (last snapshot) {
 		stateAt := peersAt + int64(binary.LittleEndian.Uint32(data[peersLengthAt:]))
 		if index > last.index && stateAt < int64(len(data)) && data[stateAt] == stateMagic {
 			fields := stateFields(data[stateAt:]) // messages, bytes, first and last sequence number
-			last = snapshot{path: path, index: index, lastSequence: fields[3]}
+			last = snapshot{path: path, index: index, firstSequence: fields[2], lastSequence: fields[3]}
 		}
 	}
 	return last

@@ -3,11 +3,13 @@ package natsstore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
 )
@@ -64,12 +66,18 @@ func salvageBlock(path string) error {
 	return durable.Replace(path, intact)
 }
 
-// dropIndex makes NATS rebuild a stream's index. An index that alone knows the last sequence number
-// stays, because readers would skip a number that is used again.
+// dropIndex makes NATS rebuild a stream's index. If only the index knows the last sequence number, a
+// tombstone preserves it, because readers would skip a number that is used again.
 func (d Dir) dropIndex(ctx context.Context, dir string) error {
 	scan, err := d.ScanBlocks(ctx, dir, func(int) {})
-	if err != nil || lastIndexed(dir) > scan.Highest && !isReplicated(dir) {
+	if err != nil {
 		return err
+	}
+	if indexed, _ := readIndex(dir); indexed.last > scan.Highest && readConfig(dir).Replicas <= 1 {
+		path := filepath.Join(dir, "msgs", fmt.Sprint(scan.lastBlock+1, ".blk"))
+		if err := durable.Replace(path, tombstone(path, indexed.last, time.Now())); err != nil {
+			return err
+		}
 	}
 	return remove(indexFile(dir))
 }

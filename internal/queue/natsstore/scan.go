@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 )
@@ -46,8 +47,10 @@ type Scan struct {
 	// Highest is the highest sequence number of any record.
 	Highest uint64
 
-	torn   string // the block that ends with an interrupted append, at tornAt
-	tornAt int
+	blocks    []extent // the messages of each block that has any
+	lastBlock int      // the number of the last block that is not empty
+	torn      string   // the block that ends with an interrupted append, at tornAt
+	tornAt    int
 }
 
 // ScanBlocks verifies the blocks of the stream or Raft group in dir, and calls pace with the size of
@@ -59,6 +62,7 @@ func (d Dir) ScanBlocks(ctx context.Context, dir string, pace func(bytes int)) (
 		return scan, err
 	}
 	for i, path := range paths {
+		scan.lastBlock, _ = strconv.Atoi(strings.TrimSuffix(filepath.Base(path), ".blk"))
 		b, err := readBlock(path)
 		switch {
 		case errors.Is(err, fs.ErrNotExist): // the server has deleted it
@@ -77,6 +81,7 @@ func (d Dir) ScanBlocks(ctx context.Context, dir string, pace func(bytes int)) (
 // add counts a block's records. It reports all of its bad spans as one damage.
 func (s *Scan) add(b block, damage Damage, isLast bool) {
 	damaged := false
+	var stored extent
 	for r := range b.spans {
 		switch {
 		case r.intact:
@@ -85,6 +90,7 @@ func (s *Scan) add(b block, damage Damage, isLast bool) {
 				continue
 			}
 			s.Messages++
+			stored = extent{cmp.Or(stored.first, r.sequence), r.sequence}
 			if damaged && damage.Last == 0 {
 				damage.Last = r.sequence - 1
 			}
@@ -96,6 +102,9 @@ func (s *Scan) add(b block, damage Damage, isLast bool) {
 			}
 			damaged, damage.Last = true, 0
 		}
+	}
+	if stored.last > 0 {
+		s.blocks = append(s.blocks, stored)
 	}
 	if damage.Last < damage.First { // the record was a tombstone, or the last one
 		damage.Last = 0

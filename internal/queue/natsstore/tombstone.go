@@ -2,9 +2,6 @@ package natsstore
 
 import (
 	"context"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/djherbis/times"
@@ -19,9 +16,8 @@ import (
 // If every replica waits, there is never a leader. A follower may really lack those messages, but the last
 // leader had them all. It gets a tombstone in their place, and replays its Raft log from there.
 func (d Dir) RestoreTombstones(ctx context.Context, server string) error {
-	groups, _ := fs.Glob(os.DirFS(d.Root()), "$SYS/_js_/S-*")
-	for _, group := range groups {
-		if err := d.restoreTombstone(ctx, filepath.Join(d.Root(), group), PeerID(server)); err != nil {
+	for _, group := range d.streamGroups() {
+		if err := d.restoreTombstone(ctx, group, PeerID(server)); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -204,6 +205,9 @@ func (m *Manager) PurgeQueue(ctx context.Context, name string, r api.QueuePurge)
 			return nil
 		}
 		if err := m.record(ctx, ledger.NoteQueuePurged, "%s up to message %d, with %d waiting, %d of them in flight", name, last, q.Waiting, q.InFlight); err != nil {
+			return err
+		}
+		if err := natsstore.Dir(dirOf(m.queues.cfg.File)).PreparePurge(name); err != nil {
 			return err
 		}
 		return stream.Purge(ctx, jetstream.WithPurgeSequence(last+1))

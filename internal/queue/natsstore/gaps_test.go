@@ -1,0 +1,191 @@
+package natsstore
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
+)
+
+var queueKind = map[string]string{protocol.QueueKindKey: protocol.QueueKind}
+
+// fill adds messages of which two fit into a block.
+func fill(t *testing.T, js jetstream.JetStream, count int) {
+	t.Helper()
+	for range count {
+		_, err := js.Publish(t.Context(), "orders", make([]byte, 3<<20))
+		must(t, err)
+	}
+}
+
+func stop(s *server.Server) {
+	s.Shutdown()
+	s.WaitForShutdown()
+}
+
+// running starts a server on a stream with eight messages in four blocks, and an index of them.
+func running(t *testing.T, metadata map[string]string) (Dir, jetstream.JetStream, jetstream.Stream) {
+	t.Helper()
+	d := Dir(t.TempDir())
+	s, js := start(t, d, &server.Options{MaxPayload: 4 << 20})
+	_, err := js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "orders", Metadata: metadata})
+	must(t, err)
+	fill(t, js, 8)
+	stop(s)
+	_, js = start(t, d, &server.Options{MaxPayload: 4 << 20})
+	stream, err := js.Stream(t.Context(), "orders")
+	must(t, err)
+	return d, js, stream
+}
+
+// crashed returns what a crash would leave of an idle server's store, without the given blocks.
+func crashed(t *testing.T, d Dir, without ...int) Dir {
+	t.Helper()
+	left := Dir(t.TempDir())
+	must(t, os.CopyFS(left.Root(), os.DirFS(d.Root())))
+	for _, number := range without {
+		must(t, os.Remove(blockOf(left, number)))
+	}
+	return left
+}
+
+func wantLoss(t *testing.T, d Dir, want extent) []Damage {
+	t.Helper()
+	damage := check(t, d)
+	if len(damage) != 1 || (extent{damage[0].First, damage[0].Last}) != want {
+		t.Fatalf("got %+v, want the messages %v", damage, want)
+	}
+	return damage
+}
+
+func wantIntact(t *testing.T, d Dir) {
+	t.Helper()
+	if damage := check(t, d); len(damage) > 0 {
+		t.Errorf("got %+v", damage)
+	}
+}
+
+func TestMissingBlockIsReportedOnceAfterACrash(t *testing.T) {
+	t.Parallel()
+	d, _, _ := running(t, queueKind)
+	for _, row := range []struct {
+		blocks []int
+		lost   extent
+		left   []uint64
+	}{
+		{[]int{1}, extent{1, 2}, []uint64{3, 4, 5, 6, 7, 8, 9}},
+		{[]int{2, 3}, extent{3, 6}, []uint64{1, 2, 7, 8, 9}},
+		{[]int{1, 4}, extent{1, 8}, []uint64{3, 4, 5, 6, 9}},
+		{[]int{1, 2, 3, 4}, extent{1, 8}, []uint64{9}},
+	} {
+		d := crashed(t, d, row.blocks...)
+		must(t, d.Salvage(t.Context(), wantLoss(t, d, row.lost), t.TempDir()))
+		s, js := start(t, d, &server.Options{MaxPayload: 4 << 20})
+		fill(t, js, 1)
+		wantIntact(t, crashed(t, d))
+		stop(s) // writes an index with the gap
+		wantIntact(t, d)
+		wantMessages(t, d, 9, row.left...)
+	}
+	emptied := crashed(t, d)
+	must(t, os.Truncate(blockOf(emptied, 1), 0))
+	wantLoss(t, emptied, extent{1, 2})
+}
+
+func TestPurgeIsNotAMissingBlock(t *testing.T) {
+	t.Parallel()
+	d, js, stream := running(t, queueKind)
+	must(t, d.PreparePurge("orders"))
+	wantIntact(t, crashed(t, d, 1)) // during the purge
+	must(t, stream.Purge(t.Context(), jetstream.WithPurgeSequence(4)))
+	fill(t, js, 2)
+	wantIntact(t, crashed(t, d))
+	wantLoss(t, crashed(t, d, 2), extent{4, 4})
+}
+
+func TestDeletionsAfterTheIndexAreNotAMissingBlock(t *testing.T) {
+	t.Parallel()
+	d, _, stream := running(t, nil)
+	must(t, stream.DeleteMsg(t.Context(), 5))
+	must(t, stream.DeleteMsg(t.Context(), 6))
+	must(t, stream.Purge(t.Context(), jetstream.WithPurgeSubject("orders"), jetstream.WithPurgeSequence(3)))
+	wantIntact(t, crashed(t, d))
+}
+
+func TestReplicaTellsAMissingBlockFromAPurgeOrAPowerCut(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: waits for elections")
+	}
+	t.Parallel()
+	port, release, err := freeport.Take(2)
+	must(t, err)
+	t.Cleanup(release)
+	dirs := []Dir{Dir(t.TempDir()), Dir(t.TempDir())}
+	servers := make([]*server.Server, len(dirs))
+	var js jetstream.JetStream
+	var stream jetstream.Stream
+	startAll := func() {
+		for i, d := range dirs {
+			servers[i], js = start(t, d, &server.Options{
+				ServerName: fmt.Sprint(i), MaxPayload: 4 << 20, SyncAlways: true,
+				Cluster: server.ClusterOpts{Name: "test", Host: "127.0.0.1", Port: port + i},
+				Routes:  server.RoutesFromStr(fmt.Sprintf("nats://127.0.0.1:%d,nats://127.0.0.1:%d", port, port+1)),
+			})
+		}
+		await.Success(t, time.Minute, func() (err error) {
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second) // an election drops requests
+			defer cancel()
+			stream, err = js.CreateStream(ctx, jetstream.StreamConfig{Name: "orders", Replicas: 2, Metadata: queueKind})
+			if err == nil && stream.CachedInfo().Cluster.Leader == "" {
+				return fmt.Errorf("no leader in %+v", stream.CachedInfo().Cluster)
+			}
+			return err
+		})
+	}
+	leader := func() Dir {
+		info, err := stream.Info(t.Context())
+		must(t, err)
+		return dirs[info.Cluster.Leader[0]-'0']
+	}
+	startAll()
+	fill(t, js, 8)
+	d := leader()
+	for _, s := range servers {
+		stop(s) // takes a snapshot
+	}
+	before := crashed(t, d)
+	wantLoss(t, crashed(t, before, 1), extent{1, 2})
+
+	unsynced := crashed(t, before, 2)
+	for _, path := range listSnapshots(unsynced.streamGroups()[0]) {
+		must(t, os.Remove(path))
+	}
+	wantIntact(t, unsynced)
+	if exists(indexFile(unsynced.StreamDir("orders"))) {
+		t.Error("the index still lists the messages that the Raft log must restore")
+	}
+
+	startAll()
+	must(t, stream.Purge(t.Context(), jetstream.WithPurgeSequence(5)))
+	interrupted := func(without ...int) Dir {
+		left := crashed(t, before, without...)
+		group := left.streamGroups()[0]
+		must(t, os.RemoveAll(group))
+		must(t, os.CopyFS(group, os.DirFS(d.streamGroups()[0])))
+		return left
+	}
+	wantIntact(t, interrupted(1))
+	wantLoss(t, interrupted(1, 2, 3), extent{5, 6})
+	for _, s := range servers {
+		stop(s) // replaces the purge's entry with a snapshot
+	}
+	wantIntact(t, interrupted(1))
+}
