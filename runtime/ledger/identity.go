@@ -168,7 +168,7 @@ func stored(store raft.StableStore, key []byte) (string, error) {
 	return string(v), nil
 }
 
-// ErrClusterReplaced means that GiveUp has marked this disk as replaced.
+// ErrClusterReplaced means that a release up to 0.6.0 has marked this disk as replaced.
 var ErrClusterReplaced = errors.New("this node's ledger was marked as replaced when the node met a restored or recovered copy of its cluster")
 
 func clusterReplacedError(id, successor string) error {
@@ -221,20 +221,6 @@ func Succeeds(cluster, other string) bool {
 	_, generation := lineage(cluster)
 	_, before := lineage(other)
 	return SameOrigin(cluster, other) && generation > before
-}
-
-// GiveUp records that successor has replaced this node's cluster, so that only Recover can use
-// this disk again. It returns ErrClusterReplaced, or nil if successor does not succeed this cluster.
-// Nodes up to 0.6.0 called it whenever they met a successor.
-func (l *Ledger) GiveUp(successor string) error {
-	mine := l.ClusterID()
-	if !Succeeds(successor, mine) {
-		return nil
-	}
-	if err := l.cfg.Votes.Set(successorKey, []byte(successor)); err != nil {
-		return errors.Join(clusterReplacedError(mine, successor), fmt.Errorf("store the successor cluster's ID: %w", err))
-	}
-	return clusterReplacedError(mine, successor)
 }
 
 func (i *identity) set(cluster string) {

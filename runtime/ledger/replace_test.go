@@ -284,15 +284,8 @@ func TestReplacedClusterDiskOpensOnlyAfterRecovery(t *testing.T) {
 	}
 	c.manageVoters("a")
 	waitFor(t, "the cluster's ID", func() bool { return n.ClusterID() != "" })
-	id := n.ClusterID()
-	for _, other := range []string{"", id, "9e107d9d-372b-4d1c-8f3a-5a1d7f0f0c11", successorID("9e107d9d-372b-4d1c-8f3a-5a1d7f0f0c11")} {
-		if err := n.GiveUp(other); err != nil {
-			t.Errorf("given up for %q: %v", other, err)
-		}
-	}
-	next := successorID(successorID(id))
-	if err := n.GiveUp(next); !errors.Is(err, ErrClusterReplaced) || !strings.Contains(err.Error(), next) {
-		t.Errorf("its successor's successor: %v", err)
+	if err := n.cfg.Votes.Set(successorKey, []byte(successorID(n.ClusterID()))); err != nil {
+		t.Fatal(err)
 	}
 	cfg := Config{Node: "a", Disk: n.cfg.Disk, DataDir: n.dir, Stream: n.cfg.Stream, Timing: n.cfg.Timing}
 	c.kill("a")
