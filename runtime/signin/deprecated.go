@@ -1,6 +1,0 @@
-package signin
-
-// People is the former name of Provider.
-//
-// Deprecated: Use [Provider].
-type People = Provider
