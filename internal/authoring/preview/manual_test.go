@@ -15,6 +15,7 @@ func TestManualSelectsTheChangesThatApply(t *testing.T) {
 		read     = "{step: convert, with: {from: hl7, to: json}}"
 		edit     = folder + ", steps: [" + read + ", {step: transform, with: {program: .}}, {step: convert, with: {from: json, to: hl7}}]"
 		csv      = folder + ", steps: [{step: convert, with: {from: csv, to: json, fields: [{name: id}]}}]"
+		caught   = folder + `, steps: [{step: transform, with: {program: "(.a > 1)?", strict: true}}]`
 		versions = "Versions of a record"
 	)
 	fifth, sixth := Release{0, 5}, Release{0, 6}
@@ -36,6 +37,8 @@ func TestManualSelectsTheChangesThatApply(t *testing.T) {
 		{sixth, csv, []string{"Empty CSV files"}},
 		{sixth, edit, []string{"Mappings", "Writing X12 and HL7", "Overwritten EDI and HL7 values"}},
 		{sixth, folder + ", steps: [" + read + "]", nil},
+		{Release{0, 8}, edit, nil},
+		{Release{0, 8}, caught, []string{"Caught checks"}},
 	} {
 		file := fmt.Sprintf("receive_locations: {in: {%s, to: [out]}}\nsend_ports: {out: {adapter: file, endpoint: {directory: /out}}}", c.location)
 		d, err := config.ParseDeployment("app.yaml", []byte(file), config.Facts{})
