@@ -5,14 +5,15 @@ import (
 	"errors"
 	"net/http/httptrace"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 )
 
 func TestAReadWaitsWhileTheNodeAnswers(t *testing.T) {
 	const pause = 30 * time.Second // the longest that a node works on one read
 	for answers, want := range map[int]time.Duration{0: readTimeout, 2: 2*pause + readTimeout, 3: changeTimeout} {
-		synctest.Test(t, func(t *testing.T) {
+		race.Synctest(t, func(t *testing.T) {
 			start := time.Now()
 			ctx, cancel := whileAnswering(t.Context(), readTimeout, changeTimeout)
 			defer cancel()
