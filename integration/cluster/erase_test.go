@@ -141,11 +141,11 @@ func TestEraseOnEveryNode(t *testing.T) {
 	}
 	deliveries := cli.Run("message", "export", "--require-complete")
 
-	says(cli.Run("message", "erase", zebra, "--dry-run"), "1 message to erase, and 4 related")
+	says(cli.Run("message", "erase", zebra, "--dry-run"), "1 message to erase, and 4 related", "backups")
 	if len(filesWith("zebra", owner)) < 2 || len(filesWith("zulu", holder)) == 0 {
 		t.Fatal("the preview has erased data, or the test cannot see it")
 	}
-	says(cli.Run("message", "erase", zebra, "--yes"), "5 messages", "Every node has confirmed", "backups")
+	says(cli.Run("message", "erase", zebra, "--yes"), "5 messages", "Every node has confirmed")
 	gone("after erasing an item", "zebra", "zulu")
 	out, _ := cli.Try("message", "content", zebra)
 	says(out, "was erased")
