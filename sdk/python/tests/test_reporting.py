@@ -96,7 +96,7 @@ class Dropping(unittest.TestCase):
         with mock.patch.object(r.session._locations["in"], "log") as log:
             read = r.take("a")
         self.assertEqual(names(read), [("header x", "reserved"), ("logo.png", "inline"), ("icon.png", "inline")])
-        self.assertEqual([call.kwargs["extra"]["reason"] for call in log.warning.call_args_list], ["reserved", "inline"])
+        self.assertEqual([call.kwargs["extra"]["reason"] for call in log.info.call_args_list], ["reserved", "inline"])
         r.hang_up()
 
     def test_an_offer_carries_what_was_dropped(self) -> None:
