@@ -9,7 +9,6 @@ import (
 	"io"
 	"mime/quotedprintable"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
@@ -89,16 +88,5 @@ func (s *Scratch) Decode(e Entity) (*io.SectionReader, error) {
 }
 
 func (s *Scratch) decodeBase64(text *io.SectionReader) (*io.SectionReader, error) {
-	return s.Copy(mimebase64.NewReader(withoutBlanks{Open(text)}))
-}
-
-// withoutBlanks drops spaces and tabs, which the decoder does not allow inside a line.
-type withoutBlanks struct{ io.Reader }
-
-func (r withoutBlanks) Read(p []byte) (n int, err error) {
-	for n == 0 && err == nil && len(p) > 0 {
-		n, err = r.Reader.Read(p)
-		n = len(slices.DeleteFunc(p[:n], func(b byte) bool { return b == ' ' || b == '\t' }))
-	}
-	return n, err
+	return s.Copy(mimebase64.NewReader(Open(text)))
 }

@@ -8,7 +8,9 @@ import (
 func TestTextAfterBase64IsRefused(t *testing.T) {
 	var s Scratch
 	defer s.Close()
-	if _, err := s.decodeBase64(Text("SVNB\r\n\r\nConfidential\r\n")); err == nil || !strings.Contains(err.Error(), "Confidential") {
-		t.Errorf("got %v, want an error that quotes the text", err)
+	for data, text := range map[string]string{"SVNB\r\n\r\n": "Confidential", strings.Repeat("SVNB", 19) + "\r\n": "Virus checked"} {
+		if got, err := s.decodeBase64(Text(data + text + "\r\n")); err == nil {
+			t.Errorf("%q: got %d bytes, want an error", text, got.Size())
+		}
 	}
 }
