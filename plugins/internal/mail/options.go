@@ -140,7 +140,7 @@ func (d PartOptions) dropReason(p parts.Part) string {
 		return "mail signature"
 	case attachments && p.ResourceFork:
 		return "resource fork"
-	case attachments && p.Prose && !p.Attached && p.Name == "":
+	case attachments && p.IsMailText():
 		return "mail text"
 	case !matches(d.PartNames, fitsName):
 		return "part_names"

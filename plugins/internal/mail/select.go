@@ -58,7 +58,8 @@ type selector struct {
 	strayText bool
 }
 
-// selectParts decides which parts become items. It fails only if the local disk does.
+// selectParts decides which parts become items. It fails if one of those cannot be decoded, or if the
+// local disk fails.
 func (d PartOptions) selectParts(m *parts.Mail, scratch parts.Scratch) (selection, error) {
 	selected := func(p parts.Part) bool { return d.dropReason(p) == "" }
 	if d.Unmatched == UnmatchedDeliver && d.Unpack != UnpackAll && !slices.ContainsFunc(m.Parts, selected) {
@@ -87,6 +88,8 @@ func (s *selector) walk(m *parts.Mail, prefix string, depth int) (all []*leaf, e
 		l := &leaf{mail: m, index: i, number: prefix + strconv.Itoa(i+1), dropped: s.dropReason(p)}
 		var inside []*leaf
 		switch {
+		case p.Err != nil && l.dropped == "":
+			return nil, p.Err
 		case p.Missing && l.dropped == "":
 			l.blocked = errors.New("winmail.dat has only a link to this file; ask the sender to attach it, then discard this message")
 		case l.dropped == droppedByType && p.Guessed && p.MediaType == parts.UnknownType && !p.IsContainer():

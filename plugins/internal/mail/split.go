@@ -329,15 +329,18 @@ type parseResult struct {
 }
 
 func (d *splitSource) parse(text *bufferedMail) (parseResult, error) {
-	mail, err := parts.Read(text.at, text.size)
+	mail, err := parts.ReadStructure(text.at, text.size)
+	var selected selection
+	if err == nil {
+		selected, err = d.selectParts(mail, text.scratch.store)
+	}
 	if isDiskError(err) {
 		return parseResult{}, err
 	}
 	if err != nil {
 		return parseResult{why: parts.OneLine(err.Error())}, nil
 	}
-	selected, err := d.selectParts(mail, text.scratch.store)
-	return parseResult{mail: mail, selection: selected}, err
+	return parseResult{mail: mail, selection: selected}, nil
 }
 
 // learn records which parts of an email are wanted.

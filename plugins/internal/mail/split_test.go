@@ -397,3 +397,31 @@ func TestSettledEmailIsOmittedFromReusedListing(t *testing.T) {
 		}
 	})
 }
+
+func TestDefectInSkippedTextOrLogoDoesNotWithholdAttachments(t *testing.T) {
+	const (
+		encoded  = "Content-Transfer-Encoding: base64\n\n"
+		unpadded = encoded + "QUJDRA\n"
+		pdf      = "--b\nContent-Type: application/pdf; name=a.pdf\n" + encoded + "UERG\n--b--\n"
+		logo     = "Content-Type: multipart/related; boundary=r\n\n--r\nContent-Type: text/html\n\n<img src=cid:logo>\n" +
+			"--r\nContent-Type: image/png\nContent-Id: <logo>\n" + unpadded + "--r--\n"
+	)
+	for name, c := range map[string]struct{ split, first, want string }{
+		"a list's footer": {SplitAttachments, encoded + "QUI=\nQUJD\n", "u1/2"},
+		"unpadded text":   {SplitAttachments, unpadded, "u1/2"},
+		"unpadded logo":   {SplitAttachments, logo, "u1/3"},
+		"text is wanted":  {SplitParts, unpadded, "u1"},
+		"unpadded file":   {SplitAttachments, "Content-Type: application/octet-stream\n" + unpadded, "u1"},
+	} {
+		b := newBox("Content-Type: multipart/mixed; boundary=b\n\n--b\n" + c.first + pdf)
+		s := newSplitSource(t, b, PartOptions{Split: c.split, Unmatched: UnmatchedSuspend})
+		items := list(t, s)
+		if got := keys(items); got != c.want {
+			t.Fatalf("%s: items are %s, want %s", name, got, c.want)
+		}
+		content, message := take(t, s, items[0])
+		if isRaw := message.Context["mail.parse_error"] != ""; isRaw == (content == "PDF") {
+			t.Errorf("%s: got %q with %v", name, content, message.Context)
+		}
+	}
+}

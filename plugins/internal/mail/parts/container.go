@@ -27,7 +27,7 @@ const (
 func (p Part) format() format {
 	extension := strings.ToLower(path.Ext(p.Name))
 	switch t := p.MediaType; {
-	case p.returned:
+	case p.returned, p.Err != nil:
 		return formatNone
 	case p.sealed != "", t == "message/partial", t == "application/vnd.ms-outlook", extension == ".msg" && !strings.HasPrefix(t, "text/"):
 		return formatSealed

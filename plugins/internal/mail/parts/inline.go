@@ -23,7 +23,7 @@ func (m *Mail) markShownImages() error {
 	}
 	referred, left := map[string]bool{}, int64(htmlMax)
 	for i, p := range m.Parts {
-		if p.MediaType != "text/html" || p.Attached {
+		if p.MediaType != "text/html" || p.Attached || p.Err != nil {
 			continue
 		}
 		html, err := io.ReadAll(io.LimitReader(m.Open(i), left))

@@ -64,8 +64,10 @@ type Part struct {
 	Shown bool
 	// Prose is set for text types that mail clients display as the message.
 	Prose bool
-	// Size is the decoded size in bytes.
+	// Size is the decoded size in bytes, or an estimate if Err is set.
 	Size int64
+	// Err is the reason why the email's text or an inline image cannot be decoded.
+	Err error
 	// StartsAsPDF is set if the content has the signature of a PDF, whatever its declared type.
 	StartsAsPDF bool
 	// ResourceFork is set for the Macintosh metadata that accompanies a file (RFC 1740).
@@ -81,9 +83,26 @@ type Part struct {
 	from, to int64
 }
 
+// IsMailText reports whether the part is text that a mail client displays, rather than a file.
+func (p Part) IsMailText() bool { return p.Prose && !p.Attached && p.Name == "" }
+
 // Read parses the email in at. An error means that the email is malformed, unless it wraps an
 // error from at.
 func Read(at io.ReaderAt, size int64) (*Mail, error) {
+	m, err := ReadStructure(at, size)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range m.Parts {
+		if p.Err != nil {
+			return nil, p.Err
+		}
+	}
+	return m, nil
+}
+
+// ReadStructure is [Read] for callers that skip parts. They must check [Part.Err] of those they use.
+func ReadStructure(at io.ReaderAt, size int64) (*Mail, error) {
 	s := &scan{size: size, mail: &Mail{at: at}}
 	s.r = bufio.NewReaderSize(nil, lineMax)
 	s.seek(0)
@@ -119,8 +138,11 @@ func (m *Mail) measure() error {
 		content := m.Open(i)
 		var start signature
 		n, err := io.Copy(io.Discard, io.TeeReader(content, &start))
-		if err != nil {
-			return fmt.Errorf("part %d: %w", i+1, err)
+		if p := &m.Parts[i]; err != nil {
+			p.Err, n = fmt.Errorf("part %d: %w", i+1, err), p.to-p.from
+			if !p.IsMailText() && p.imageID == "" {
+				return p.Err
+			}
 		}
 		if d, ok := content.(*mimebase64.Reader); ok && d.Footer != "" {
 			m.StrayText = true
