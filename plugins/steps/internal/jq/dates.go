@@ -151,7 +151,7 @@ func (c calendar) parse(text, format string, optionalZone []any) (time.Time, err
 		return t, err
 	}
 	if year := t.Year(); year < 1000 && !strings.Contains(text, fmt.Sprintf("%04d", year)) {
-		problem := fmt.Errorf("%q is read as the year %d, because %%Y needs four digits; use %%y for two, and try that format first if both occur", text, year)
+		problem := fmt.Errorf("%q is read as the year %d, because %%Y needs four digits; if the year has two digits, use %%y; if you try several formats, put those with %%y first", text, year)
 		if err := c.refuse(MisreadTime, problem); err != nil {
 			return t, err
 		}
