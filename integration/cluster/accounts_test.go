@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
@@ -166,4 +167,30 @@ func TestDeliveryToARemovedAccountDoesNotCountForAnother(t *testing.T) {
 	p.deployPorts("globex=globex")
 	p.resumeAll()
 	p.wantReceived("acme", "globex")
+}
+
+func TestPreviewCountsTheBacklogOfARemovedPort(t *testing.T) {
+	t.Parallel()
+	p := newProvider(t)
+	for i := range 9 {
+		p.put(fmt.Sprint("order", i))
+	}
+	file := func(port string) string {
+		return fmt.Sprintf(`
+hosts: {h: {clustered: true}}
+send_ports:
+  %[1]s: {host: h, adapter: http, endpoint: {url: %[2]q, headers: {X-Account: %[1]s}}}
+receive_locations:
+  orders: {host: h, adapter: file, endpoint: {directory: %[3]s/in, stable_for: 0s}, schedule: {every: 100ms}, ordered: true, to: [%[1]s]}
+`, port, p.url, p.root)
+	}
+	answer(t, p.c, file("acme"), false)
+	await.Success(t, time.Minute, func() error {
+		preview := strings.Join(answer(t, p.c, file("initech"), true).Effects, "\n")
+		if !strings.Contains(preview, "1 waiting message will be suspended") ||
+			!strings.Contains(preview, "9 waiting messages are not routed yet, and will go to initech") {
+			return fmt.Errorf("the preview is %q", preview)
+		}
+		return nil
+	})
 }

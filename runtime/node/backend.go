@@ -114,6 +114,7 @@ func (n *Node) openBackend(context.Context) error {
 		AwaitApplied: n.awaitApplied, Hold: n.hold, Placement: n.succession.Cluster, Authorize: b.Store.Authorize, Log: n.log,
 		PrepareAdapters: n.distributor.Prepare, AdapterPush: n.cfg.File.Node.AdapterPush, Batches: n.queues,
 		NoNotifications: n.cfg.NoApplicationNotifications,
+		Status:          func(ctx context.Context) (*api.Status, error) { return b.View.Status(ctx) },
 	})
 	b.Bench = workbench.New(workbench.Config{
 		Node: n.name, Witness: n.cfg.File.Node.Role == "witness",

@@ -60,6 +60,8 @@ type Config struct {
 	AwaitApplied func(ctx context.Context, version uint64) (missing []string, waits bool)
 	// Hold is closed after the first successful deployment that is not a removal. Optional.
 	Hold chan<- struct{}
+	// Status returns the cluster's status, which has the locations' backlogs.
+	Status func(context.Context) (*api.Status, error)
 	// Placement converts the ledger's state to the input of placement.
 	Placement func(*pb.State) placement.Cluster
 	Log       *slog.Logger

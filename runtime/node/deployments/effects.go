@@ -67,7 +67,8 @@ func (dp *Deployer) addSources(ctx context.Context, c *pb.Deploy, d *config.Depl
 	e := redeployment{to: d, command: c, records: records, destinations: ports.DestinationsOf(d.ApplicationName()), undecided: dp.cfg.Ledger.Undecided()}
 	e.count(dp.cfg.Ledger.Fates)
 	dp.cfg.Ledger.View(func(s *pb.State) { effects = slices.Concat(e.effects(s), e.successions(s), e.counters(s)) })
-	return slices.Concat(effects, dp.portRemovals(c, d).effects(before, records), notes, e.changedSteps(before)), nil
+	removals := dp.portRemovals(c, d)
+	return slices.Concat(effects, removals.effects(before, records), dp.backlogEffects(ctx, removals, before), notes, e.changedSteps(before)), nil
 }
 
 // limitInheritance keeps a deployment from the records of other applications and sources.

@@ -2,10 +2,12 @@ package deployments
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/cespare/xxhash/v2"
@@ -135,6 +137,31 @@ func (r portRemovals) effects(before *config.Deployment, records map[string]stri
 		}
 		if n := suspended[name]; n > 0 {
 			add("send port %s is removed; %s will be suspended; to rename a port instead, keep its destination and credentials", name, messages(n))
+		}
+	}
+	return effects
+}
+
+// backlogEffects counts the messages that wait for a removed port but are not routed yet. They follow
+// the new deployment, like the messages that arrive after it.
+func (dp *Deployer) backlogEffects(ctx context.Context, r portRemovals, before *config.Deployment) (effects []string) {
+	isRemoved := func(port string) bool {
+		_, deployed := r.after.SendPorts[port]
+		return !deployed && r.now[port] == ""
+	}
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(before.SendPorts)), isRemoved) {
+		return nil
+	}
+	status, err := dp.cfg.Status(ctx)
+	if err != nil {
+		return []string{fmt.Sprintf("messages that are not routed yet will follow the new deployment, but cannot be counted: %v", err)}
+	}
+	for _, l := range status.ReceiveLocations {
+		now, stays := r.after.ReceiveLocations[l.Name]
+		ports := slices.Concat(before.ReceiveLocations[l.Name].To, slices.Collect(maps.Keys(l.WaitingFor)))
+		if n := l.Undelivered - l.PickedUp; n > 0 && stays && slices.ContainsFunc(ports, isRemoved) {
+			effects = append(effects, fmt.Sprintf("location %s: %s not routed yet, and will go to %s instead of the removed port",
+				l.Name, count(n, "1 waiting message is", "%d waiting messages are"), cmp.Or(strings.Join(now.To, ", "), "the ports of the new routes")))
 		}
 	}
 	return effects
