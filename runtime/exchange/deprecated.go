@@ -4,9 +4,7 @@ import (
 	"context"
 
 	"github.com/fairlead-io/fairlead/internal/contract/growing"
-	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
-	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -14,21 +12,6 @@ import (
 //
 // Deprecated: Use [ownership.Tenure].
 type Tenure = ownership.Tenure
-
-// Happening is an entry in a message's history.
-//
-// Deprecated: Use [Event].
-type Happening = Event
-
-// Proposing proposes a command to the ledger's leader.
-//
-// Deprecated: Use [ProposeFunc].
-type Proposing = ProposeFunc
-
-// LocationState describes a receive location.
-//
-// Deprecated: Use [apitypes.LocationStatus].
-type LocationState = apitypes.LocationStatus
 
 // Growth tracks the progress of content that is still being read.
 //
@@ -97,35 +80,6 @@ func (c Config) withDeprecated() Config {
 	return c
 }
 
-// SendRemote sends a message through a port on another node, or probes there.
-//
-// Deprecated: Use [CallRemote].
-func SendRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenure, port string, m *Message, g *growing.Content, probe bool) (adapterpb.Arrival, error) {
-	r := Request{Port: port, Message: m, Growth: g}
-	if probe {
-		r.Op = OpProbe
-	}
-	reply, err := CallRemote(ctx, client, t, r)
-	return reply.Arrival, err
-}
-
-// Looked is one part of an item's content, opened for an operator.
-//
-// Deprecated: Use [ContentView].
-type Looked = ContentView
-
-// LookMax is the size of the largest item that an operator can inspect.
-//
-// Deprecated: Use [InspectMax].
-const LookMax = InspectMax
-
-// Look rereads a suspended item from its source for an operator.
-//
-// Deprecated: Use [Exchange.Inspect].
-func (e *Exchange) Look(ctx context.Context, location, key string, part int) (*ContentView, error) {
-	return e.Inspect(ctx, location, key, part)
-}
-
 // Abilities are the optional features of a send port.
 //
 // Deprecated: Use [Capabilities].
@@ -149,32 +103,3 @@ func (c singleCaller) Capabilities(ctx context.Context, port string) Capabilitie
 func (c singleCaller) CallBatch(ctx context.Context, t Tenure, batch []Request) []Result {
 	return CallEach(batch, func(r Request) (Reply, error) { return c.Call(ctx, t, r) })
 }
-
-// Step is a point in the delivery of a message.
-//
-// Deprecated: Use [Failpoint].
-type Step = Failpoint
-
-// The steps of a message.
-//
-// Deprecated: Use [AtOffered] and the other failpoints.
-const (
-	StepOffered   = AtOffered
-	StepTaken     = AtTaken
-	StepProcessed = AtProcessed
-	StepRouted    = AtRouted
-	StepIntended  = AtIntended
-	StepSending   = AtSending
-	StepStored    = AtStored
-	StepStaged    = AtStaged
-	StepSent      = AtSent
-	StepDelivered = AtDelivered
-	StepSettling  = AtSettling
-	StepSettled   = AtSettled
-	StepDone      = AtDone
-)
-
-// Steps lists the steps that every message goes through.
-//
-// Deprecated: Use [Failpoints].
-var Steps = Failpoints
