@@ -179,6 +179,37 @@ func TestSingleNodeReportsWhatItLost(t *testing.T) {
 	s.prints("queue peek orders 7", "order-7") // no number is used twice
 }
 
+func TestBlockMissingAfterACrashIsNoticed(t *testing.T) {
+	t.Parallel()
+	for nodes, alert := range map[int][2]string{
+		1: {"queue-loss", "queue orders may have lost messages between 9 and 10"},
+		3: {"queue-repaired", ""},
+	} {
+		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
+			t.Parallel()
+			s := newDamageSite(t, nodes)
+			victim := s.Nodes[nodes-1]
+			for i := range 6 { // two fit into a block
+				s.retry(s.via, func(ctx context.Context, js jetstream.JetStream) error {
+					_, err := js.Publish(ctx, "queue.orders", make([]byte, 3<<20), jetstream.WithMsgID(fmt.Sprint("large-", i)))
+					return err
+				})
+			}
+			blocks := filepath.Dir(s.block(victim))
+			await.Until(t, "the node has the last block", func() bool {
+				info, err := os.Stat(filepath.Join(blocks, "3.blk"))
+				return err == nil && info.Size() > 0
+			})
+			s.Stop(t, victim) // takes a snapshot, so the Raft log cannot restore the block
+			s.must(os.Remove(filesByKind(t, victim)[".snap-staging/seal"]))
+			s.must(os.Remove(filepath.Join(blocks, "index.db")))
+			s.must(os.Remove(filepath.Join(blocks, "2.blk")))
+			s.start(victim)
+			s.awaitAlert(alert[0], alert[1])
+		})
+	}
+}
+
 func TestDamagedBatchIsReadFromAnotherReplica(t *testing.T) {
 	t.Parallel()
 	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "fairlead-batch"), testcluster.QueueServers)

@@ -91,7 +91,7 @@ func (d Dir) checkLog(ctx context.Context, dir string) ([]Damage, error) {
 	if !d.isStream(dir) {
 		return nil, nil
 	}
-	return d.checkIndex(dir, scan)
+	return d.checkGaps(dir, scan)
 }
 
 // checkConfig compares the configuration of a stream or a consumer with its checksum. After a

@@ -1,13 +1,17 @@
 package natsstore
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
@@ -100,11 +104,119 @@ func TestMissingBlockIsReportedOnceAfterACrash(t *testing.T) {
 	wantLoss(t, emptied, extent{1, 2})
 }
 
+func TestMissingBlockAfterTheIndexIsReportedOnce(t *testing.T) {
+	t.Parallel()
+	d, js, _ := running(t, queueKind)
+	fill(t, js, 6)
+	wantLoss(t, crashed(t, d, 2, 6), extent{3, 12})
+
+	emptied := crashed(t, d)
+	must(t, os.Truncate(blockOf(emptied, 5), 0))
+	wantLoss(t, emptied, extent{9, 10})
+
+	unindexed := crashed(t, d, 2)
+	must(t, os.Remove(indexFile(unindexed.StreamDir("orders"))))
+	wantLoss(t, unindexed, extent{3, 4})
+
+	d = crashed(t, d, 6)
+	must(t, d.Salvage(t.Context(), wantLoss(t, d, extent{11, 12}), t.TempDir()))
+	wantIntact(t, d)
+	_, js = start(t, d, &server.Options{MaxPayload: 4 << 20})
+	fill(t, js, 4)
+	wantIntact(t, crashed(t, d))
+	wantLoss(t, crashed(t, d, 8), extent{15, 16})
+}
+
+// Release 0.8.0 left no record of a salvage, except in the next index.
+func TestPurgeDoesNotExposeAnOldGap(t *testing.T) {
+	t.Parallel()
+	d, _, _ := running(t, queueKind)
+	d = crashed(t, d, 3)
+	must(t, os.Remove(indexFile(d.StreamDir("orders"))))
+	s, _ := start(t, d, &server.Options{})
+	stop(s)
+	wantIntact(t, d)
+	for range 2 {
+		must(t, d.PreparePurge("orders"))
+		wantIntact(t, crashed(t, d, 1))
+	}
+}
+
+// A restore and a replica's catch-up call SkipMsgs for the messages that their source lacks.
+func TestSkippedMessagesAreNotAMissingBlock(t *testing.T) {
+	t.Parallel()
+	_, js, stream := running(t, nil)
+	must(t, stream.DeleteMsg(t.Context(), 3))
+	must(t, stream.DeleteMsg(t.Context(), 4))
+	_, err := js.UpdateStream(t.Context(), jetstream.StreamConfig{Name: "orders", Metadata: queueKind})
+	must(t, err)
+	restored := Dir(t.TempDir())
+	_, target := start(t, restored, &server.Options{MaxPayload: 4 << 20})
+	copyStream(t, js.Conn(), target.Conn())
+
+	restored = crashed(t, restored)
+	must(t, remove(indexFile(restored.StreamDir("orders"))))
+	wantIntact(t, restored)
+	wantMessages(t, restored, 8, 1, 2, 5, 6, 7, 8)
+}
+
+// copyStream restores a snapshot of the stream orders on another server.
+func copyStream(t *testing.T, from, to *nats.Conn) {
+	t.Helper()
+	request := func(conn *nats.Conn, subject string, data []byte) []byte {
+		reply, err := conn.Request(subject, data, await.Limit)
+		must(t, err)
+		return reply.Data
+	}
+	chunks, err := from.SubscribeSync("chunks")
+	must(t, err)
+	snapshot := request(from, "$JS.API.STREAM.SNAPSHOT.orders", []byte(`{"deliver_subject": "chunks"}`))
+	var source server.JSApiStreamSnapshotResponse
+	must(t, json.Unmarshal(snapshot, &source))
+	config, err := json.Marshal(server.JSApiStreamRestoreRequest{Config: *source.Config, State: *source.State})
+	must(t, err)
+	var restore server.JSApiStreamRestoreResponse
+	must(t, json.Unmarshal(request(to, "$JS.API.STREAM.RESTORE.orders", config), &restore))
+	must(t, restore.ToError())
+	for {
+		chunk, err := chunks.NextMsg(await.Limit)
+		must(t, err)
+		request(to, restore.DeliverSubject, chunk.Data)
+		if len(chunk.Data) == 0 {
+			return
+		}
+		_ = chunk.Respond(nil) // not every chunk asks for a reply
+	}
+}
+
+func TestGapThatAReplicasSnapshotHasIsNotAMissingBlock(t *testing.T) {
+	t.Parallel()
+	d, _, _ := running(t, queueKind)
+	d = crashed(t, d, 2)
+	must(t, os.Remove(indexFile(d.StreamDir("orders"))))
+	must(t, os.Remove(filepath.Join(d.StreamDir("orders"), "meta.sum")))
+	edit(t, filepath.Join(d.StreamDir("orders"), "meta.inf"), func(data []byte) []byte {
+		return bytes.Replace(data, []byte(`"num_replicas":1`), []byte(`"num_replicas":3`), 1)
+	})
+	addGroup(t, d, "a", 2) // the Raft log has the missing messages
+	wantIntact(t, d)
+	snapshot := addGroup(t, d, "a", 8)
+	wantLoss(t, crashed(t, d), extent{3, 4})
+	edit(t, snapshot, func(data []byte) []byte {
+		const messagesAt = 22
+		data = data[:len(data)-checksumSize]
+		data[messagesAt] = 6
+		return append(data, checksum(filepath.Base(d.streamGroups()[0]), data)...)
+	})
+	wantIntact(t, d)
+}
+
 func TestPurgeIsNotAMissingBlock(t *testing.T) {
 	t.Parallel()
 	d, js, stream := running(t, queueKind)
 	must(t, d.PreparePurge("orders"))
 	wantIntact(t, crashed(t, d, 1)) // during the purge
+	wantIntact(t, crashed(t, d, 2)) // a power cut has undone the first deletion
 	must(t, stream.Purge(t.Context(), jetstream.WithPurgeSequence(4)))
 	fill(t, js, 2)
 	wantIntact(t, crashed(t, d))
@@ -118,6 +230,9 @@ func TestDeletionsAfterTheIndexAreNotAMissingBlock(t *testing.T) {
 	must(t, stream.DeleteMsg(t.Context(), 6))
 	must(t, stream.Purge(t.Context(), jetstream.WithPurgeSubject("orders"), jetstream.WithPurgeSequence(3)))
 	wantIntact(t, crashed(t, d))
+	unindexed := crashed(t, d)
+	must(t, remove(indexFile(unindexed.StreamDir("orders"))))
+	wantIntact(t, unindexed)
 }
 
 func TestReplicaTellsAMissingBlockFromAPurgeOrAPowerCut(t *testing.T) {
@@ -164,6 +279,10 @@ func TestReplicaTellsAMissingBlockFromAPurgeOrAPowerCut(t *testing.T) {
 	before := crashed(t, d)
 	wantLoss(t, crashed(t, before, 1), extent{1, 2})
 
+	unindexed := crashed(t, before, 3)
+	must(t, os.Remove(indexFile(unindexed.StreamDir("orders"))))
+	wantLoss(t, unindexed, extent{5, 6})
+
 	unsynced := crashed(t, before, 2)
 	for _, path := range listSnapshots(unsynced.streamGroups()[0]) {
 		must(t, os.Remove(path))
@@ -172,6 +291,7 @@ func TestReplicaTellsAMissingBlockFromAPurgeOrAPowerCut(t *testing.T) {
 	if exists(indexFile(unsynced.StreamDir("orders"))) {
 		t.Error("the index still lists the messages that the Raft log must restore")
 	}
+	wantIntact(t, unsynced) // now without the index
 
 	startAll()
 	must(t, stream.Purge(t.Context(), jetstream.WithPurgeSequence(5)))

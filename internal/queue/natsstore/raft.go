@@ -25,18 +25,19 @@ func (d Dir) streamGroups() (groups []string) {
 var purgeEntry = regexp.MustCompile(`"request":\{"seq":(\d+)\}`)
 
 // syncedPart returns the part of a range that the replica in dir must have in its blocks. Its Raft log
-// has the later messages, and a purge may have deleted the earlier ones.
-func (d Dir) syncedPart(dir string, whole extent) (extent, error) {
-	part := extent{first: whole.first}
+// has the later messages, and a purge may have deleted the earlier ones. deleted counts the snapshot's gaps.
+func (d Dir) syncedPart(dir string, whole extent) (part extent, deleted uint64, err error) {
+	part = extent{first: whole.first}
 	for _, group := range d.streamGroups() {
 		if streamOf(group) != filepath.Base(dir) {
 			continue
 		}
 		snap := lastSnapshot(group)
 		part = extent{max(part.first, snap.firstSequence), min(whole.last, snap.lastSequence)}
+		deleted = snap.lastSequence + 1 - snap.firstSequence - snap.messages
 		paths, _, err := listBlocks(group)
 		if err != nil {
-			return part, err
+			return part, deleted, err
 		}
 		for _, path := range paths {
 			data, _ := os.ReadFile(path) // checkLog reports an unreadable block
@@ -46,7 +47,7 @@ func (d Dir) syncedPart(dir string, whole extent) (extent, error) {
 			}
 		}
 	}
-	return part, nil
+	return part, deleted, nil
 }
 
 func listSnapshots(group string) (paths []string) {
@@ -61,8 +62,8 @@ func listSnapshots(group string) (paths []string) {
 //
 //	term(8) index(8) peersLength(4) peers state checksum(8)
 type snapshot struct {
-	path                               string
-	index, firstSequence, lastSequence uint64
+	path                                         string
+	index, messages, firstSequence, lastSequence uint64
 }
 
 // lastSnapshot returns the newest snapshot of a stream's Raft group, or the zero value.
@@ -78,7 +79,7 @@ func lastSnapshot(group string) (last snapshot) {
 		stateAt := peersAt + int64(binary.LittleEndian.Uint32(data[peersLengthAt:]))
 		if index > last.index && stateAt < int64(len(data)) && data[stateAt] == stateMagic {
 			fields := stateFields(data[stateAt:]) // messages, bytes, first and last sequence number
-			last = snapshot{path: path, index: index, firstSequence: fields[2], lastSequence: fields[3]}
+			last = snapshot{path: path, index: index, messages: fields[0], firstSequence: fields[2], lastSequence: fields[3]}
 		}
 	}
 	return last

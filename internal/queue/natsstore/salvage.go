@@ -2,6 +2,7 @@ package natsstore
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -73,7 +74,15 @@ func (d Dir) dropIndex(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	if indexed, _ := readIndex(dir); indexed.last > scan.Highest && readConfig(dir).Replicas <= 1 {
+	indexed, _ := readIndex(dir)
+	if len(scan.blocks) > 0 { // a crash before the next index must not report the same gaps again
+		const zeroFields = 6 // precede the last sequence number in an index
+		stub := binary.AppendUvarint(make([]byte, zeroFields), max(indexed.last, scan.Highest))
+		if err := durable.Replace(oldIndexFile(dir), stub); err != nil {
+			return err
+		}
+	}
+	if indexed.last > scan.Highest && readConfig(dir).Replicas <= 1 {
 		path := filepath.Join(dir, "msgs", fmt.Sprint(scan.lastBlock+1, ".blk"))
 		if err := durable.Replace(path, tombstone(path, indexed.last, time.Now())); err != nil {
 			return err

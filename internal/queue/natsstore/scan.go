@@ -48,6 +48,8 @@ type Scan struct {
 	Highest uint64
 
 	blocks    []extent // the messages of each block that has any
+	runs      []extent // the same, but joined where no block is missing or empty in between
+	inRun     bool     // no block has been missing or empty since the last message
 	lastBlock int      // the number of the last block that is not empty
 	torn      string   // the block that ends with an interrupted append, at tornAt
 	tornAt    int
@@ -62,8 +64,10 @@ func (d Dir) ScanBlocks(ctx context.Context, dir string, pace func(bytes int)) (
 		return scan, err
 	}
 	for i, path := range paths {
-		scan.lastBlock, _ = strconv.Atoi(strings.TrimSuffix(filepath.Base(path), ".blk"))
+		number, _ := strconv.Atoi(strings.TrimSuffix(filepath.Base(path), ".blk"))
 		b, err := readBlock(path)
+		scan.inRun = scan.inRun && number == scan.lastBlock+1 && len(b.data) > 0
+		scan.lastBlock = number
 		switch {
 		case errors.Is(err, fs.ErrNotExist): // the server has deleted it
 		case errors.Is(err, syscall.EIO):
@@ -105,6 +109,10 @@ func (s *Scan) add(b block, damage Damage, isLast bool) {
 	}
 	if stored.last > 0 {
 		s.blocks = append(s.blocks, stored)
+		if !s.inRun {
+			s.runs, s.inRun = append(s.runs, stored), true
+		}
+		s.runs[len(s.runs)-1].last = stored.last
 	}
 	if damage.Last < damage.First { // the record was a tombstone, or the last one
 		damage.Last = 0
