@@ -66,7 +66,10 @@ func (d Dir) checkGaps(dir string, scan Scan) ([]Damage, error) {
 		}
 		if missing, count = gaps(scan.blocks, synced); !hasGap || count <= deleted {
 			// With that index, NATS would skip the missing messages instead of copying them again.
-			return nil, remove(indexFile(dir))
+			if err := remove(indexFile(dir)); err != nil {
+				return nil, err
+			}
+			missing = extent{}
 		}
 	case !hasGap:
 		missing = extent{scan.Highest + 1, indexed.last}

@@ -189,15 +189,35 @@ func copyStream(t *testing.T, from, to *nats.Conn) {
 	}
 }
 
+func makeReplica(t *testing.T, d Dir) {
+	t.Helper()
+	must(t, os.Remove(filepath.Join(d.StreamDir("orders"), "meta.sum")))
+	edit(t, filepath.Join(d.StreamDir("orders"), "meta.inf"), func(data []byte) []byte {
+		return bytes.Replace(data, []byte(`"num_replicas":1`), []byte(`"num_replicas":3`), 1)
+	})
+}
+
+func TestInterruptedPurgeDoesNotHideALaterMissingBlock(t *testing.T) {
+	t.Parallel()
+	d, js, _ := running(t, queueKind)
+	fill(t, js, 4)
+	d = crashed(t, d, 1, 5)
+	makeReplica(t, d)
+	edit(t, addGroup(t, d, "a", 12), func(data []byte) []byte {
+		const messagesAt, firstAt = 22, 24
+		data = data[:len(data)-checksumSize]
+		data[messagesAt], data[firstAt] = 10, 3
+		return append(data, checksum(filepath.Base(d.streamGroups()[0]), data)...)
+	})
+	wantLoss(t, d, extent{9, 10})
+}
+
 func TestGapThatAReplicasSnapshotHasIsNotAMissingBlock(t *testing.T) {
 	t.Parallel()
 	d, _, _ := running(t, queueKind)
 	d = crashed(t, d, 2)
 	must(t, os.Remove(indexFile(d.StreamDir("orders"))))
-	must(t, os.Remove(filepath.Join(d.StreamDir("orders"), "meta.sum")))
-	edit(t, filepath.Join(d.StreamDir("orders"), "meta.inf"), func(data []byte) []byte {
-		return bytes.Replace(data, []byte(`"num_replicas":1`), []byte(`"num_replicas":3`), 1)
-	})
+	makeReplica(t, d)
 	addGroup(t, d, "a", 2) // the Raft log has the missing messages
 	wantIntact(t, d)
 	snapshot := addGroup(t, d, "a", 8)
