@@ -181,13 +181,15 @@ type Node struct {
 	leave  context.CancelFunc
 
 	// closers close the opened components, in reverse order.
-	closers []func(context.Context) error
-	started atomic.Bool
-	once    sync.Once
-	stopErr error
-	done    chan struct{}
-	doneErr error
-	failed  sync.Once
+	closers  []func(context.Context) error
+	created  time.Time
+	started  atomic.Bool
+	stopping atomic.Bool
+	once     sync.Once
+	stopErr  error
+	done     chan struct{}
+	doneErr  error
+	failed   sync.Once
 }
 
 // New validates the configuration and returns a Node. Nothing is opened until Start.
@@ -201,7 +203,7 @@ func New(cfg Config) (*Node, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	log := mask.Logger(cfg.Log)
 	n := &Node{
-		cfg: cfg, name: cfg.File.Node.Name, log: log,
+		cfg: cfg, name: cfg.File.Node.Name, log: log, created: time.Now(),
 		thresholds: alertlog.DefaultThresholds, ports: exchange.NewPorts(), hurry: make(chan struct{}, 1),
 		ctx: ctx, cancel: cancel, done: make(chan struct{}), prepared: make(chan struct{}),
 	}
@@ -326,6 +328,7 @@ func (n *Node) Stop(ctx context.Context) error {
 }
 
 func (n *Node) stop(ctx context.Context) error {
+	n.stopping.Store(true)
 	var err error
 	if n.started.Load() {
 		// No lease is renewed during an election, so hold it before the handover makes every node busy.

@@ -26,9 +26,9 @@ func (n *Node) report() view.Report {
 		s.Clones = append(s.Clones, api.Clone(c))
 	}
 	s.Adapters = n.adapters.Installed()
-	s.Unfit = n.startupWait()
+	s.Unfit, s.Transition = n.startupWait(), n.transition(time.Now())
 	if err := n.leaseHolder.Unfit(); err != nil {
-		s.Unfit = err.Error()
+		s.Unfit, s.Transition = err.Error(), ""
 	}
 	n.reportCertificates(&s, time.Now())
 	s.ConnectErrors = n.connectErrors()
@@ -47,6 +47,19 @@ func (n *Node) report() view.Report {
 	s.Journal = n.journal.Report()
 	n.groups.Report(&s)
 	return s
+}
+
+// startGrace is how long a node counts as starting. It ends before an alert would be notified.
+const startGrace = 20 * time.Second
+
+func (n *Node) transition(now time.Time) string {
+	switch {
+	case n.stopping.Load():
+		return "shutting down"
+	case now.Sub(n.created) < startGrace:
+		return "starting"
+	}
+	return ""
 }
 
 // reportCertificates adds the expiry of the node's certificate, and the certificates that are due.

@@ -11,6 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/control/health"
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -103,6 +104,17 @@ func overloadedNodes(s *pb.State, reports map[string]Report, now time.Time) map[
 		overloaded[name] = reports[name].Burden != "" && planning.Quarantined(s.GetNodes()[name], now) == ""
 	}
 	return overloaded
+}
+
+// transitions omits the nodes that are suspect for another reason, such as a connection error.
+func transitions(nodes []api.NodeStatus, reports map[string]Report) map[string]string {
+	phases := map[string]string{}
+	for _, n := range nodes {
+		if r := reports[n.Name]; n.State != "suspect" || n.Reason == reasonUnregistered || n.Reason == r.Unfit {
+			phases[n.Name] = r.Transition
+		}
+	}
+	return phases
 }
 
 // maintenanceGrace is how long a node may be drained or cordoned before that is notified.

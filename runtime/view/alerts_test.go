@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -73,6 +74,19 @@ func TestStopsFollowAttentionAfter(t *testing.T) {
 	} {
 		if got, ok := stops[of]; !ok || got.Grace != want {
 			t.Errorf("%v: got %+v, want a grace period of %v", of, got, want)
+		}
+	}
+}
+
+func TestStartingDoesNotHideAFault(t *testing.T) {
+	for reason, want := range map[string]string{
+		reasonUnregistered: "starting",
+		reasonUnregistered + "; a cannot connect to b: certificate has expired": "",
+		"removed by an operator": "",
+	} {
+		nodes := []api.NodeStatus{{Name: "b", State: "suspect", Reason: reason}}
+		if got := transitions(nodes, map[string]Report{"b": {Transition: "starting"}})["b"]; got != want {
+			t.Errorf("%s: got %q, want %q", reason, got, want)
 		}
 	}
 }

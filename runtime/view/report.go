@@ -22,6 +22,8 @@ type Report struct {
 	LeaseMS int64
 	// Unfit is the reason why the node cannot own groups even though it is connected.
 	Unfit string
+	// Transition is "starting" in the node's first seconds, or "shutting down". A fault clears it.
+	Transition string `json:",omitempty"`
 	// FailedGroups are the groups that fail on this node and stay because of their failover limit.
 	FailedGroups []string `json:"-"`
 	// Burden is the reason why the node is overloaded, or empty.

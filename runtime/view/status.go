@@ -113,6 +113,7 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 	v.setTotals(s, reports)
 	v.setLastReceived(s.ReceiveLocations)
 	addConnectErrors(s, v.cfg.Node, reports)
+	facts.Transitions = transitions(s.Nodes, reports)
 	if s.Cluster.Quorum {
 		v.addReadiness(s, cluster, reports)
 		if v.cfg.MissingAdapters != nil {
@@ -246,13 +247,15 @@ func deadSince(record *pb.Node) string {
 	return "lease expired at " + time.UnixMilli(expired[len(expired)-1]).Local().Format(time.DateTime)
 }
 
+const reasonUnregistered = "visible in gossip but not registered in the ledger; this clears when it reaches the leader"
+
 // aliveState returns the state and reason for a node that gossip reports as alive.
 func aliveState(session *pb.Session, record *pb.Node, answers bool, now time.Time) (state, reason string) {
 	switch {
 	case session == nil && record.GetOrder() == pb.SetNode_REMOVE:
 		return "suspect", "removed by an operator and has not registered since; if its log shows that its certificate is rejected, stop it, move only the raft and tls directories away, and join it again with a token from `fairlead cluster token create`"
 	case session == nil:
-		return "suspect", "visible in gossip but not registered in the ledger; this clears when it reaches the leader"
+		return "suspect", reasonUnregistered
 	case !answers:
 		return "suspect", "not responding on its cluster port: make sure that the other nodes can reach its listen.cluster address"
 	case record.GetOrder() == pb.SetNode_DRAIN:

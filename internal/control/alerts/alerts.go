@@ -55,6 +55,8 @@ type Facts struct {
 	Removed map[string]bool
 	// Overloaded is the set of nodes that are quarantined only because of their load.
 	Overloaded map[string]bool
+	// Transitions has "starting" or "shutting down" for each node in that phase that has no known fault.
+	Transitions map[string]string
 	// Stops has the objects that an operator has stopped, drained or cordoned, by kind and name.
 	Stops map[[2]string]Stop
 	// FindingOwners has the application of each finding in the status.

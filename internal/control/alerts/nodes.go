@@ -29,8 +29,23 @@ func (l *list) node(n *api.NodeStatus) {
 	l.setup(n)
 	l.dataDir(n)
 	l.journal(n)
+	l.transition(n)
 	l.queueServer(n)
 	l.nodeState(n)
+}
+
+// transition adds the only alert about a node that is not fully working because it is starting or
+// shutting down. Its text is fixed, so that teams can read it.
+func (l *list) transition(n *api.NodeStatus) {
+	of, phase := subject{"node", n.Name}, l.facts.Transitions[n.Name]
+	lags := slices.ContainsFunc(queuesOf(l.s.Nodes), func(q api.Queue) bool { return slices.Contains(q.Missing, n.Name) })
+	if phase != "" && (n.State == "suspect" || isQueueServerStarting(n) || lags) {
+		l.outages[of] = of.key(idNodeOutage)
+		l.add(of, alert{
+			typ: typeNodeSuspect, id: idNodeOutage, title: "node " + n.Name + " is " + phase,
+			action: "do not stop another node yet; if this persists, check the node's log",
+		})
+	}
 }
 
 // nodeState adds the alert for a node that is neither alive nor shut down.
@@ -39,7 +54,7 @@ func (l *list) nodeState(n *api.NodeStatus) {
 	a := alert{id: n.State, title: "node " + n.Name + " is " + n.State, cause: n.Reason}
 	uncordon := uncordonCommand + " " + n.Name
 	switch {
-	case n.State == "alive", n.State == "left":
+	case n.State == "alive", n.State == "left", n.State == "suspect" && l.facts.Transitions[n.Name] != "":
 	case n.State == "dead":
 		a.id = idNodeOutage
 		l.outages[of] = of.key(a.id)

@@ -29,14 +29,14 @@ func (l *list) queueServer(n *api.NodeStatus) {
 		return
 	}
 	if q.State != "running" {
-		title := server + " is " + q.State
-		if q.State == "failed" {
-			title = server + " has failed"
-		}
-		l.add(of, alert{
-			typ: typeQueueServerDown, id: "queue server", title: title, cause: q.Reason,
+		a := alert{
+			typ: typeQueueServerDown, id: "queue server", title: server + " has failed", cause: q.Reason,
 			action: "if this persists, check the node's log",
-		})
+		}
+		if isQueueServerStarting(n) {
+			a.title, a.symptomOf = server+" is starting", l.outagesOf([]subject{of})
+		}
+		l.add(of, a)
 		return
 	}
 	if q.Bytes > q.MaxBytes/5*4 {
@@ -57,6 +57,10 @@ func (l *list) queueServer(n *api.NodeStatus) {
 			action: "check the node's queue_server settings and its log",
 		})
 	}
+}
+
+func isQueueServerStarting(n *api.NodeStatus) bool {
+	return n.QueueServer != nil && n.QueueServer.State == "starting"
 }
 
 // queuesOf returns each queue once. If servers disagree, the report that it is unavailable wins.

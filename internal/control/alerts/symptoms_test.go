@@ -70,6 +70,12 @@ func downFor(d time.Duration) fault {
 
 func nodeIs(state string) fault { return func(s *site) { s.Nodes[1].State = state } }
 
+func nodePhase(phase string) fault {
+	return func(s *site) { s.facts.Transitions = map[string]string{"b": phase} }
+}
+
+func queueServerStarts(s *site) { s.Nodes[1].QueueServer = &api.QueueServer{State: "starting"} }
+
 func hostIs(state, reason string) fault {
 	return func(s *site) { s.host.State, s.host.Reason, s.out.State = state, reason, "stopped" }
 }
@@ -145,6 +151,13 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 		"a held counter":           {[]fault{counterHeld, portRetries, blocked}, "counter-held[hr]", "2 items"},
 		"a suspect node":           {[]fault{nodeIs("suspect"), replicaLost}, "node-suspect[] queue-replica-missing[billing hr]", ""},
 		"a failed queue server":    {[]fault{queueServerFails, replicaLost}, "queue-server-down[] queue-replica-missing[billing hr]", ""},
+		"a starting node":          {[]fault{nodePhase("starting"), nodeIs("suspect"), queueServerStarts, replicaLost}, "node-suspect[billing hr]", "node b is starting"},
+		"its server starts":        {[]fault{nodePhase("starting"), queueServerStarts}, "node-suspect[]", "node b is starting"},
+		"its server fails":         {[]fault{nodePhase("starting"), queueServerFails}, "queue-server-down[]", ""},
+		"its replicas catch up":    {[]fault{nodePhase("starting"), replicaLost}, "node-suspect[billing hr]", "missing a replica"},
+		"it has caught up":         {[]fault{nodePhase("starting")}, "", ""},
+		"a server starts too long": {[]fault{queueServerStarts}, "queue-server-down[]", "is starting"},
+		"a node is shutting down":  {[]fault{nodePhase("shutting down"), nodeIs("suspect"), replicaLost}, "node-suspect[billing hr]", "node b is shutting down"},
 		"a dead node":              {[]fault{nodeIs("dead")}, "node-dead[]", ""},
 		"a dead node with a queue": {[]fault{nodeIs("dead"), replicaLost}, "node-dead[billing hr]", "queues are missing a replica"},
 		"a node that is shut down": {[]fault{shutDownRisks(api.RiskQuorum), replicaLost}, "failover-risk[billing hr]", ""},
