@@ -48,6 +48,12 @@ func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, re
 			st.Handlers = runs.Handlers
 			st.Addresses = addressStatuses(h, runs)
 			st.State = clusteredState(g, runs, here && runs.Epoch == st.Epoch, time.Now())
+			if st.State == "starting" { // the group's reason explains only its last move
+				st.Reason = "waiting for node " + st.Owner
+				if _, answers := reports[st.Owner]; !answers {
+					st.Reason += ", which is not responding"
+				}
+			}
 		} else {
 			st.Reason = "not clustered: runs on every member"
 			st.State = localState(name, reports, &st)
