@@ -34,8 +34,16 @@ func (n *Node) openAdapters(budget *datadir.Budget) error {
 	if !node.TakeRebuilt {
 		n.copies = n.programs
 	}
-	n.adapters = adapters.Find(node.AdapterDirs, n.copies, n.log)
+	n.adapters = adapters.Find(withoutMissingDefault(node.AdapterDirs, "/usr/lib/fairlead/adapters"), n.copies, n.log)
 	return nil
+}
+
+// withoutMissingDefault drops the default directory, which only packages create, if others follow it.
+func withoutMissingDefault(dirs []string, packaged string) []string {
+	if _, err := os.Stat(packaged); os.IsNotExist(err) && len(dirs) > 1 && dirs[0] == packaged {
+		return dirs[1:]
+	}
+	return dirs
 }
 
 func (n *Node) openDistributor() {

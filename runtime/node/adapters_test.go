@@ -340,3 +340,21 @@ func TestObtainReportsAnIndexThatCoversChangesWithoutAnEvent(t *testing.T) {
 		t.Errorf("got index %d and error %v, want at least %d", reply.GetIndex(), err, applied)
 	}
 }
+
+func TestOnlyAMissingDefaultDirectoryIsSkipped(t *testing.T) {
+	present := t.TempDir()
+	missing := filepath.Join(present, "missing")
+	for name, c := range map[string]struct {
+		packaged   string
+		dirs, want []string
+	}{
+		"missing default":  {missing, []string{missing, present}, []string{present}},
+		"only directory":   {missing, []string{missing}, []string{missing}},
+		"existing default": {present, []string{present, missing}, []string{present, missing}},
+		"named by a user":  {missing, []string{"typo", present}, []string{"typo", present}},
+	} {
+		if got := withoutMissingDefault(c.dirs, c.packaged); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
