@@ -11,14 +11,15 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// waitsForPeers are the lines that NATS logs while a cluster starts, or while a new queue or reader
-// elects its leader. The status reports a wait that lasts.
-var waitsForPeers = []string{
+// routineLines are the lines that NATS logs while a cluster starts or stops, or while a new queue or
+// reader elects its leader. The status reports a wait that lasts.
+var routineLines = []string{
 	"Error trying to connect to route (attempt 1)",
 	"Waiting for routing to be established",
 	"JetStream has not established contact with a meta leader",
 	"Did not receive all stream info results",
 	"Did not receive all consumer info results",
+	"Metalayer blocking snapshot", // a failed snapshot has its own warning
 }
 
 // logger writes the server's log. Notices become debug messages.
@@ -56,7 +57,9 @@ func (l logger) Warnf(format string, v ...any) {
 }
 
 func (l logger) write(level slog.Level, text string) {
-	if slices.ContainsFunc(waitsForPeers, func(start string) bool { return strings.HasPrefix(text, start) }) {
+	// A last snapshot races with the shutdown. The Raft log still has its entries.
+	lateSnapshot := strings.HasPrefix(text, "Failed to install snapshot") && strings.HasSuffix(text, server.ErrStoreClosed.Error())
+	if lateSnapshot || slices.ContainsFunc(routineLines, func(start string) bool { return strings.HasPrefix(text, start) }) {
 		level = slog.LevelInfo
 	}
 	l.log.Log(context.Background(), level, text)

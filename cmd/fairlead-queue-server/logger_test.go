@@ -15,12 +15,24 @@ func TestWaitingForPeersIsNoWarning(t *testing.T) {
 		"first attempt":  {func(l logger) { l.Errorf(unreachable, 1, "refused") }, "level=INFO"},
 		"later attempt":  {func(l logger) { l.Errorf(unreachable, 10, "refused") }, "level=ERROR"},
 		"no route yet":   {func(l logger) { l.Warnf("Waiting for routing to be established...") }, "level=INFO"},
+		"last snapshot":  {func(l logger) { l.Warnf("Metalayer blocking snapshot starting") }, "level=INFO"},
 		"other warnings": {func(l logger) { l.Warnf("Filestore lost %d messages", 2) }, "level=WARN"},
 	} {
 		var out strings.Builder
 		tt.write(logger{log: slog.New(slog.NewTextHandler(&out, nil))})
 		if !strings.Contains(out.String(), tt.want) {
 			t.Errorf("%s: got %q, want %s", name, out.String(), tt.want)
+		}
+	}
+}
+
+func TestSnapshotAfterShutdownIsNoWarning(t *testing.T) {
+	for cause, want := range map[string]string{"store is closed": "level=INFO", "no space left on device": "level=WARN"} {
+		var out strings.Builder
+		l := logger{log: slog.New(slog.NewTextHandler(&out, nil))}
+		l.Warnf("Failed to install snapshot for '$G > orders > fairlead' [C-R3F]: %s", cause)
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("got %q, want %s", out.String(), want)
 		}
 	}
 }
