@@ -104,7 +104,11 @@ func unreadable(m *smime.Unpacked, err error, own *cms.Identity) *refusal {
 	case errors.Is(err, cms.ErrTooLarge):
 		return refuse(decompressionFailed, "The decompressed message exceeds the receiver's limit.", "%v; raise max_size", err)
 	}
-	return refuse(unexpectedError, "The message cannot be read: "+err.Error()+".", "%v; the partner must check its algorithms and certificates", err)
+	r := refuse(unexpectedError, "The message cannot be read: "+err.Error()+".", "%v", err)
+	if !strings.Contains(r.forOperator, "base64") {
+		r.forOperator += "; the partner must check its algorithms and certificates"
+	}
+	return r
 }
 
 func checkProtection(in *incoming, m *smime.Unpacked) *refusal {
