@@ -53,7 +53,7 @@ type fragileHost struct {
 func startFragile(t *testing.T, sendTime time.Duration) *fragileHost {
 	h := &fragileHost{}
 	start := func(ctx context.Context, _ []Endpoint, receive func(*adapterpb.FromAdapter)) (Process, error) {
-		p, err := h.launcher.launch(ctx, receive)
+		p, err := h.launcher.launch(ctx, nil, receive)
 		return fragileProcess{p.(*fakeProcess), sendTime}, err
 	}
 	h.Host, h.failures = startWith(&h.launcher, func(cfg *Config) {

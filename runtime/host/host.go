@@ -134,19 +134,6 @@ type Handler struct {
 	// still exists. No process is started until it returns nil. It is called often and must not
 	// block.
 	Predecessor func() error
-
-	// Launch is used if Start is nil.
-	//
-	// Deprecated: Use Start.
-	Launch func(ctx context.Context, receive func(*adapterpb.FromAdapter)) (Process, error)
-	// Locations are additional receive locations.
-	//
-	// Deprecated: Use Endpoints.
-	Locations []string
-	// Ports are additional send ports.
-	//
-	// Deprecated: Use Endpoints.
-	Ports []Port
 }
 
 // Config configures a Host.
@@ -233,7 +220,7 @@ func Start(cfg Config) *Host {
 	h.SetStartTimeout(cfg.StartTimeout)
 	h.entering, h.cancelEntering = context.WithCancel(ctx)
 	for _, spec := range cfg.Handlers {
-		r := &runner{h: h, spec: spec.withDeprecated(), log: cfg.Log.With("host", cfg.Name, "adapter", spec.Adapter), state: "starting", retry: make(chan struct{}, 1)}
+		r := &runner{h: h, spec: spec, log: cfg.Log.With("host", cfg.Name, "adapter", spec.Adapter), state: "starting", retry: make(chan struct{}, 1)}
 		r.endpoints = r.spec.Endpoints
 		r.crashes = crashes.NewTracker()
 		h.runners = append(h.runners, r)

@@ -115,7 +115,7 @@ type launcher struct {
 	prepare func(*fakeProcess)
 }
 
-func (l *launcher) launch(_ context.Context, receive func(*adapterpb.FromAdapter)) (Process, error) {
+func (l *launcher) launch(_ context.Context, _ []Endpoint, receive func(*adapterpb.FromAdapter)) (Process, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.at = append(l.at, time.Now())
@@ -150,7 +150,7 @@ func start(l *launcher) (*Host, *fakeLease, *exchange.Ports) {
 	ports := exchange.NewPorts()
 	h := Start(Config{
 		Name: "h", Ports: ports, Lease: lease, Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
-		Handlers: []Handler{{Adapter: "fake", Endpoints: []Endpoint{{Name: "out", MaxInFlight: 1}}, Launch: l.launch}},
+		Handlers: []Handler{{Adapter: "fake", Endpoints: []Endpoint{{Name: "out", MaxInFlight: 1}}, Start: l.launch}},
 	})
 	return h, lease, ports
 }

@@ -110,7 +110,7 @@ func startWith(l *launcher, change func(*Config)) (*Host, *failures) {
 		Name: "h", Ports: exchange.NewPorts(), Failed: f.failed,
 		Lease:    &fakeLease{deadline: 1, extended: make(chan struct{})},
 		Log:      slog.New(slog.NewTextHandler(io.Discard, nil)),
-		Handlers: []Handler{{Adapter: "ftp", Endpoints: []Endpoint{{Name: "in", Receive: true}, {Name: "in2", Receive: true}}, Launch: l.launch}},
+		Handlers: []Handler{{Adapter: "ftp", Endpoints: []Endpoint{{Name: "in", Receive: true}, {Name: "in2", Receive: true}}, Start: l.launch}},
 	}
 	if change != nil {
 		change(&cfg)

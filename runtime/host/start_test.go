@@ -40,7 +40,7 @@ func TestPreconditionDelaysTheStartWithoutFailing(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		var holds atomic.Bool
 		l := &launcher{fail: func(n int) error { holds.Store(n > 1); return nil }} // it fails again during the first launch
-		h, failed := startWithLimits(Handler{Launch: l.launch}, func(context.Context) error {
+		h, failed := startWithLimits(Handler{Start: l.launch}, func(context.Context) error {
 			if holds.Load() {
 				return nil
 			}
