@@ -141,7 +141,7 @@ func (ts *runningGroups) owned() (map[string]Tenure, []Handover) {
 			case g.GetMovingTo() != "":
 				handovers = append(handovers, Handover{name, g.GetMovingTo(), g.GetMovingCause(), g.GetMovingReason()})
 			case ts.leaving:
-				handovers = append(handovers, Handover{name, Anywhere, "leave", "its node is shutting down"})
+				handovers = append(handovers, Handover{name, Anywhere, "leave", g.GetOwner() + " was shut down"})
 			}
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -48,7 +49,10 @@ func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, re
 			st.Handlers = runs.Handlers
 			st.Addresses = addressStatuses(h, runs)
 			st.State = clusteredState(g, runs, here && runs.Epoch == st.Epoch, time.Now())
-			if st.State == "starting" { // the group's reason explains only its last move
+			switch st.State { // the group's reason explains only its last move
+			case "draining":
+				st.Reason = strings.TrimSuffix("finishing its messages in flight; "+g.GetMovingReason(), "; ")
+			case "starting":
 				st.Reason = "waiting for node " + st.Owner
 				if _, answers := reports[st.Owner]; !answers {
 					st.Reason += ", which is not responding"

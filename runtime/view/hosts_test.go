@@ -9,7 +9,7 @@ import (
 )
 
 func TestStartingHostDoesNotBlameItsLastMove(t *testing.T) {
-	const lastMove = "its node is shutting down; fewest groups (0)"
+	const lastMove = "a was shut down; fewest groups (0)"
 	d := &config.Deployment{Hosts: map[string]config.Host{"h": {Clustered: true}}}
 	state := &pb.State{Groups: map[string]*pb.Group{d.GroupOf("h"): {Owner: "b", Epoch: 2, Reason: lastMove}}}
 	for want, reports := range map[string]map[string]Report{
@@ -17,6 +17,21 @@ func TestStartingHostDoesNotBlameItsLastMove(t *testing.T) {
 		"waiting for node b":                          {"b": {}},
 		lastMove:                                      {"b": {Hosts: map[string]HostReport{"h": {Epoch: 2}}}},
 	} {
+		if got := hostStatuses(state, d, placement.Cluster{}, reports)[0]; got.Reason != want {
+			t.Errorf("%s host: got %q, want %q", got.State, got.Reason, want)
+		}
+	}
+}
+
+func TestDrainingHostExplainsTheDrain(t *testing.T) {
+	d := &config.Deployment{Hosts: map[string]config.Host{"h": {Clustered: true}}}
+	reports := map[string]Report{"b": {Hosts: map[string]HostReport{"h": {Epoch: 2, Draining: true}}}}
+	for want, g := range map[string]*pb.Group{
+		"finishing its messages in flight":                       {},
+		"finishing its messages in flight; moved by an operator": {MovingTo: "c", MovingReason: "moved by an operator"},
+	} {
+		g.Owner, g.Epoch, g.Reason = "b", 2, "fewest groups (0)"
+		state := &pb.State{Groups: map[string]*pb.Group{d.GroupOf("h"): g}}
 		if got := hostStatuses(state, d, placement.Cluster{}, reports)[0]; got.Reason != want {
 			t.Errorf("%s host: got %q, want %q", got.State, got.Reason, want)
 		}
