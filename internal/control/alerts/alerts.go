@@ -280,13 +280,23 @@ func (l *list) cluster() {
 			cause: "leases are not renewed in time because " + why, action: slowDiskAction,
 		})
 	} else if !c.Quorum {
-		l.add(of, alert{
+		a := alert{
 			typ: typeNoQuorum, id: "quorum", applications: everyone, title: "no quorum",
 			cause:  "clustered hosts cannot run on this node until it reaches a majority of the voters",
 			action: "start or reconnect the missing nodes; to see which are missing", command: "fairlead node list",
-		})
+		}
+		if isMajorityWorking(l.s) {
+			a.cause = "a majority of the voters is working, but no leader is renewing this node's lease"
+			a.action, a.command = "this clears soon after a start or an election; if it persists, check this node's connections", "fairlead doctor"
+		}
+		l.add(of, a)
 	}
 	l.findings()
+}
+
+func isMajorityWorking(s *api.Status) bool {
+	working := slices.DeleteFunc(slices.Clone(s.Nodes), func(n api.NodeStatus) bool { return !n.Voter || n.LeaseMS == 0 })
+	return len(working) > len(s.Cluster.Voters)/2
 }
 
 func (l *list) findings() {

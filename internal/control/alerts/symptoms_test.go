@@ -282,3 +282,20 @@ func TestAlertsNameAndDateTheNewestFailure(t *testing.T) {
 		}
 	}
 }
+
+func TestNoQuorumBlamesMissingNodesOnlyWithoutAMajority(t *testing.T) {
+	for leaseOfC, want := range map[int64]string{0: "start or reconnect the missing nodes", 900: "check this node's connections"} {
+		s := &api.Status{
+			Cluster: api.ClusterStatus{Voters: []string{"a", "b", "c"}},
+			Nodes: []api.NodeStatus{
+				{Name: "a", Voter: true},
+				{Name: "b", Voter: true, LeaseMS: 900},
+				{Name: "c", Voter: true, LeaseMS: leaseOfC},
+				{Name: "d", LeaseMS: 900},
+			},
+		}
+		if got := NoQuorum(s).Text; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
