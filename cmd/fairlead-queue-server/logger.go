@@ -11,7 +11,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// routineLines are the lines that NATS logs while a cluster starts or stops, or while a new queue or
+// routineLines identify the lines that NATS logs while a server starts or stops, or while a new queue or
 // reader elects its leader. The status reports a wait that lasts.
 var routineLines = []string{
 	"Error trying to connect to route (attempt 1)",
@@ -20,6 +20,9 @@ var routineLines = []string{
 	"Did not receive all stream info results",
 	"Did not receive all consumer info results",
 	"Metalayer blocking snapshot", // a failed snapshot has its own warning
+	"is not current: monitor goroutine not running",
+	"last block has additional entries, will rebuild", // the index is written only now and then
+	"from index errored: prior state file",
 }
 
 // logger writes the server's log. Notices become debug messages.
@@ -59,7 +62,7 @@ func (l logger) Warnf(format string, v ...any) {
 func (l logger) write(level slog.Level, text string) {
 	// A last snapshot races with the shutdown. The Raft log still has its entries.
 	lateSnapshot := strings.HasPrefix(text, "Failed to install snapshot") && strings.HasSuffix(text, server.ErrStoreClosed.Error())
-	if lateSnapshot || slices.ContainsFunc(routineLines, func(start string) bool { return strings.HasPrefix(text, start) }) {
+	if lateSnapshot || slices.ContainsFunc(routineLines, func(line string) bool { return strings.Contains(text, line) }) {
 		level = slog.LevelInfo
 	}
 	l.log.Log(context.Background(), level, text)

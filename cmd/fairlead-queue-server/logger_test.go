@@ -26,6 +26,21 @@ func TestWaitingForPeersIsNoWarning(t *testing.T) {
 	}
 }
 
+func TestRoutineRestartIsNoWarning(t *testing.T) {
+	for line, want := range map[string]string{
+		"JetStream stream '$G > orders' is not current: monitor goroutine not running":              "level=INFO",
+		"Filestore [orders] Stream state outdated, last block has additional entries, will rebuild": "level=INFO",
+		"Filestore [orders] Recovering stream state from index errored: prior state file":           "level=INFO",
+		"Filestore [orders] Recovering stream state from index errored: corrupt state file":         "level=WARN",
+	} {
+		var out strings.Builder
+		logger{log: slog.New(slog.NewTextHandler(&out, nil))}.Warnf("%s", line)
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("got %q, want %s", out.String(), want)
+		}
+	}
+}
+
 func TestSnapshotAfterShutdownIsNoWarning(t *testing.T) {
 	for cause, want := range map[string]string{"store is closed": "level=INFO", "no space left on device": "level=WARN"} {
 		var out strings.Builder
