@@ -193,4 +193,10 @@ receive_locations:
 		}
 		return nil
 	})
+	renamed := strings.NewReplacer("  acme:", "  erp:", "[acme]", "[erp]").Replace(file("acme"))
+	preview := strings.Join(answer(t, p.c, renamed, true).Effects, "\n")
+	if !strings.Contains(preview, "keeps its 1 waiting message") ||
+		!strings.Contains(preview, "9 waiting messages are not routed yet, and will go to erp") {
+		t.Errorf("the preview of a rename is %q", preview)
+	}
 }

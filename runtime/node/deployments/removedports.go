@@ -142,12 +142,12 @@ func (r portRemovals) effects(before *config.Deployment, records map[string]stri
 	return effects
 }
 
-// backlogEffects counts the messages that wait for a removed port but are not routed yet. They follow
-// the new deployment, like the messages that arrive after it.
+// backlogEffects counts the messages that wait for a removed or renamed port but are not routed yet.
+// They follow the new deployment, like the messages that arrive after it.
 func (dp *Deployer) backlogEffects(ctx context.Context, r portRemovals, before *config.Deployment) (effects []string) {
 	isRemoved := func(port string) bool {
 		_, deployed := r.after.SendPorts[port]
-		return !deployed && r.now[port] == ""
+		return !deployed
 	}
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(before.SendPorts)), isRemoved) {
 		return nil
@@ -160,8 +160,12 @@ func (dp *Deployer) backlogEffects(ctx context.Context, r portRemovals, before *
 		now, stays := r.after.ReceiveLocations[l.Name]
 		ports := slices.Concat(before.ReceiveLocations[l.Name].To, slices.Collect(maps.Keys(l.WaitingFor)))
 		if n := l.Undelivered - l.PickedUp; n > 0 && stays && slices.ContainsFunc(ports, isRemoved) {
-			effects = append(effects, fmt.Sprintf("location %s: %s not routed yet, and will go to %s instead of the removed port",
-				l.Name, count(n, "1 waiting message is", "%d waiting messages are"), cmp.Or(strings.Join(now.To, ", "), "the ports of the new routes")))
+			waiting := count(n, "1 waiting message is", "%d waiting messages are")
+			if l.BacklogUnknown {
+				waiting = "at least " + waiting
+			}
+			effects = append(effects, fmt.Sprintf("location %s: %s not routed yet, and will go to %s",
+				l.Name, waiting, cmp.Or(strings.Join(now.To, ", "), "the ports of the new routes")))
 		}
 	}
 	return effects
