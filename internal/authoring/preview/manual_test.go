@@ -39,6 +39,8 @@ func TestManualSelectsTheChangesThatApply(t *testing.T) {
 		{sixth, folder + ", steps: [" + read + "]", nil},
 		{Release{0, 8}, edit, nil},
 		{Release{0, 8}, caught, []string{"Caught checks"}},
+		{Release{0, 8}, folder + ", steps: [{step: transform, with: {program_file: map.jq, strict: true}}]", []string{"Caught checks"}},
+		{Release{0, 8}, `adapter: http, endpoint: {listen: ":8080", multipart: files}`, []string{"Text after base64"}},
 	} {
 		file := fmt.Sprintf("receive_locations: {in: {%s, to: [out]}}\nsend_ports: {out: {adapter: file, endpoint: {directory: /out}}}", c.location)
 		d, err := config.ParseDeployment("app.yaml", []byte(file), config.Facts{})
