@@ -20,6 +20,7 @@ var routineLines = []string{
 	"Did not receive all stream info results",
 	"Did not receive all consumer info results",
 	"Metalayer blocking snapshot", // a failed snapshot has its own warning
+	"JetStream is not current with the meta leader",
 	"is not current: monitor goroutine not running",
 	"last block has additional entries, will rebuild", // the index is written only now and then
 	"from index errored: prior state file",

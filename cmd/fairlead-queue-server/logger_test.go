@@ -28,6 +28,7 @@ func TestWaitingForPeersIsNoWarning(t *testing.T) {
 
 func TestRoutineRestartIsNoWarning(t *testing.T) {
 	for line, want := range map[string]string{
+		"JetStream is not current with the meta leader":                                             "level=INFO",
 		"JetStream stream '$G > orders' is not current: monitor goroutine not running":              "level=INFO",
 		"Filestore [orders] Stream state outdated, last block has additional entries, will rebuild": "level=INFO",
 		"Filestore [orders] Recovering stream state from index errored: prior state file":           "level=INFO",
