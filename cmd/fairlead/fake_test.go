@@ -359,6 +359,7 @@ func isolatedNode() *fakeNode {
 	f := healthyNode()
 	f.status.Cluster.Quorum, f.status.Cluster.Leader = false, ""
 	f.status.Cluster.QuorumText = "1 of 3 voters is reachable, 2 are needed: node-b and node-c are unreachable since 12:01"
+	f.status.Nodes[1].LeaseMS = 0 // an unreachable node reports no lease
 	return f
 }
 
