@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -29,6 +30,8 @@ type shop struct {
 	client   *http.Client
 	url, out string
 	sent     int
+	// refused has the orders that were not accepted. They may still have been stored.
+	refused []int
 }
 
 func deployShop(t *testing.T, w *week) *shop {
@@ -59,11 +62,12 @@ func (s *shop) order(t *testing.T, size int) {
 	number := strconv.Itoa(s.sent)
 	response := testhttp.Post(t.Context(), s.client, s.url, number, number+" "+strings.Repeat("x", size))
 	if response.Status != http.StatusAccepted {
+		s.refused = append(s.refused, s.sent)
 		s.week.disturbances.add("the shop's listener refused a request: %d %s", response.Status, response.Body)
 	}
 }
 
-// verify checks that every order has arrived once.
+// verify checks that every accepted order has arrived once, and no order twice.
 func (s *shop) verify(t *testing.T) {
 	copies := map[string]int{}
 	await.Success(t, patience, func() error {
@@ -76,11 +80,11 @@ func (s *shop) verify(t *testing.T) {
 			}
 		}
 		for i := 1; i <= s.sent; i++ {
-			if n := copies[strconv.Itoa(i)]; n != 1 {
+			if n := copies[strconv.Itoa(i)]; n > 1 || n == 0 && !slices.Contains(s.refused, i) {
 				return fmt.Errorf("order %d of %d arrived %d times", i, s.sent, n)
 			}
 		}
 		return nil
 	})
-	t.Logf("%d orders arrived once", s.sent)
+	t.Logf("%d accepted orders arrived once", s.sent-len(s.refused))
 }
