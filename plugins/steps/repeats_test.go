@@ -68,8 +68,6 @@ func TestOverwrittenValueDoesNotSurviveInOtherRepetitions(t *testing.T) {
 		"others overwritten": {"a~b^c", hide + ` | .PID_2_more[].PID_2_1 = "X"`, nil, false},
 		"first dropped":      {"a~b~c", ". + .PID_2_more[0] | del(.PID_2_more[0])", nil, false},
 		"reshaped":           {"a~b", "{phone: .PID_2_1}", nil, false},
-		"defaults of 0.6":    {"a~b", hide, with{"keep_edi_encoding": true}, false},
-		"defaults of 0.7":    {"a~b", hide, with{"keep_edi_encoding": true, "check_repeats": true}, true},
 		"declared":           {"a~b", hide, with{"other_repeats": "array"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {

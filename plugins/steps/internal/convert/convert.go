@@ -9,7 +9,6 @@ package convert
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"path"
 	"slices"
@@ -21,7 +20,6 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/flatfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/notice"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -49,20 +47,7 @@ func openStep(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) 
 	if s.schemas, err = s.loadSchemas(env.Files); err != nil {
 		return nil, err
 	}
-	return &step{settings: s}, nil
-}
-
-// step converts tables and documents.
-type step struct {
-	notice.Latest
-	settings settings
-}
-
-// Process implements [sdk.Step].
-func (c *step) Process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
-	s := c.settings
-	s.onVaryingColumn = func(err error) { c.Raise(fmt.Sprintf("message %s: %v", in.ID, err)) }
-	return s.process(ctx, in, out)
+	return sdk.StepFunc(s.process), nil
 }
 
 // reader reads the records of one message.

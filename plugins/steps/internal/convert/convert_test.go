@@ -54,7 +54,7 @@ func TestConversions(t *testing.T) {
 			"Bericht\r\nName; Betrag;Ort\r\nM\xfcller;1,50;Ulm\r\n", `{"Name":"Müller","amount":1.50,"Ort":"Ulm"}` + "\n"},
 		{"selection and order", toLines + ", other_fields: drop, fields: [{name: c, type: boolean}, {name: x, optional: true}, {name: a, type: integer}]",
 			"a,b,b,c\n1.00,2,3,Y\n", `{"c":true,"x":null,"a":1}` + "\n"},
-		{"ordinary spellings", toLines + ", skip_delimiter_spaces: true, fields: [{name: n, type: number}, {name: name}]",
+		{"ordinary spellings", toLines + ", fields: [{name: n, type: number}, {name: name}]",
 			"N, NAME\n\u22125.00, \"a, b\"\n", `{"n":-5.00,"name":"a, b"}` + "\n"},
 		{"no header", toLines + ", header: false", "1,2\n", `{"field1":"1","field2":"2"}` + "\n"},
 		{"named by position", "from: csv, to: json, json_style: object, header: false, fields: [{name: a}, {}, {name: c}]", "1,2,3", `{"a":"1","c":"3"}` + "\n"},
@@ -254,15 +254,12 @@ func TestMemoryStaysFlat(t *testing.T) {
 	}
 }
 
-func TestEmptyCSVNeedsItsHeaderOnlyWithLaterDefaults(t *testing.T) {
-	const plain = "from: csv, to: json, fields: [{name: price}]"
-	const with = plain + ", keep_edi_encoding: true"
+func TestEmptyCSVNeedsItsHeader(t *testing.T) {
+	const with = "from: csv, to: json, fields: [{name: price}]"
 	for _, c := range []struct {
 		with, input string
 		fails       bool
 	}{
-		{plain, "", false},
-		{plain, "\ufeff\r\n", false},
 		{with, "", true},
 		{with, "\ufeff\r\n", true},
 		{with, "price\n", false},

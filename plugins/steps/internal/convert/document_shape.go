@@ -31,7 +31,7 @@ const (
 
 func (r *elementReader) newElement(parent, key string, declared *xsdtypes.Type) element {
 	e := element{key: key, kind: ruleFor(r.settings.Types, parent, key), declared: declared}
-	isFixed := r.settings.VaryingShapes == "fail"
+	isFixed := r.settings.VaryingShapes != "keep"
 	needsObject := r.withAttributes[key]
 	if declared != nil {
 		e.kind = cmp.Or(e.kind, derivedKind(declared))

@@ -115,7 +115,7 @@ func (s settings) readEDI(target io.Writer, in *sdk.StepInput, charset *text.Cha
 	if in.Request() != nil { // a later step can still pass on the request's repetitions
 		delete(result.properties, itemcontext.UndeclaredRepeats)
 	}
-	if e.HasOtherRepeats && s.checksRepeats() {
+	if e.HasOtherRepeats && s.OtherRepeats == "" {
 		result.properties[itemcontext.UndeclaredRepeats] = "true"
 	}
 	return result, output.Close()
@@ -139,7 +139,7 @@ func (s settings) sourceCharsets(in *sdk.StepInput, given *text.Charset, found s
 	if detected, _ := text.Detect(start[:n]); detected != nil && (detected != text.UTF8 || given != nil) {
 		given = detected
 	}
-	return found.Property(given, s.KeepEDIEncoding)
+	return found.Property(given)
 }
 
 func (s settings) segmentOutput(target io.Writer) segments.Output {
@@ -179,7 +179,6 @@ func (s settings) writeEDI(target io.Writer, in *sdk.StepInput, charset *text.Ch
 func (s settings) segmentOptions(in *sdk.StepInput) (o segments.Options, err error) {
 	id, _ := uuid.Parse(in.ID) // a UUIDv7 with the time of receipt, so a retry writes the same bytes
 	o.Properties = in.Context
-	o.KeepCharset = s.KeepEDIEncoding
 	o.Order = s.SegmentOrder
 	o.Now = time.Unix(id.Time().UnixTime()).UTC()
 	for level, name := range s.standard().ControlNames() {

@@ -27,7 +27,7 @@ func newEDICodec(t testing.TB, standard, via, shape string) ediCodec {
 	return ediCodec{
 		properties: map[string]string{},
 		from:       decodeSettings(t, fmt.Sprintf(`from: %s, to: %s, types: {"*": components}%s`, standard, via, shape)),
-		to:         decodeSettings(t, fmt.Sprintf("from: %s, to: %s, keep_edi_encoding: true", via, standard)),
+		to:         decodeSettings(t, fmt.Sprintf("from: %s, to: %s", via, standard)),
 	}
 }
 
@@ -209,7 +209,7 @@ func ediChecker(t testing.TB) func(*testing.T, string) {
 	var codecs []ediCodec
 	for standard := range standards {
 		plain := newEDICodec(t, standard, "json", "")
-		plain.from = decodeSettings(t, "from: "+standard+", to: json, accept_wrong_trailers: true, keep_edi_encoding: true")
+		plain.from = decodeSettings(t, "from: "+standard+", to: json, accept_wrong_trailers: true")
 		codecs = append(codecs, plain, newEDICodec(t, standard, "json", ""), newEDICodec(t, standard, "xml", ", loops: [NTE/FTX]"))
 	}
 	return func(t *testing.T, input string) {

@@ -19,9 +19,7 @@ type EDISettings struct {
 	Separators     map[string]string `json:"separators,omitempty" jsonschema_description:"To X12, EDIFACT or HL7: characters for element, component, subcomponent, repetition, escape, truncation, decimal and segment, which may end with a line break. Default: the message's separators, or the usual ones."`
 	ControlNumbers map[string]string `json:"control_numbers,omitempty" jsonschema_description:"To X12, EDIFACT or HL7: the properties that hold control numbers, by element, such as ISA13, GS06, UNB5 or MSH_10. They replace the message's own."`
 
-	AcceptWrongTrailers bool  `json:"accept_wrong_trailers,omitempty" jsonschema_description:"From X12, EDIFACT or HL7: accept wrong counts and control numbers in trailers, with a warning. A missing trailer still fails."`
-	KeepEDIEncoding     bool  `json:"keep_edi_encoding,omitempty" defaults:"0.6=true,legacy" jsonschema_description:"Write X12, EDIFACT or HL7 in the character set that was read, instead of the declared one or UTF-8. Text that does not fit fails. Set it on the step that reads. From CSV: a file without its header fails, unless on_empty is set."`
-	CheckRepeats        *bool `json:"check_repeats,omitempty" defaults:"0.7=true,legacy" jsonschema_description:"From X12, EDIFACT or HL7, without other_repeats: fail a later program that changes only the first repetition of an element. If it is not set, that check applies unless keep_edi_encoding is set."`
+	AcceptWrongTrailers bool `json:"accept_wrong_trailers,omitempty" jsonschema_description:"From X12, EDIFACT or HL7: accept wrong counts and control numbers in trailers, with a warning. A missing trailer still fails."`
 }
 
 var standards = map[string]*segments.Standard{"x12": edi.X12Standard, "edifact": edi.EDIFACTStandard, "hl7": hl7file.Standard}
@@ -62,9 +60,7 @@ func (s settings) checkEDI(p *problems) {
 
 // ediSettingNames lists the settings that apply.
 func (s settings) ediSettingNames() []string {
-	names := []string{"from", "to", "encoding", "on_empty", "keep_name"}
-	// A version of the defaults sets these on every step.
-	names = append(names, "keep_blanks", "keep_edi_encoding", "check_repeats", "varying_shapes", "skip_delimiter_spaces")
+	names := []string{"from", "to", "encoding", "on_empty", "keep_name", "varying_shapes", "skip_delimiter_spaces"}
 	if standards[s.To] != nil {
 		return append(names, "segment_order", "separators", "control_numbers", "output_encoding")
 	}
@@ -93,17 +89,4 @@ func (s settings) byName() (values map[string]json.RawMessage) {
 	b, _ := json.Marshal(s) // s was decoded from JSON
 	_ = json.Unmarshal(b, &values)
 	return values
-}
-
-// checksRepeats reports whether later programs are checked for leaks through further repetitions. Flows
-// written for 0.5.0 rely on that, while those with the defaults of 0.6 may edit only the first on purpose.
-// As in requiresHeader, keep_edi_encoding stands for those defaults.
-func (s settings) checksRepeats() bool {
-	switch {
-	case s.OtherRepeats != "":
-		return false
-	case s.CheckRepeats != nil:
-		return *s.CheckRepeats
-	}
-	return !s.KeepEDIEncoding
 }

@@ -46,7 +46,7 @@ func encodedIn(t *testing.T, name, content string) string {
 func TestEDIIsWrittenAsRead(t *testing.T) {
 	for _, s := range ediSamples {
 		for _, via := range []string{"json", "xml"} {
-			read := mustConvert(t, "from: "+s.standard+", to: "+via+", keep_edi_encoding: true", ediInput(s.content))
+			read := mustConvert(t, "from: "+s.standard+", to: "+via, ediInput(s.content))
 			if got := mustConvert(t, "from: "+via+", to: "+s.standard, inputFrom(read)); string(got.Content) != s.content {
 				t.Errorf("through %s: got %q, want %q", read.Content, got.Content, s.content)
 			}
@@ -55,7 +55,6 @@ func TestEDIIsWrittenAsRead(t *testing.T) {
 }
 
 func TestWritingEDIBack(t *testing.T) {
-	const keep = ", keep_edi_encoding: true"
 	claim := x12Of("CLM*A17*11:B~")
 	mislabeled := edifactOf("UNOC:3", "FTX+é")
 	ebcdic := encodedIn(t, "ibm037", claim)
@@ -65,27 +64,21 @@ func TestWritingEDIBack(t *testing.T) {
 		edits           []string
 		want            string // part of the output or error
 	}{
-		"undeclared":            {fromHL7, toHL7, latin1HL7, nil, "Müller"},
-		"undeclared X12":        {fromX12, toX12, x12Of("N1*M\xfcller~"), nil, "Müller"},
-		"encoding, not kept":    {fromHL7 + ", encoding: cp1252", toHL7, msh + "\rNTE|\x80", nil, "NTE|€"},
+		"undeclared":            {fromHL7, toHL7, latin1HL7, nil, "M\xfcller"},
+		"undeclared X12":        {fromX12, toX12, x12Of("N1*M\xfcller~"), nil, "M\xfcller"},
 		"beyond UNOA":           {fromEDIFACT, toEDIFACT, edifactOf("UNOA:3", "NAD+\xdc"), nil, "NAD+\xdc"},
 		"unknown declaration":   {fromHL7, toHL7, msh + "||||||ISO IR6\r", nil, "ISO IR6\r"},
 		"8-bit separator":       {fromX12, toX12, edited(claim, "~", "\x85"), nil, "11:B\x85"},
-		"added text":            {fromHL7, toHL7 + keep, latin1HL7, []string{"LAB", "Köln"}, "|K\xf6ln|"},
-		"missing character":     {fromHL7, toHL7 + keep, latin1HL7, []string{"LAB", "Ł"}, "ISO-8859-1 lacks"},
-		"missing, not kept":     {fromHL7, toHL7, latin1HL7, []string{"LAB", "Ł"}, "|Ł|"},
-		"mixed, not kept":       {fromHL7, toHL7, latin1HL7 + msh + "\rPID|é", nil, "Müller"},
+		"added text":            {fromHL7, toHL7, latin1HL7, []string{"LAB", "Köln"}, "|K\xf6ln|"},
+		"missing character":     {fromHL7, toHL7, latin1HL7, []string{"LAB", "Ł"}, "ISO-8859-1 lacks"},
 		"new declaration":       {fromHL7, toHL7, latin1HL7, []string{`"2.5"`, `"2.5","MSH_18":"UTF-8"`}, "Müller"},
 		"output_encoding":       {fromHL7, toHL7 + ", output_encoding: utf-8", latin1HL7, nil, "Müller"},
-		"encoding":              {fromHL7 + ", encoding: cp1252" + keep, toHL7, msh + "\rNTE|\x80", nil, "NTE|\x80"},
-		"hexadecimal escape":    {fromHL7 + keep, toHL7, msh + "\rPID|M\\XFC\\ller", nil, "M\xfcller"},
-		"mixed character sets":  {fromHL7, toHL7 + keep, latin1HL7 + msh + "\rPID|é", nil, "ISO-8859-1 and UTF-8"},
-		"mislabeled":            {fromEDIFACT, toEDIFACT, mislabeled, nil, "FTX+\xe9"},
-		"mislabeled and kept":   {fromEDIFACT + keep, toEDIFACT, mislabeled, nil, mislabeled},
-		"EBCDIC":                {fromX12 + ", encoding: ibm037", toX12, ebcdic, nil, claim},
-		"EBCDIC kept":           {fromX12 + ", encoding: ibm037" + keep, toX12, ebcdic, nil, ebcdic},
-		"UTF-16":                {fromX12, toX12, wide, nil, claim},
-		"UTF-16 kept":           {fromX12 + keep, toX12, wide, nil, wide},
+		"encoding":              {fromHL7 + ", encoding: cp1252", toHL7, msh + "\rNTE|\x80", nil, "NTE|\x80"},
+		"hexadecimal escape":    {fromHL7, toHL7, msh + "\rPID|M\\XFC\\ller", nil, "M\xfcller"},
+		"mixed character sets":  {fromHL7, toHL7, latin1HL7 + msh + "\rPID|é", nil, "ISO-8859-1 and UTF-8"},
+		"mislabeled":            {fromEDIFACT, toEDIFACT, mislabeled, nil, mislabeled},
+		"EBCDIC":                {fromX12 + ", encoding: ibm037", toX12, ebcdic, nil, ebcdic},
+		"UTF-16":                {fromX12, toX12, wide, nil, wide},
 		"edited composite":      {fromX12, toX12, claim, []string{"11:B", "12:B:1"}, "*12:B:1~"},
 		"added separator":       {fromX12, toX12, claim, []string{"A17", "A:17"}, "CLM01 contains the component"},
 		"no composite was read": {fromX12, toX12, x12Of("CLM*A17~"), []string{"A17", "A:17"}, "CLM01 contains the component"},
@@ -93,7 +86,6 @@ func TestWritingEDIBack(t *testing.T) {
 		"before a component":    {fromX12, toX12, claim, []string{"CLM01", "CLM02_2"}, "CLM02 contains the component"},
 		"other separator":       {fromX12, toX12, claim, []string{"11:B", "11:*"}, "CLM02 contains the element"},
 		"edited binary data":    {fromX12, toX12, x12Of("BIN*1*a~"), []string{"YQ==", "YWJj"}, "~BIN*3*abc~"},
-		"defaults of 0.4":       {fromX12 + ", keep_blanks: true", toX12, claim, nil, claim},
 	} {
 		out, err := run(t, c.to, inputFrom(mustConvert(t, c.from, ediInput(c.input)), c.edits...))
 		got := string(out.Content)
@@ -116,14 +108,14 @@ func TestX12CompositesNeedNoProperties(t *testing.T) {
 
 func TestEDIAfterACharsetStepIsWrittenAsDeclared(t *testing.T) {
 	in := steptest.Input{Content: []byte(edifactOf("UNOC:3", "FTX+é")), Format: sdk.Format{Encoding: "UTF-8"}}
-	read := mustConvert(t, fromEDIFACT+", keep_edi_encoding: true", in)
+	read := mustConvert(t, fromEDIFACT, in)
 	if got := mustConvert(t, toEDIFACT, inputFrom(read)); !strings.Contains(string(got.Content), "FTX+\xe9") {
 		t.Errorf("got %q, want ISO 8859-1", got.Content)
 	}
 }
 
 func TestACharsetStepAfterEDIMayExpectUTF8(t *testing.T) {
-	written := mustConvert(t, toHL7+", keep_edi_encoding: true", inputFrom(mustConvert(t, fromHL7, ediInput(latin1HL7))))
+	written := mustConvert(t, toHL7, inputFrom(mustConvert(t, fromHL7, ediInput(latin1HL7))))
 	step, err := steptest.Open(t, charset.Step(), steptest.Config{With: parseWith(t, "from: utf-8, to: latin1")})
 	if err != nil {
 		t.Fatal(err)

@@ -30,16 +30,11 @@ func (s settings) checkEmpty(r reader) error {
 		return csvfile.ErrOnlyHeader
 	case s.OnEmpty == "fail" || isCSV && len(s.Fields) == 0:
 		return errors.New("the input has no records; if that is expected, set on_empty: keep")
-	case isCSV && s.requiresHeader() && len(r.columns()) == 0:
+	case isCSV && s.HasNames() && len(r.columns()) == 0:
 		return errors.New("the input has no header and no records; if that is expected, set on_empty: keep")
 	}
 	return nil
 }
-
-// requiresHeader reports whether an empty CSV file fails, as it does from the defaults of 0.6 on. Those
-// set keep_edi_encoding on every step. They cannot gain a setting for this, because the steps of
-// release 0.6.0 would reject it.
-func (s settings) requiresHeader() bool { return s.HasNames() && s.KeepEDIEncoding }
 
 // lazyWriter opens its target on the first write, so that the message can be dropped until then.
 type lazyWriter struct {

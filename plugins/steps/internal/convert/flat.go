@@ -97,7 +97,7 @@ func (f *flatStep) Process(_ context.Context, in *sdk.StepInput, out *sdk.StepOu
 }
 
 func (f *flatStep) convertWith(layout *flatfile.Layout, target io.Writer, input flatfile.Input) (sdk.RecordCounts, error) {
-	output := flatfile.Output{Target: target, Charset: f.charset, BOM: f.BOM, CRLF: f.LineEndings == "crlf", KeepBlanks: f.KeepBlanks}
+	output := flatfile.Output{Target: target, Charset: f.charset, BOM: f.BOM, CRLF: f.LineEndings == "crlf"}
 	switch f.From {
 	case "json":
 		return layout.FromJSON(output, input)

@@ -23,12 +23,10 @@ type settings struct {
 	OtherFields      string  `json:"other_fields,omitempty" jsonschema:"enum=keep,enum=drop,enum=fail" jsonschema_description:"What happens to input fields that are not listed in fields. Default: keep, or fail if the output is fixed or has no header."`
 	DecimalSeparator string  `json:"decimal_separator" jsonschema:"enum=point,enum=comma,default=point" jsonschema_description:"Decimal separator of numbers in CSV and fixed-width files."`
 
-	OnEmpty        string   `json:"on_empty,omitempty" jsonschema:"enum=fail,enum=drop,enum=keep" jsonschema_description:"Whether a table without records fails, is dropped, or is converted. Default: fail for X12, EDIFACT, HL7 and CSV input without fields, otherwise keep. With defaults 0.6 or later, CSV input that lacks its header fails too."`
+	OnEmpty        string   `json:"on_empty,omitempty" jsonschema:"enum=fail,enum=drop,enum=keep" jsonschema_description:"Whether a table without records fails, is dropped, or is converted. Default: fail for X12, EDIFACT and HL7, and for CSV input without fields or without its header; otherwise keep."`
 	IgnoreElements []string `json:"ignore_elements,omitempty" jsonschema_description:"For XML input with record: elements that are not records, such as Header. Any other element beside the records then fails the message. By default, only one that may be a missed record does. For JSON input: the same, for keys outside path."`
 
-	VaryingShapes string `json:"varying_shapes,omitempty" defaults:"0.8=fail" jsonschema:"enum=fail,enum=keep" jsonschema_description:"Whether a message fails if an object takes the place of a plain value: an XML element with a type such as number has attributes that types does not declare, or a table's column has nested fields in some records. If it is not set, both pass, and such a column raises an alert."`
-	// onVaryingColumn raises that alert for the current message.
-	onVaryingColumn func(error)
+	VaryingShapes string `json:"varying_shapes" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a message fails if an object takes the place of a plain value: an XML element with a type such as number has attributes that types does not declare, or a table's column has nested fields in some records."`
 
 	csvfile.Settings
 	OutputDelimiter string `json:"output_delimiter,omitempty" jsonschema_description:"Field delimiter of CSV output. Default: delimiter, or a comma."`
@@ -43,8 +41,7 @@ type settings struct {
 	// blanks belongs to the current message.
 	blanks flatfile.Blanks
 
-	Layout     string `json:"layout,omitempty" jsonschema_description:"Layout of a flat file with several record types. It must be listed under the step's files."`
-	KeepBlanks bool   `json:"keep_blanks,omitempty" defaults:"0.4=true,legacy" jsonschema_description:"When writing with a layout, leave a null or empty value blank instead of using the field's default. Zero-padded, totaled and not_blank fields still get theirs."`
+	Layout string `json:"layout,omitempty" jsonschema_description:"Layout of a flat file with several record types. It must be listed under the step's files."`
 
 	Path      string `json:"path,omitempty" jsonschema_description:"Path to the records in JSON input, such as data.orders. Default: the whole document."`
 	JSONStyle string `json:"json_style,omitempty" jsonschema:"enum=array,enum=lines,enum=object" jsonschema_description:"JSON output: an array of objects, one object per line, or a single object, which requires exactly one record. Default: array, or object for a single X12, EDIFACT or HL7 message."`

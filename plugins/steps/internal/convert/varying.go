@@ -7,8 +7,6 @@ import "fmt"
 type varyingCheck struct {
 	// plain has the columns that are listed in fields, or that have had a value.
 	plain map[string]bool
-	// alert, if it is set, gets the error instead of the message failing.
-	alert func(error)
 }
 
 func (s settings) newVaryingCheck() *varyingCheck {
@@ -18,9 +16,6 @@ func (s settings) newVaryingCheck() *varyingCheck {
 	c := &varyingCheck{plain: map[string]bool{}}
 	for _, f := range s.Fields {
 		c.plain[f.source()] = f.Name != ""
-	}
-	if s.VaryingShapes == "" {
-		c.alert = s.onVaryingColumn
 	}
 	return c
 }
@@ -36,12 +31,6 @@ func (r *row) checkVarying(path []byte) error {
 	if r.varying == nil || !r.varying.plain[string(r.name(path))] || r.unindexed[string(path)] {
 		return nil
 	}
-	err := fmt.Errorf("field %q is a column, but a record has nested fields in its place, so that cell is empty; "+
+	return fmt.Errorf("field %q is a column, but a record has nested fields in its place, so that cell is empty; "+
 		"select one value with a transform step, or set varying_shapes: keep", path)
-	if r.varying.alert == nil {
-		return err
-	}
-	r.varying.alert(err)
-	r.varying = nil
-	return nil
 }

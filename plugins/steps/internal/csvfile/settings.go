@@ -24,7 +24,7 @@ type Settings struct {
 	LiteralQuotes bool   `json:"literal_quotes,omitempty" jsonschema_description:"Read quotation marks in CSV input as ordinary characters. Every line is then one record."`
 	Encoding      string `json:"encoding,omitempty" jsonschema_description:"Character set of the input, such as windows-1252. It does not apply to content that has a byte order mark, is clearly UTF-8, or was converted by an earlier step. Default: UTF-8, or UTF-16 if detected."`
 
-	SkipDelimiterSpaces bool `json:"skip_delimiter_spaces,omitempty" defaults:"0.8=true" jsonschema_description:"If the CSV header has a space after each delimiter, ignore the spaces after delimiters in all records. Spaces inside quotation marks are kept."`
+	SkipDelimiterSpaces bool `json:"skip_delimiter_spaces" jsonschema:"default=true" jsonschema_description:"If the CSV header has a space after each delimiter, ignore the spaces after delimiters in all records. Spaces inside quotation marks are kept."`
 
 	// These are set by WithFormat.
 	known      sdk.Format

@@ -25,7 +25,7 @@ func TestSpacesAfterDelimiters(t *testing.T) {
 		{"another delimiter has the space", on, "a, b;c\n1; 2\n3, 4; 5\n", "1; 2\n3, 4; 5\n"},
 		{"literal quotes", Settings{Header: true, SkipDelimiterSpaces: true, LiteralQuotes: true}, "a, b\n\"1, 2\n", "\"1,2\n"},
 		{"no header", Settings{SkipDelimiterSpaces: true}, "1, 2\n", "1, 2\n"},
-		{"older defaults", Settings{Header: true}, "a, b\n1, 2\n", "1, 2\n"},
+		{"turned off", Settings{Header: true}, "a, b\n1, 2\n", "1, 2\n"},
 	} {
 		r, err := NewReader(strings.NewReader(c.input), c.settings)
 		var got []byte

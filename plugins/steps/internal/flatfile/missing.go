@@ -44,17 +44,13 @@ func (w *writer) valueOf(n *node, it item) (string, error) {
 	if !n.NotBlank && w.blanks.Take(n.Name) {
 		return it.text, nil
 	}
-	required := n.NotBlank || n.Pad == "0" || n.summed
-	if w.keepBlanks && !required {
-		return it.text, nil
-	}
 	value, ok := w.substitute(n)
 	switch {
 	case ok:
 		return value, nil
 	case n.NotBlank:
 		return "", fmt.Errorf("%s is null or empty, but has not_blank; add its value to the document", n)
-	case required:
+	case n.Pad == "0" || n.summed:
 		return "", fmt.Errorf(`%s is null or empty; add its value to the document, or give the field a default in the layout (default: "" writes a blank)`, n)
 	}
 	return it.text, nil

@@ -44,11 +44,6 @@ func TestMissingValues(t *testing.T) {
 	}
 }
 
-func TestKeepBlanksSkipsDefaultsUnlessAValueIsRequired(t *testing.T) {
-	l := layout("fields: [{name: a, width: 2, default: x}, {name: b, width: 2, default: y}, {name: c, width: 2, pad: '0', default: 7}]")
-	l.convert(t, "json", "flat", with{"keep_blanks": true}).gives(`{"a":null,"c":null}`, "  y 07")
-}
-
 const nilElement = `<file xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"><a xsi:nil="true"/></file>`
 
 func TestNilIsEmptyInTheBizTalkDialect(t *testing.T) {

@@ -20,19 +20,16 @@ type Output struct {
 	BOM     bool
 	// CRLF writes the layout's LF delimiters as CRLF.
 	CRLF bool
-	// KeepBlanks writes a null or empty value as a blank instead of the default, if the field allows one.
-	KeepBlanks bool
 }
 
 // writer makes one pass over a document.
 type writer struct {
 	syntax
-	target     io.Writer
-	crlf       bool
-	document   document
-	tally      *tally
-	blanks     Blanks
-	keepBlanks bool
+	target   io.Writer
+	crlf     bool
+	document document
+	tally    *tally
+	blanks   Blanks
 
 	// early holds the totals that precede their sources, for each occurrence of their scope. A
 	// first pass without output collects them.
@@ -73,7 +70,7 @@ func (l *Layout) write(out Output, blanks Blanks, open func() (decoder, error)) 
 	if err != nil {
 		return counts, err
 	}
-	w := &writer{syntax: syntax{Layout: l, ruler: ruler}, crlf: out.CRLF, keepBlanks: out.KeepBlanks, document: document{open: open}, early: map[*total][]string{}}
+	w := &writer{syntax: syntax{Layout: l, ruler: ruler}, crlf: out.CRLF, document: document{open: open}, early: map[*total][]string{}}
 	if w.collecting = slices.ContainsFunc(l.nodes, func(n *node) bool { return n.total != nil && n.total.early }); w.collecting {
 		if _, err := w.pass(io.Discard, root, blanks); err != nil {
 			return counts, err

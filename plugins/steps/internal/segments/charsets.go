@@ -18,9 +18,6 @@ import (
 // value, so a program that changes that value gets the character set that it declares.
 const CharsetsProperty = "edi.source_encoding"
 
-// keepKey in CharsetsProperty means that the reading step has keep_edi_encoding.
-const keepKey = "keep"
-
 // maxDeclarations limits the size of CharsetsProperty.
 const maxDeclarations = 8
 
@@ -49,13 +46,10 @@ func (d Declaration) IsUnknown() bool { return d.Value != "" && d.Charset == nil
 func (d Declaration) exceedsASCII() bool { return d.Charset != nil && d.Charset != ascii }
 
 // outputCharset returns the character set for writing, and whether it is from CharsetsProperty.
-// Unless either step keeps the character set, a message that declares none is always UTF-8.
-func (d Declaration) outputCharset(property string, keep bool) (_ *text.Charset, asRead bool, _ error) {
+func (d Declaration) outputCharset(property string) (_ *text.Charset, asRead bool, _ error) {
 	sources, _ := url.ParseQuery(property) // a malformed entry does not apply
-	keep = keep || sources.Has(keepKey)
 	switch names := sources[d.key()]; {
-	case d.Value == "" && !keep:
-	case len(names) > 1 && keep:
+	case len(names) > 1:
 		return nil, false, fmt.Errorf("the input mixed the character sets %s; add a split step before it is read, or set output_encoding", strings.Join(names, " and "))
 	case len(names) == 1:
 		charset, err := text.Lookup(names[0])
@@ -95,27 +89,20 @@ func (d Declaration) charsetOf(raw []byte, decoded string) *text.Charset {
 }
 
 // Property returns the value of [CharsetsProperty]. given is the character set from which the whole
-// input was decoded, or nil. Unless keepAll is set, a declaration beyond ASCII takes precedence, and
-// EBCDIC and UTF-16 are not kept.
-func (c Charsets) Property(given *text.Charset, keepAll bool) string {
-	if given != nil && !extendsASCII(given) && !keepAll {
-		return ""
-	}
+// input was decoded, or nil.
+func (c Charsets) Property(given *text.Charset) string {
 	sources := url.Values{}
 	for d, names := range c {
 		if given != nil {
 			names = []string{given.Name()}
 		}
 		switch {
-		case d.exceedsASCII() && (!keepAll || slices.Contains(names, d.Charset.Name())):
+		case d.exceedsASCII() && slices.Contains(names, d.Charset.Name()):
 		case len(names) > 0:
 			sources[d.key()] = names
 		case d.IsUnknown():
 			sources.Set(d.key(), ascii.Name())
 		}
-	}
-	if keepAll && len(sources) > 0 {
-		sources.Set(keepKey, "true")
 	}
 	return sources.Encode()
 }

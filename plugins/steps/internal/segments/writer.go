@@ -29,8 +29,6 @@ type Options struct {
 	Now time.Time
 	// Properties may describe how the messages were read; see CharsetsProperty and CompositesProperty.
 	Properties map[string]string
-	// KeepCharset writes the character set that was read, even if the header declares none.
-	KeepCharset bool
 }
 
 // Writer writes messages and their envelopes. Consecutive messages with equal headers share one.
@@ -113,8 +111,7 @@ func (w *Writer) prepare(m *Message) (Style, error) {
 	}
 	charset, asRead := w.options.Charset, false
 	if charset == nil {
-		fitsUTF8 := m.Separators.check(true) == nil
-		charset, asRead, err = style.Declaration.outputCharset(w.options.Properties[CharsetsProperty], w.options.KeepCharset || !fitsUTF8)
+		charset, asRead, err = style.Declaration.outputCharset(w.options.Properties[CharsetsProperty])
 	}
 	switch {
 	case err != nil:

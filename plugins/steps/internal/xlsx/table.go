@@ -81,10 +81,8 @@ func (t *table) check() error {
 		return sdk.At(sheetPosition(t.sheet), errors.New("skip_rows skips all of the sheet's data; check the file and that setting"))
 	}
 	var above, rows []csvfile.Record
-	if !t.NumericHeader {
-		for _, row := range t.above {
-			above = append(above, t.asRecord(row))
-		}
+	for _, row := range t.above {
+		above = append(above, t.asRecord(row))
 	}
 	for _, row := range t.top {
 		rows = append(rows, t.asRecord(row))

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"path"
 	"slices"
 	"strings"
@@ -19,7 +18,6 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/archive"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/notice"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -34,10 +32,9 @@ type settings struct {
 	SplitSheets      bool     `json:"split_sheets,omitempty" jsonschema_description:"Make each sheet with data a message of its own. Only for receive locations."`
 	Header           bool     `json:"header" jsonschema:"default=true" jsonschema_description:"Whether the first row with data holds the column names."`
 	SkipRows         int      `json:"skip_rows,omitempty" jsonschema:"minimum=0" jsonschema_description:"Number of rows to discard at the top of the sheet, such as a title."`
-	NumericHeader    bool     `json:"numeric_header,omitempty" defaults:"0.4=true,legacy" jsonschema_description:"Accept numbers and dates in the header below skip_rows. A sheet that lacks its title then loses its first record, unless a later step lists the columns."`
 	AsDisplayed      []string `json:"as_displayed,omitempty" jsonschema_description:"Columns to read as Excel displays them, which may round numbers. Use their names, or their letters with header: false."`
 	ErrorCells       string   `json:"error_cells" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a cell with an error such as #N/A fails the workbook, or is passed on as text, so that a later step can reject only its record."`
-	ZeroFormulas     string   `json:"zero_formulas,omitempty" defaults:"0.7=fail" jsonschema:"enum=fail,enum=keep" jsonschema_description:"Whether a sheet fails if all its formulas are 0 and come from a library that stores 0 for a formula without a result. Use keep only if the sender calculates them. If it is not set, a sheet from Apache POI's streaming writer, or one saved with manual calculation, passes with an alert."`
+	ZeroFormulas     string   `json:"zero_formulas" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a sheet fails if all its formulas are 0 and come from a library that stores 0 for a formula without a result. Use keep only if the sender calculates them."`
 	OnEmpty          string   `json:"on_empty" jsonschema:"enum=fail,enum=drop,default=fail" jsonschema_description:"Whether a workbook without records fails, or is dropped with a reason in its history."`
 	MaxUnpackedBytes int64    `json:"max_unpacked_bytes" jsonschema:"minimum=1,default=268435456" jsonschema_description:"Maximum unpacked size of a workbook in bytes. Its texts are held in memory."`
 }
@@ -73,14 +70,12 @@ func Step() sdk.StepType {
 	}, openStep)
 }
 
-func openStep(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
-	return &step{settings: s, log: env.Log}, nil
+func openStep(_ context.Context, s settings, _ sdk.StepEnv) (sdk.Step, error) {
+	return &step{settings: s}, nil
 }
 
 type step struct {
 	settings
-	notice.Latest
-	log *slog.Logger
 }
 
 func (s *step) Process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
@@ -96,7 +91,7 @@ func (s *step) convert(c *container, in *sdk.StepInput, out *sdk.StepOutput) err
 	if err != nil {
 		return err
 	}
-	tables, err := s.selectTables(book, in.ID, out)
+	tables, err := s.selectTables(book, out)
 	switch {
 	case err != nil:
 		return err
@@ -110,7 +105,7 @@ func (s *step) convert(c *container, in *sdk.StepInput, out *sdk.StepOutput) err
 }
 
 // selectTables returns the tables that have records, and accounts for the rows of every sheet.
-func (s *step) selectTables(book *workbook, messageID string, out *sdk.StepOutput) (tables []*table, _ error) {
+func (s *step) selectTables(book *workbook, out *sdk.StepOutput) (tables []*table, _ error) {
 	names, chosen := book.names, s.Sheet
 	if chosen != "" && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, chosen) }) {
 		return nil, fmt.Errorf("the workbook has no sheet %q; its sheets include %.40q", chosen, names[:min(len(names), 10)])
@@ -127,7 +122,7 @@ func (s *step) selectTables(book *workbook, messageID string, out *sdk.StepOutpu
 		if chosen != "" && !strings.EqualFold(name, chosen) && !s.SplitSheets {
 			return nil, fmt.Errorf("sheet %q has data that would be lost by reading only %q; list a sheet in ignore_sheets if it has only notes, or use split_sheets to deliver the records of both", name, chosen)
 		}
-		if err := s.checkZeros(t, messageID); err != nil {
+		if err := t.checkZeros(); err != nil {
 			return nil, err
 		}
 		if err := t.check(); err != nil {

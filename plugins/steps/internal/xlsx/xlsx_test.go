@@ -155,16 +155,14 @@ func TestCells(t *testing.T) {
 }
 
 func TestStreamedZerosAreNotResults(t *testing.T) {
-	strict := with{"zero_formulas": "fail"}
 	formula := func(result string) string { return "<c><f>A1</f><v>" + result + "</v></c>" }
 	streamed := func(result string) string { return "<row>\n" + formula(result) + "</row>\n" }
-	check(t, strict, sheets(rows("a")+streamed("0.0")), "error: no calculated result")
-	check(t, strict, sheets(rows("a", formula("7"))+streamed("0.0")), "error: no calculated result") // below a template
-	check(t, strict, sheets(rows("a", formula("0.0"))).edit("si>", "other>"), "error: no calculated result")
-	check(t, strict, sheets(rows("a")+streamed("0.0")+streamed("1.5")), "a|0|1.5")
-	check(t, strict, sheets(rows("a")+streamed("0")), "a|0")
-	check(t, strict, sheets(rows("a", formula("0.0"))), "a|0")
-	check(t, map[string]any{"zero_formulas": "keep"}, sheets(rows("a")+streamed("0.0")), "a|0")
+	check(t, nil, sheets(rows("a")+streamed("0.0")), "error: no calculated result")
+	check(t, nil, sheets(rows("a", formula("7"))+streamed("0.0")), "error: no calculated result") // below a template
+	check(t, nil, sheets(rows("a", formula("0.0"))).edit("si>", "other>"), "error: no calculated result")
+	check(t, nil, sheets(rows("a")+streamed("0.0")+streamed("1.5")), "a|0|1.5")
+	check(t, nil, sheets(rows("a")+streamed("0")), "a|0")
+	check(t, nil, sheets(rows("a", formula("0.0"))), "a|0")
 }
 
 func TestTables(t *testing.T) {
@@ -211,7 +209,7 @@ func TestNumericHeaderBelowEmptyRow(t *testing.T) {
 func TestNumericHeaderBelowFullRow(t *testing.T) {
 	sizes := sheets(rows("Item,Small,Large", "sku,36,38", "A,1,2"))
 	check(t, with{"skip_rows": 1}, sizes, "error: lower skip_rows")
-	check(t, with{"skip_rows": 1, "numeric_header": true}, sizes, "sku,36,38|A,1,2")
+	check(t, with{"skip_rows": 2, "header": false}, sizes, "A,1,2")
 }
 
 func TestListWithNote(t *testing.T) {

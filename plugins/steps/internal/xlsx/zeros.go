@@ -8,8 +8,6 @@ type zeroFormulas struct {
 	first error
 	// calculated means that another formula has a real result.
 	calculated bool
-	// doubtful means that a writer that calculates also stores such zeros.
-	doubtful bool
 }
 
 func (t *table) noteFormula(row int, c cell) {
@@ -17,11 +15,7 @@ func (t *table) noteFormula(row int, c cell) {
 	if !c.formula || !uncalculated && !c.streamed {
 		return
 	}
-	switch {
-	case c.value == "0" && t.book.recalculates:
-	case c.value == "0" && t.book.manual, c.value == "0.0" && c.streamed:
-		t.zeros.doubtful = true
-	default:
+	if isPlaceholder := c.value == "0" && uncalculated || c.value == "0.0" && c.streamed; !isPlaceholder {
 		t.zeros.calculated = true
 		return
 	}
@@ -31,16 +25,9 @@ func (t *table) noteFormula(row int, c cell) {
 }
 
 // checkZeros applies zero_formulas to a sheet.
-func (s *step) checkZeros(t *table, messageID string) error {
-	switch {
-	case t.zeros.first == nil, t.zeros.calculated, s.ZeroFormulas == "keep":
+func (t *table) checkZeros() error {
+	if t.zeros.calculated || t.ZeroFormulas == "keep" {
 		return nil
-	case s.ZeroFormulas == "fail", !t.zeros.doubtful:
-		return t.zeros.first
 	}
-	const format = "all formulas in sheet %.40q of message %s were read as 0, but may never have been calculated; " +
-		"set zero_formulas to keep if the sender calculates them, and to fail otherwise"
-	s.log.Warn("accepted a sheet whose formulas are all 0", "message", messageID, "sheet", t.sheet)
-	s.Raise(fmt.Sprintf(format, t.sheet, messageID))
-	return nil
+	return t.zeros.first
 }
