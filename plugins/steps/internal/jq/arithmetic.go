@@ -17,7 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/decimal"
 )
 
-// operation is an arithmetic operator of a strict program.
+// operation is an arithmetic operator.
 type operation struct {
 	exact func(a, b decimal.Number) (decimal.Number, error)
 	// other is gojq's own operator, for everything but finite numbers.
@@ -99,15 +99,13 @@ func (p *Program) calculate(op gojq.Operator, o operation, l, r any) any {
 		return left + right
 	}
 	if op == gojq.OpMul && (isLeftText && isNumber(r) || isRightText && isNumber(l)) { // jq would repeat the text
-		return p.refuse(fmt.Errorf(`%w, or repeat it with ([range(COUNT) | TEXT] | join(""))`, errCannotCalculate(op, l, r)))
+		return p.refuse(fmt.Errorf(`%w, or repeat it with ([range(COUNT) as $_ | TEXT] | join(""))`, errCannotCalculate(op, l, r)))
 	}
 	result, err := o.other(nil, l, r)
 	if err != nil {
 		return errCannotCalculate(op, l, r)
 	}
-	if p.order.inference == nil {
-		p.order.setMerged(result, l, r)
-	}
+	p.order.setMerged(result, l, r)
 	return result
 }
 
@@ -137,7 +135,7 @@ func (p *Program) toNumber(v any, _ []any) any {
 		return fmt.Errorf("tonumber: %s is not a number; %s", gojq.Preview(v), conversionFor(v))
 	}
 	if strings.TrimSpace(text) == "" {
-		return errors.New(`tonumber: the text is empty; handle that case, as in (if . == "" then null else tonumber end)`)
+		return errors.New(`tonumber: the text is empty; handle that case, as in (if (tostring | trim) == "" then null else tonumber end)`)
 	}
 	n, ok := parseNumber(text, p.decimalComma)
 	if !ok {

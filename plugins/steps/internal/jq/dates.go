@@ -17,11 +17,11 @@ var rfc3339 = regexp.MustCompile(`^([-\d]+)[Tt ]([:\d]+)(?:\.(\d{1,6})\d*)?([Zz]
 // calendar has the date functions of one program.
 type calendar struct {
 	zones zones
-	// refuse returns nil if the program must keep the result of a doubtful time.
-	refuse func(Topic, error) error
+	// refuse fails the record, even if the program catches the error.
+	refuse func(error) error
 }
 
-func dateFunctions(refuse func(Topic, error) error) []gojq.CompilerOption {
+func dateFunctions(refuse func(error) error) []gojq.CompilerOption {
 	c := calendar{zones{}, refuse}
 	return []gojq.CompilerOption{
 		gojq.WithFunction("_fromdate", 0, 0, fromDate),
@@ -66,18 +66,13 @@ func (c calendar) gmtime(v any, _ []any) any {
 	return brokenDown(t)
 }
 
-// isOutOfRange reports whether a number of seconds is beyond the year 9999.
-func isOutOfRange(v any) bool {
-	const maxSeconds = 253402300800
-	seconds, _ := gojq.ToFloat64(v)
-	return math.Abs(seconds) > maxSeconds
-}
-
+// checkRange refuses a number of seconds beyond the year 9999.
 func (c calendar) checkRange(v any) error {
-	if !isOutOfRange(v) {
-		return nil
+	const maxSeconds = 253402300800
+	if seconds, _ := gojq.ToFloat64(v); math.Abs(seconds) > maxSeconds {
+		return c.refuse(fmt.Errorf("%s is too large for a time in seconds; divide milliseconds by 1000", gojq.Preview(v)))
 	}
-	return c.refuse(MisreadTime, fmt.Errorf("%s is too large for a time in seconds; divide milliseconds by 1000", gojq.Preview(v)))
+	return nil
 }
 
 func fromDate(v any, _ []any) any {
@@ -151,18 +146,16 @@ func (c calendar) parse(text, format string, optionalZone []any) (time.Time, err
 		return t, err
 	}
 	if year := t.Year(); year < 1000 && !strings.Contains(text, fmt.Sprintf("%04d", year)) {
-		problem := fmt.Errorf("%q is read as the year %d, because %%Y needs four digits; if the year has two digits, use %%y; if you try several formats, put those with %%y first", text, year)
-		if err := c.refuse(MisreadTime, problem); err != nil {
-			return t, err
-		}
+		return t, c.refuse(fmt.Errorf("%q is read as the year %d, because %%Y needs four digits; if the year has two digits, use %%y; if you try several formats, put those with %%y first", text, year))
 	}
 	if len(optionalZone) > 0 {
 		return c.zones.resolve(t, format, optionalZone[0])
 	}
 	if name := abbreviationOf(t, format); name != "" && !isUTC(name) {
-		err = c.refuse(MisreadTime, fmt.Errorf(`the abbreviation %s does not identify a time zone; name the zone, as in strptime(%q; "Europe/Paris")`, name, format))
+		return t, c.refuse(fmt.Errorf(`the abbreviation %s does not identify a time zone; name the zone, as in strptime(%q; "Europe/Paris"), `+
+			"and also in strftime to keep the local date and time", name, format))
 	}
-	return t, err
+	return t, nil
 }
 
 func (c calendar) strftime(v any, args []any) any {
@@ -177,7 +170,7 @@ func (c calendar) strftime(v any, args []any) any {
 		return timefmt.Format(t, format)
 	case !hasZone:
 		return strftimeError(v, args[0])
-	case !isTime || isOutOfRange(v):
+	case !isTime:
 		return fmt.Errorf("strftime: %s is not a time in seconds; parse text with fromdate or strptime first", gojq.Preview(v))
 	case !isFormat:
 		return fmt.Errorf("strftime: the format %s is not a string", gojq.Preview(args[0]))

@@ -16,17 +16,14 @@ func TestAbbreviationsAreReadInTheNamedZone(t *testing.T) {
 	check(t, `strptime("%F %Z") | todate`, `"0001-01-01 UTC"`, `"0001-01-01T00:00:00Z"`)
 }
 
-func TestMisreadTimesFailOrAreNoted(t *testing.T) {
-	for _, c := range []struct{ source, lenient, advice string }{
-		{`"07:47 CEST" | strptime("%R %Z") | strftime("%R")`, `"07:47"`, "name the zone"},
-		{`"08.12.27" | strptime("%d.%m.%Y") | strftime("%y%m%d")`, `"271208"`, "use %y"},
-		{`1798902831000 | todate[:5]`, `"58974"`, "divide milliseconds"},
-		{`1798902831000 | gmtime[0]`, `58974`, "divide milliseconds"},
+func TestMisreadTimesFail(t *testing.T) {
+	for source, advice := range map[string]string{
+		`"07:47 CEST" | strptime("%R %Z") | strftime("%R")`:      "name the zone",
+		`"08.12.27" | strptime("%d.%m.%Y") | strftime("%y%m%d")`: "use %y",
+		`1798902831000 | todate[:5]`:                             "divide milliseconds",
+		`1798902831000 | gmtime[0]`:                              "divide milliseconds",
 	} {
-		checkWith(t, c.source, "null", "error: "+c.advice, strict)
-		if got, note := noteOf(t, c.source, "null", Options{}, MisreadTime); got != c.lenient || note == "" {
-			t.Errorf("%s: got %s and the note %q, want %s and a note", c.source, got, note, c.lenient)
-		}
+		check(t, source, "null", "error: "+advice)
 	}
 }
 

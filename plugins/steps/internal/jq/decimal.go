@@ -33,7 +33,7 @@ func (p *Program) decimalFunctions() []gojq.CompilerOption {
 
 func (p *Program) decimalFunction(name string, minArgs, maxArgs int, f func(c *calculation, input any, args []any) any) gojq.CompilerOption {
 	return gojq.WithFunction(name, minArgs, maxArgs, func(input any, args []any) any {
-		c := calculation{allowsComma: p.decimalComma, strict: p.options.Strict}
+		c := calculation{allowsComma: p.decimalComma}
 		result := f(&c, input, args)
 		if c.err != nil {
 			return fmt.Errorf("%s: %w", name, c.err)
@@ -60,7 +60,6 @@ func hasDecimalComma(record any) bool {
 // calculation keeps the first error of one call.
 type calculation struct {
 	allowsComma bool
-	strict      bool
 	err         error
 }
 
@@ -80,15 +79,8 @@ func (c *calculation) number(v any) decimal.Number {
 	switch v := v.(type) {
 	case json.Number, string, int, *big.Int:
 		text = fmt.Sprint(v)
-	case float64:
-		if c.strict { // it comes from a function such as sqrt, which has no exact result
-			return c.check(toDecimal(v))
-		}
-		// A float64 holds any 15 digits. More indicate a rounding error, as in 59.699999999999996.
-		text = strconv.FormatFloat(v, 'g', 15, 64)
-		if rounded, _ := strconv.ParseFloat(text, 64); rounded != v {
-			return c.fail(v, "is an inexact floating-point result; use the decimal functions instead of +, -, *, / and tonumber")
-		}
+	case float64: // from a function such as sqrt, which has no exact result
+		return c.check(toDecimal(v))
 	}
 	n, ok := parseNumber(text, c.allowsComma)
 	if !ok {

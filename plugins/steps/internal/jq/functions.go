@@ -12,7 +12,7 @@ import (
 )
 
 func (p *Program) functions() []gojq.CompilerOption {
-	return append(slices.Concat(p.decimalFunctions(), dateFunctions(p.refuseIfStrict), p.strictFunctions()),
+	return append(slices.Concat(p.decimalFunctions(), dateFunctions(p.refuse), p.strictFunctions()),
 		gojq.WithFunction("_received_at", 0, 0, p.receivedAt),
 		gojq.WithFunction("_number", 1, 1, exactLiteral),
 		gojq.WithFunction("_lookup", 2, 2, p.lookup),

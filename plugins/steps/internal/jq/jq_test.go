@@ -11,12 +11,8 @@ import (
 )
 
 // evaluate returns the results, separated by spaces, or the error.
-func evaluate(source, input string, order Order) string {
-	return evaluateWith(source, input, Options{Order: order})
-}
-
-func evaluateWith(source, input string, options Options) string {
-	p, err := Compile(source, options)
+func evaluate(source, input string) string {
+	p, err := Compile(source, Options{})
 	if err != nil {
 		return "error: " + err.Error()
 	}
@@ -41,16 +37,10 @@ func resultsOf(p *Program, input string) string {
 
 func check(t *testing.T, source, input, want string) {
 	t.Helper()
-	checkWith(t, source, input, want, Options{})
-	checkWith(t, source, input, want, Options{Strict: true})
-}
-
-func checkWith(t *testing.T, source, input, want string, options Options) {
-	t.Helper()
-	got := evaluateWith(source, input, options)
+	got := evaluate(source, input)
 	reason, fails := strings.CutPrefix(want, "error: ")
 	if got != want && !(fails && strings.Contains(got, reason)) {
-		t.Errorf("%s with %+v:\n got %s\nwant %s", source, options, got, want)
+		t.Errorf("%s:\n got %s\nwant %s", source, got, want)
 	}
 }
 
@@ -91,7 +81,7 @@ func TestValuesFollowTheListedNames(t *testing.T) {
 	for source, want := range map[string]string{
 		`keys_unsorted, [.[]]`:      `["z","a"] [1,2]`,
 		`[.[]], [to_entries[].key]`: `[1,2] ["z","a"]`,
-		// The results of 0.4.0.
+
 		`keys, [.[]]`:                       `["a","z"] [2,1]`,
 		`map(.), tojson`:                    `[2,1] "{\"a\":2,\"z\":1}"`,
 		`to_entries | from_entries | [.[]]`: `[2,1]`,
@@ -112,23 +102,6 @@ func TestValuesFollowTheListedNames(t *testing.T) {
 		`with_entries(select(.value)) | [to_entries[].key], [.[]]`: `["z","a"] [1,2]`,
 	} {
 		check(t, source, `{"z":1,"a":2}`, want)
-	}
-}
-
-func TestInferredOrder(t *testing.T) {
-	for source, want := range map[string]string{
-		`{price: 0, qty: 1} + .`:            `{"sku":"A","qty":2,"price":1.50}`,
-		`{z: 0.10} + . | .y = 1 | .b = 2`:   `{"sku":"A","qty":2,"price":1.50,"z":0.10,"y":1,"b":2}`,
-		`del(.sku) | .sku = 1`:              `{"sku":1,"qty":2,"price":1.50}`,
-		`{z: 1, a: 2}, {a: 1, z: 2}`:        `{"z":1,"a":2} {"a":1,"z":2}`,
-		`{z: 1, qty} | .sku = 3`:            `{"z":1,"qty":2,"sku":3}`,
-		`with_entries(.key |= "x" + .)`:     `{"xsku":"A","xqty":2,"xprice":1.50}`,
-		`keys_unsorted, [{z: 1, a: 2}[]]`:   `["sku","qty","price"] [2,1]`,
-		`order_keys(["price"]) | del(.sku)`: `{"qty":2,"price":1.50}`,
-	} {
-		if got := evaluate(source, `{"sku":"A","qty":2,"price":1.50}`, Inferred); got != want {
-			t.Errorf("%s:\n got %s\nwant %s", source, got, want)
-		}
 	}
 }
 

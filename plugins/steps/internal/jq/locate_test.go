@@ -16,7 +16,7 @@ func TestTracingKeepsTheMeaningOfAProgram(t *testing.T) {
 		`@base64 "a\(.sku)"`, `foreach .lines[] as $l (0; . + $l.n; [., -$l.n])`, `$ENV.HOME, $record`, `.sku | sub("(?<x>.)"; "\(.x)!")`,
 		`"0" * .qty, -.qty * 1.10, {a: (.sku | test("x"))}`,
 	}, edits...)
-	for _, options := range []Options{{Order: Written}, {Order: Inferred}, {Strict: true}, {Order: Inferred, Strict: true}} {
+	for _, options := range []Options{{}, {Review: true}} {
 		for _, source := range programs {
 			p, err := Compile("["+source+"] |\nerror", options)
 			if err != nil {

@@ -2,8 +2,11 @@ package jq
 
 import (
 	"cmp"
+	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/tooltest"
 )
 
-func TestStrictKeepsTheResultsOfJqsManual(t *testing.T) {
+func TestProgramsKeepTheResultsOfJqsManual(t *testing.T) {
 	tooltest.Require(t, "gzip")
 	page, err := os.ReadFile(filepath.Join(cmp.Or(os.Getenv("SERVERS_ROOT"), "/opt/test-servers"), "usr/share/man/man1/jq.1.gz"))
 	if err != nil {
@@ -19,18 +22,34 @@ func TestStrictKeepsTheResultsOfJqsManual(t *testing.T) {
 	}
 	unescape := strings.NewReplacer(`\.`, ".", `\-`, "-", `\'`, "'", `\e`, `\`)
 	manual := unescape.Replace(string(tooltest.Run(t, "", page, "gzip", "-d")))
-	examples := regexp.MustCompile(`(?m)^jq '(.*)'\n +(.*)\n=>`).FindAllStringSubmatch(manual, -1)
+	examples := regexp.MustCompile(`(?m)^jq '(.*)'\n +(.*)\n=>(.*)`).FindAllStringSubmatch(manual, -1)
 	if len(examples) < 150 {
 		t.Fatalf("found only %d examples", len(examples))
 	}
-	// The intended differences, by program, with a part of the strict result.
+	// The intended differences, by program, with a part of the result.
 	intended := map[string]string{"sort": "cannot compare the size of null"}
 	for _, example := range examples {
-		source, input := example[1], example[2]
-		want := evaluateWith(source, input, Options{})
-		got := evaluateWith(source, input, Options{Strict: true, Review: true})
-		if difference, ok := intended[source]; got != want && (!ok || !strings.Contains(got, difference)) {
+		source, input, want := example[1], example[2], example[3]
+		p, err := Compile(source, Options{Review: true})
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = resultsOf(p, input)
+		}
+		if difference, ok := intended[source]; !hasSameValues(got, want) && (!ok || !strings.Contains(got, difference)) {
 			t.Errorf("%s on %s:\n got %s\nwant %s", source, input, got, want)
 		}
 	}
+}
+
+// hasSameValues compares results that are separated by spaces with the manual's, which have commas.
+func hasSameValues(results, listed string) bool {
+	got, want := []any{}, []any{}
+	for d := json.NewDecoder(strings.NewReader(results)); d.More(); {
+		var v any
+		if d.Decode(&v) != nil {
+			return false
+		}
+		got = append(got, v)
+	}
+	return json.Unmarshal([]byte("["+listed+"]"), &want) == nil && reflect.DeepEqual(got, want)
 }

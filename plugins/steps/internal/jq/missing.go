@@ -13,6 +13,18 @@ import (
 // In jq, an expression without a result silently removes the object or row that needs it. The
 // rewriting in this file reports that instead.
 
+// Remedies for a missing value. Null is no default in a key, a string or a calculation, and the operator //
+// takes false for a missing value.
+const (
+	orNull      = "to keep that data, give a default, as in ((EXPRESSION) // null), or [EXPRESSION][0] if the value can be false" + orFilter
+	orEmptyText = `to keep that data, give a default, as in ((EXPRESSION) // "")` + orFilter
+	orDefault   = "to keep that data, give a default, as in ((EXPRESSION) // DEFAULT)" + orFilter
+	orFilter    = "; to drop it, filter with select beforehand"
+
+	iterateFirst = "to keep that data, collect the values with [EXPRESSION], or give a default, as in ((EXPRESSION) // null) if no value is false; " +
+		"for one object per value, iterate first, as in .tags[]? as $tag | {id, $tag}"
+)
+
 // guardValues wraps each expression that must have a result in a call of _needed.
 func guardValues(query *gojq.Query) {
 	exempt := nodesWithDefault(query)
@@ -26,14 +38,14 @@ func guardValues(query *gojq.Query) {
 		case *gojq.Query:
 			guardOperands(n)
 		case *gojq.If:
-			guardSelections(n.Cond)
+			guardSelections(orNull, n.Cond)
 		case *gojq.IfElif:
-			guardSelections(n.Cond)
+			guardSelections(orNull, n.Cond)
 		case *gojq.String:
-			guardSelections(n.Queries...)
+			guardSelections(orEmptyText, n.Queries...)
 		case *gojq.Array:
 			if columns := commaItems(n.Query); len(columns) > 1 {
-				guardSelections(columns...)
+				guardSelections(orNull, columns...)
 			}
 		}
 	})
@@ -56,13 +68,17 @@ func guardMember(member *gojq.ObjectKeyVal) {
 	if key, ok := constantKey(member); ok {
 		subject = fmt.Sprintf("the member %q", key)
 	}
-	guard(member.Val, subject)
+	remedy := orNull
+	if iterates(member.Val) {
+		remedy = iterateFirst
+	}
+	guard(member.Val, subject, remedy)
 	keyParts := []*gojq.Query{member.KeyQuery}
 	if member.KeyString != nil {
 		keyParts = member.KeyString.Queries
 	}
 	for _, part := range keyParts {
-		guard(part, "a member's key")
+		guard(part, "a member's key", orDefault)
 	}
 }
 
@@ -70,20 +86,22 @@ func guardOperands(q *gojq.Query) {
 	_, isUpdate := updates[q.Op]
 	_, isArithmetic := arithmetic[q.Op]
 	switch {
-	case q.Op == gojq.OpAssign || isUpdate:
-		guard(q.Right, "the right side of "+q.Op.String())
+	case q.Op == gojq.OpAssign:
+		guard(q.Right, "the right side of =", orNull)
+	case isUpdate:
+		guard(q.Right, "the right side of "+q.Op.String(), orDefault)
 	case q.Op == gojq.OpModify: // |= empty and |= select(…) are jq's ways to delete
-		guardSelections(q.Right)
+		guardSelections(orNull, q.Right)
 	case isArithmetic:
-		guardSelections(q.Left, q.Right)
+		guardSelections(orDefault, q.Left, q.Right)
 	case len(q.Patterns) > 0:
-		guardSelections(q.Left)
+		guardSelections(orNull, q.Left)
 	}
 }
 
 // guardSelections guards the expressions that select one match or item. Others are left alone, because
 // these places may also filter or iterate.
-func guardSelections(queries ...*gojq.Query) {
+func guardSelections(remedy string, queries ...*gojq.Query) {
 	for _, q := range queries {
 		var selector string
 		isFilter := false
@@ -95,7 +113,7 @@ func guardSelections(queries ...*gojq.Query) {
 			isFilter = isFilter || ok && slices.Contains(filters, f.Name)
 		}
 		if selector != "" && !isFilter && !repeats(q) {
-			guard(q, "an expression with "+selector)
+			guard(q, "an expression with "+selector, remedy)
 		}
 	}
 }
@@ -121,18 +139,21 @@ func outerNodes(q *gojq.Query) []any {
 // iterates by other means, as in {id, sku: .lines[].sku}, asks for several objects.
 func refuseRepeatedMatches(query *gojq.Query) {
 	findsAll := func(f *gojq.Func) bool { return f.Name == "scan" || isGlobalMatch(f) }
-	iterates := func(s *gojq.Suffix) bool { return s.Iter }
 	for _, member := range find[*gojq.ObjectKeyVal](query) {
-		if hasCall(member.Val, findsAll) && !slices.ContainsFunc(find[*gojq.Suffix](member.Val), iterates) {
+		if hasCall(member.Val, findsAll) && !iterates(member.Val) {
 			member.Val = call("_single", member.Val)
 		}
 	}
 }
 
-func guard(q *gojq.Query, subject string) {
+func iterates(q *gojq.Query) bool {
+	return slices.ContainsFunc(find[*gojq.Suffix](q), func(s *gojq.Suffix) bool { return s.Iter })
+}
+
+func guard(q *gojq.Query, subject, remedy string) {
 	if mayBeEmpty(q) {
 		original := *q
-		*q = *call("_needed", &original, stringQuery(subject))
+		*q = *call("_needed", &original, stringQuery(subject+" has no value, which drops the data around it; "+remedy))
 	}
 }
 
@@ -231,8 +252,7 @@ func unbox(v any, _ []any) any {
 }
 
 func (p *Program) reportMissing(_ any, args []any) any {
-	return p.refuseIfStrict(MissingValue, fmt.Errorf("%s has no value, which drops the data around it; "+
-		"allow that with a default, as in ((EXPRESSION) // null), or filter with select beforehand", args[0]))
+	return p.refuse(fmt.Errorf("%s", args[0]))
 }
 
 func (p *Program) reportRepeated(any, []any) any {

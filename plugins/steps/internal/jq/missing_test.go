@@ -9,42 +9,27 @@ const payments = `[{"id":1,"text":"INV-17"},{"id":2,"text":"rent"}]`
 
 var withCapture = strings.NewReplacer("FIND", `capture("INV-(?<n>[0-9]+)")`)
 
-// noteOf returns a program's results, and its note on a topic.
-func noteOf(t *testing.T, source, input string, options Options, topic Topic) (results, note string) {
-	t.Helper()
-	p, err := Compile(source, options)
-	if err != nil {
-		t.Fatal(err)
-	}
-	results = resultsOf(p, input)
-	return results, p.Notes()[topic]
-}
-
-func TestMissingValueFailsOrIsNoted(t *testing.T) {
-	for source, lenient := range map[string]string{
-		`map({n: (.text | FIND.n)})`:                     `[{"n":"17"}]`,
-		`{a: [.[] | {b: {n: (.text | FIND).n}}]}`:        `{"a":[{"b":{"n":"17"}}]}`,
-		`def row: {n: (.text | FIND.n)}; map(row)`:       `[{"n":"17"}]`,
-		`map({n: (.text | FIND.n)}) // []`:               `[{"n":"17"}]`,
-		`map({(.text | FIND.n): .id})`:                   `[{"17":1}]`,
-		`map({id, note: (.note // empty)})`:              `[]`,
-		`map(if .text | match("INV") then 1 else 0 end)`: `[1]`,
-		`map(first(.tags[]?) as $t | .id)`:               `[]`,
-		`map([first(.tags[]?), .id])`:                    `[[1],[2]]`,
-		`map({id, n: .text.n?})`:                         `[]`,
-		`map({id, tag: .tags[]?})`:                       `[]`,
-		`map(.text = (.text | FIND.n))`:                  `[{"id":1,"text":"17"}]`,
-		`map(.text |= FIND.n)`:                           `[{"id":1,"text":"17"},{"id":2}]`,
-		`map({id} + (.text | FIND))`:                     `[{"id":1,"n":"17"}]`,
-		`map((.text | FIND) as $m | $m.n)`:               `["17"]`,
-		`map(@uri "\(.id) \(.text | FIND.n + "&")")`:     `["1 17%26"]`,
-		`map([(.text | FIND.n), .id])`:                   `[["17",1],[2]]`,
+func TestMissingValueFails(t *testing.T) {
+	for _, source := range []string{
+		`map({n: (.text | FIND.n)})`,
+		`{a: [.[] | {b: {n: (.text | FIND).n}}]}`,
+		`def row: {n: (.text | FIND.n)}; map(row)`,
+		`map({n: (.text | FIND.n)}) // []`,
+		`map({(.text | FIND.n): .id})`,
+		`map({id, note: (.note // empty)})`,
+		`map(if .text | match("INV") then 1 else 0 end)`,
+		`map(first(.tags[]?) as $t | .id)`,
+		`map([first(.tags[]?), .id])`,
+		`map({id, n: .text.n?})`,
+		`map({id, tag: .tags[]?})`,
+		`map(.text = (.text | FIND.n))`,
+		`map(.text |= FIND.n)`,
+		`map({id} + (.text | FIND))`,
+		`map((.text | FIND) as $m | $m.n)`,
+		`map(@uri "\(.id) \(.text | FIND.n + "&")")`,
+		`map([(.text | FIND.n), .id])`,
 	} {
-		source = withCapture.Replace(source)
-		checkWith(t, source, payments, "error: has no value", strict)
-		if got, note := noteOf(t, source, payments, Options{}, MissingValue); got != lenient || note == "" {
-			t.Errorf("%s: got %s and the note %q, want %s and a note", source, got, note, lenient)
-		}
+		check(t, withCapture.Replace(source), payments, "error: has no value")
 	}
 }
 
@@ -63,17 +48,12 @@ func TestFiltersAndDefaultsAreNotMissingValues(t *testing.T) {
 		`(.[] |= select(.id == 1)) | map(.text |= empty)`:                 `[{"id":1}]`,
 		`first({a: (.[].id, error("evaluated too soon"))})`:               `{"a":1}`,
 	} {
-		source = withCapture.Replace(source)
-		check(t, source, payments, want)
-		if _, note := noteOf(t, source, payments, Options{}, MissingValue); note != "" {
-			t.Errorf("%s: got the note %q", source, note)
-		}
+		check(t, withCapture.Replace(source), payments, want)
 	}
 	check(t, `{a: error("own")}`, "1", "error: own")
 }
 
 func TestSeveralMatchesDuplicateNoObject(t *testing.T) {
-	checkWith(t, `{n: scan("[0-9]")}`, `"1 2"`, "error: several matches", strict)
-	checkWith(t, `{n: scan("[0-9]")}`, `"1 2"`, `{"n":"1"} {"n":"2"}`, Options{})
+	check(t, `{n: scan("[0-9]")}`, `"1 2"`, "error: several matches")
 	check(t, `scan("[0-9]") as $n | {$n}`, `"1 2"`, `{"n":"1"} {"n":"2"}`)
 }

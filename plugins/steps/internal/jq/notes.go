@@ -5,11 +5,9 @@ import "fmt"
 // Topic is a kind of doubtful operation that does not fail the record.
 type Topic int
 
-// The first two topics are errors in a strict program. The others need [Options.Review].
+// The topics of [Notes].
 const (
-	MissingValue Topic = iota
-	MisreadTime
-	TextOrder
+	TextOrder Topic = iota
 	TextArithmetic
 	MixedEquality
 	TextCondition
@@ -36,13 +34,4 @@ func (p *Program) refuse(problem error) error {
 		p.refusal = problem
 	}
 	return problem
-}
-
-// refuseIfStrict fails the record in a strict program. Any other keeps its result and gets a note.
-func (p *Program) refuseIfStrict(topic Topic, problem error) error {
-	if p.options.Strict {
-		return p.refuse(problem)
-	}
-	p.notef(topic, "%v", problem)
-	return nil
 }

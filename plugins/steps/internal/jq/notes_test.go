@@ -30,11 +30,11 @@ func TestChecksCannotBeCaught(t *testing.T) {
 	} {
 		for source, reason := range checks {
 			source = fmt.Sprintf(construct, source)
-			checkWith(t, source, mixedOrder, "error: "+reason, strict)
-			checkWith(t, source, mixedOrder, "error: cannot catch this check", Options{Order: Inferred, Strict: true})
+			check(t, source, mixedOrder, "error: "+reason)
+			check(t, source, mixedOrder, "error: cannot catch this check")
 		}
 	}
-	if got := evaluateWith(`.amount > 1`, mixedOrder, strict); strings.Contains(got, "catch") {
+	if got := evaluate(`.amount > 1`, mixedOrder); strings.Contains(got, "catch") {
 		t.Errorf("got %q for a program that catches nothing", got)
 	}
 }
@@ -48,26 +48,12 @@ func TestOwnErrorsCanBeCaught(t *testing.T) {
 	}
 }
 
-func TestAdviceOfChecksWorks(t *testing.T) {
-	for source, want := range map[string]string{
-		`.lines | map(select((.qty // 0) > 0).qty)`:                                          `[2,5]`,
-		`.lines | map(select(.qty != null)) | min_by(.qty).qty`:                              `2`,
-		`(.amount | tonumber) > 1000`:                                                        `true`,
-		`def pad($fill; $n): ([range($n) | $fill] | join("")) + .; "7" | pad("0"; 2, 0)`:     `"007" "7"`,
-		`{n: ((.lines[0].qty[]?) // null)}, {n: first(.text | scan("[0-9]"))}`:               `{"n":null} {"n":"1"}`,
-		`{n: [.text | scan("[0-9]")]}`:                                                       `{"n":["1","2"]}`,
-		`.date, "08.12.2027" | (strptime("%d.%m.%y")? // strptime("%d.%m.%Y")) | todate[:4]`: `"2027" "2027"`,
-	} {
-		checkWith(t, source, mixedOrder, want, strict)
-	}
-}
-
 func TestCaughtCheckIsLocatedAndSparesTheNextRecord(t *testing.T) {
 	for _, source := range []string{
 		".lines |\nmap(select(.qty > 0))?\n// (try error(\"own\") catch [])",
 		".lines[] |\n(.qty > 0)?",
 	} {
-		p, err := Compile(source, strict)
+		p, err := Compile(source, Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,9 +18,6 @@ type keyOrder struct {
 	// lastKeys has the last key list that was read with each first key, which similar objects share.
 	lastKeys map[string][]string
 
-	// inference orders the objects without a recorded order. It is nil unless the order is Inferred.
-	inference *inference
-
 	// others has all other objects. It must not keep them alive, because a loop can copy a large
 	// object many times.
 	mu     sync.Mutex
@@ -32,16 +29,10 @@ func newKeyOrder() *keyOrder { return &keyOrder{others: map[weak.Pointer[byte]][
 func (o *keyOrder) startRecord() {
 	o.record = map[*byte][]string{}
 	o.lastKeys = map[string][]string{}
-	if o.inference != nil {
-		o.inference.shapes = nil
-	}
 }
 
 // add records all keys of an object in the current record. It does not retain the slice.
 func (o *keyOrder) add(object map[string]any, keys []string) {
-	if o.inference != nil {
-		o.inference.addShape(keys)
-	}
 	if len(keys) < 2 {
 		return
 	}
@@ -62,7 +53,7 @@ func (o *keyOrder) pinRecordOrder() {
 func address(object map[string]any) *byte { return (*byte)(reflect.ValueOf(object).UnsafePointer()) }
 
 // keys returns an object's keys in order. The caller must not modify them. Without a recorded
-// order, as for the results of match, they are inferred or sorted.
+// order, as for the results of match, they are sorted.
 func (o *keyOrder) keys(object map[string]any) []string {
 	keys, ok := o.record[address(object)]
 	if !ok && len(object) > 1 {
@@ -71,20 +62,14 @@ func (o *keyOrder) keys(object map[string]any) []string {
 		keys, ok = o.others[id]
 		o.mu.Unlock()
 	}
-	switch {
-	case ok:
+	if ok {
 		return slices.Clip(keys)
-	case o.inference != nil:
-		return o.inference.keys(object)
 	}
 	return slices.Sorted(maps.Keys(object))
 }
 
 // set records all keys of a new object. It retains the slice.
 func (o *keyOrder) set(object map[string]any, keys []string) {
-	if o.inference != nil {
-		o.inference.addShape(keys)
-	}
 	if len(object) > 1 {
 		o.remember(address(object), keys)
 	}

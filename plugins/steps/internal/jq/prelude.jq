@@ -15,7 +15,7 @@ def todate: strftime("%Y-%m-%dT%H:%M:%SZ");
 def todateiso8601: todate;
 def todate($zone): strftime("%Y-%m-%dT%H:%M:%S%:z"; $zone);
 
-def _needed(f; subject): (f | _box) // (_report_missing(subject) | empty) | _unbox;
+def _needed(f; problem): (f | _box) // (_report_missing(problem) | empty) | _unbox;
 def required(f): . as $in | [f] | if . == [] or any(. == null) then
   error("a required value is missing" + (try ($in | [path(f | nulls)][0] | ": " + join(".")) catch ""))
   else .[] end;

@@ -1,8 +1,10 @@
 // Package jq runs jq programs on gojq, with exact numbers, ordered keys and repeatable results.
 //
-// By default, objects keep their keys as written. Functions that list or serialize values sort them by key,
+// Objects keep their keys as written. Functions that list or serialize values sort them by key,
 // unless the program also lists the names unsorted, or reads the serialized form back. If it may
 // list names in both orders, listing values fails.
+//
+// Arithmetic is decimal. A program fails where jq would drop data, mix types or misread a time.
 //
 // It limits neither time nor memory, so programs must run in a process that can be killed.
 package jq
@@ -29,31 +31,15 @@ var (
 	coreSource string
 	//go:embed written.jq
 	writtenSource string
-	//go:embed inferred.jq
-	inferredSource string
 	//go:embed prelude.jq
 	preludeSource string
 	//go:embed strict.jq
 	strictSource string
 )
 
-// Order selects how the keys of new and changed objects are ordered.
-type Order string
-
-const (
-	// Written is the order in which the keys were first written, as in jq.
-	Written Order = "written"
-	// Inferred is the order of the input object or literal with the most similar keys. Values are
-	// always listed sorted by key.
-	Inferred Order = "inferred"
-)
-
-// Options select the meaning of a program.
+// Options configure a program.
 type Options struct {
-	Order Order
-	// Strict makes arithmetic decimal, and fails where jq would drop data, mix types or misread a time.
-	Strict bool
-	// Review makes a strict program note where it treats the text of a number as text.
+	// Review makes the program collect [Notes].
 	Review bool
 }
 
@@ -61,8 +47,6 @@ type Options struct {
 type Program struct {
 	// RepeatedKeys are set twice in one object literal, which discards the first value.
 	RepeatedKeys []string
-	// MayMisalign means that the program lists names unsorted, but gets values sorted by key.
-	MayMisalign bool
 
 	// traced compiles the copy of the program that reports to tracer.
 	traced    func() (*gojq.Code, error)
@@ -95,17 +79,12 @@ func Compile(source string, options Options) (*Program, error) {
 		return nil, err
 	}
 	p := &Program{options: options, tables: map[string]any{}, order: newKeyOrder(), RepeatedKeys: repeatedKeys(query)}
-	if options.Order == Inferred {
-		p.MayMisalign = valueOrderOf(query) != sortedByKey
-		p.order.inference = &inference{}
-	} else {
-		p.valueOrder = valueOrderOf(query)
-	}
-	p.rewrite(query, p.order.inference, func() {})
+	p.valueOrder = valueOrderOf(query)
+	p.rewrite(query, func() {})
 	p.request = p.requestUsedBy(source, query)
 	p.traced = sync.OnceValues(func() (*gojq.Code, error) {
 		query, _ := gojq.Parse(source) // it was valid above
-		p.rewrite(query, &inference{}, func() { instrument(query, source) })
+		p.rewrite(query, func() { instrument(query, source) })
 		return p.compile(query, "$request", "$request_text")
 	})
 	if p.code, err = p.compile(query, "$request", "$request_text"); err != nil {
@@ -114,32 +93,19 @@ func Compile(source string, options Options) (*Program, error) {
 	return p, nil
 }
 
-// rewrite adds exact numbers, guards, key order and the embedded definitions to a query. An inferred order
-// records the query's keys in keys. beforeDefinitions is called while the query has only the user's code.
-func (p *Program) rewrite(query *gojq.Query, keys *inference, beforeDefinitions func()) {
+// rewrite adds exact numbers, guards, key order and the embedded definitions to a query. beforeDefinitions
+// is called while the query has only the user's code.
+func (p *Program) rewrite(query *gojq.Query, beforeDefinitions func()) {
 	keepDecimalsExact(query)
-	isInferred := p.order.inference != nil
-	if isInferred {
-		keys.prepare(query)
-	} else {
-		keepOrderInRoundTrips(query)
-	}
+	keepOrderInRoundTrips(query)
 	guardValues(query)
-	if p.options.Strict {
-		refuseRepeatedMatches(query)
-	}
-	if p.options.Strict && p.options.Review {
+	refuseRepeatedMatches(query)
+	if p.options.Review {
 		addReviews(query)
 	}
 	beforeDefinitions()
-	if p.options.Strict {
-		prepend(query, strictSource)
-		makeStrict(query)
-	}
-	if isInferred {
-		prepend(query, inferredSource, preludeSource)
-		return
-	}
+	prepend(query, strictSource)
+	makeStrict(query)
 	prepend(query, writtenSource, preludeSource)
 	p.prepare(query)
 	prepend(query, coreSource)

@@ -9,8 +9,13 @@ func TestReviewNotesDoubtsAndKeepsResults(t *testing.T) {
 		`del(.[] | select(.paid))`: TextCondition, `map(.paid | not)`: TextCondition, `map(.paid == false)`: MixedEquality,
 		`map(.amount) | add`: NullValue, `unique_by(.sku)`: NullValue, `map(@uri "a b\(.name)\("&")")`: NullValue,
 	} {
-		got, note := noteOf(t, source, rows, Options{Strict: true, Review: true}, topic)
-		if want := evaluateWith(source, rows, strict); got != want || note == "" {
+		p, err := Compile(source, Options{Review: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := resultsOf(p, rows)
+		note := p.Notes()[topic]
+		if want := evaluate(source, rows); got != want || note == "" {
 			t.Errorf("%s: got %s and the note %q, want %s and a note", source, got, note, want)
 		}
 	}

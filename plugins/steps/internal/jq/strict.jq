@@ -1,4 +1,4 @@
-# In a strict program, these replace the functions that use floating point or order any two types.
+# These replace the functions that use floating point or order any two types.
 # Their operators are rewritten like the program's.
 
 def _single(f): [limit(2; f)] | if length < 2 then .[] else _report_repeated end;

@@ -5,12 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/tooltest"
 )
-
-var strict = Options{Strict: true}
 
 func TestStrictResults(t *testing.T) {
 	const input = `{"price":19.90,"qty":"12","id":123456789012345678,"zero":0.00}`
@@ -41,10 +38,8 @@ func TestStrictResults(t *testing.T) {
 		`("1e999999999" | fromjson) + 1`:    `error: limit of 1000 digits`,
 		`pow(.price; 1e18) | . * 2 | floor`: `error: JSON cannot hold`,
 	} {
-		checkWith(t, source, input, want, strict)
-		checkWith(t, source, input, want, Options{Order: Inferred, Strict: true})
+		check(t, source, input, want)
 	}
-	checkWith(t, `.price * 3, .qty * 2, .qty > 1000`, input, `59.699999999999996 "1212" true`, Options{})
 }
 
 const pythonDecimal = `
@@ -93,40 +88,12 @@ func TestCalculationsMatchPython(t *testing.T) {
 		programs, lines = append(programs, program), append(lines, line)
 	}
 	for chunk := range slices.Chunk(programs, 50) {
-		got = append(got, strings.Fields(evaluateWith(strings.Join(chunk, ","), "null", strict))...)
+		got = append(got, strings.Fields(evaluate(strings.Join(chunk, ","), "null"))...)
 	}
 	want := strings.Fields(string(tooltest.Run(t, "", []byte(strings.Join(lines, "\n")), "python3", "-c", pythonDecimal)))
 	for i, program := range programs {
 		if got[i] != want[i] {
 			t.Fatalf("%s:\n got %s\nwant %s", program, got[i], want[i])
 		}
-	}
-}
-
-// BenchmarkStrict reports how many times as long a mapping takes with strict, including its JSON.
-func BenchmarkStrict(b *testing.B) {
-	const order = `{"id":7,"to":{"name":"Acme","city":"Oslo"},"lines":[{"sku":"A-1","qty":"3","price":19.90},{"sku":"B-2","qty":"12","price":4.25},{"sku":"C-3","qty":"1","price":1200.00}]}`
-	input := "[" + strings.Repeat(order+",", 99) + order + "]"
-	for name, source := range map[string]string{
-		"reshape": `{order: .id, buyer: (.to + {id}), label: (.to.name + ", " + .to.city), items: [.lines[] | {sku: (.sku | ascii_downcase), price}]}`,
-		"invoice": `{id, lines: [.lines[] | {sku, net: (.price * (.qty | tonumber)), large: (.price > 1000)}]} | .total = (.lines | map(.net) | add) | .tax = (.total * 19 | round) / 100`,
-		"divide":  `[.lines[] | .price / 1.19 * 100 | round / 100]`,
-		"sort":    `.lines | sort_by(-.price) | group_by(.qty) | map(max_by(.price))`,
-	} {
-		b.Run(name, func(b *testing.B) {
-			lenient, _ := Compile(".[] | "+source, Options{})
-			exact, _ := Compile(".[] | "+source, strict)
-			var took [2]time.Duration
-			for b.Loop() {
-				for i, p := range []*Program{lenient, exact} {
-					start := time.Now()
-					if got := resultsOf(p, input); strings.HasPrefix(got, "error") {
-						b.Fatal(got)
-					}
-					took[i] += time.Since(start)
-				}
-			}
-			b.ReportMetric(float64(took[1])/float64(took[0]), "x-lenient")
-		})
 	}
 }

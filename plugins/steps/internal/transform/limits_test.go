@@ -81,7 +81,7 @@ func TestAKilledWorkerNeitherLosesNorRepeatsRecords(t *testing.T) {
 	for id := range 1200 {
 		input += generateOrder(g, id)
 	}
-	inner := &step{reviewer: newReviewer(setup{}), settings: settings{Input: "lines", MaxOutput: 1 << 30}, workers: newPool(testSetup(reshape))}
+	inner := &step{settings: settings{Input: "lines", MaxOutput: 1 << 30}, workers: newPool(testSetup(reshape))}
 	defer inner.Close()
 	kills := 0
 	killing := func(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {

@@ -9,13 +9,13 @@ func TestErrorsPointAtTheInputAndTheProgram(t *testing.T) {
 	const rows = `[{"id":2,"qty":"1"},{"id":3,"qty":"1"},{"id":1,"qty":""}]`
 	for _, c := range []struct{ program, settings, input, want string }{
 		{"group_by(.id) | map({\n id: (.[0].id | tonumber),\n sum: (map(.qty | tonumber) | add)\n})", "", rows, "record 3: the program failed on line 3: tonumber"},
-		{"map({z: 1.5,\n a: (.qty | decimal)})", "key_order: inferred", rows, "record 3: the program failed on line 2:"},
+		{"map({z: 1.5,\n a: (.qty | decimal)})", "", rows, "record 3: the program failed on line 2:"},
 		{"reduce .[] as $r (0;\n . + ($r.qty | tonumber))", "", rows, "record 3: the program failed on line 2:"},
 		{".[2] as $last | map($last.qty | tonumber)", "", rows, "record 3: the program failed on line 1:"},
 		{"def n: tonumber;\nmap(.id += 1 | .qty |= n)", "", rows, "record 3: the program failed on line 1:"},
 		{"[.a.rows[].qty | tonumber]", "", `{"a":{"rows":` + rows + `}}`, "at .a.rows[2]: the program failed on line 1:"},
 		{`.["a b"] | map(.qty | tonumber)`, "input: lines", `{"a b":[]}` + "\n" + `{"a b":` + rows + `}`, `record 2, at .["a b"][2]: the program`},
-		{".id +\n.qty", "input: array", rows, "record 1: the program failed on lines 1 to 2: cannot add"},
+		{".id +\n.qty", "input: array", rows, "record 1: the program failed on lines 1 to 2: cannot calculate"},
 		{`map(error(@uri "a b\(.id)"))`, "", rows, "record 1: the program failed on line 1: a b2"},
 		// An error that the program has caught is not the cause.
 		{"map(.qty | tonumber?) |\n\"\" | tonumber", "", rows, "the program failed on line 2:"},

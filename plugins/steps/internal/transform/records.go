@@ -28,7 +28,7 @@ var layouts = map[string]layout{
 	"base64":   {"", "application/octet-stream", ".bin", "", "", "", ""},
 }
 
-var errNoOutput = errors.New("the program produced no output for this record; check its select conditions, and collect items with [.items[]], because {a: .items[]} yields nothing for an empty array")
+var errNoOutput = errors.New("the program produced no output for this record; check its select conditions, and collect items with [.items[]], because .items[] yields nothing for an empty array")
 
 // records runs the program on the records of one job, in a worker.
 type records struct {
@@ -119,15 +119,13 @@ func (r *records) transform(record any) error {
 			return err
 		}
 	}
-	notes := r.program.Notes()
 	if r.counts.Out == before {
 		if r.counts.Skipped++; !r.skip {
 			return errNoOutput
 		}
 		r.items.Skipped += itemsIn(record, r.Input)
-		notes[jq.MissingValue] = "" // on_no_output allows it
 	}
-	for topic, text := range notes {
+	for topic, text := range r.program.Notes() {
 		if text != "" && r.notes[topic] == "" {
 			r.notes[topic] = strings.TrimPrefix(r.position(nil)+": "+text, ": ")
 		}

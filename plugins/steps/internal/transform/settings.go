@@ -26,11 +26,6 @@ type settings struct {
 	Output   string `json:"output,omitempty" jsonschema:"enum=document,enum=lines,enum=array,enum=text,enum=base64" jsonschema_description:"How results are written: exactly one as a document, as JSON Lines, as an array, strings as lines of text, or exactly one base64 string as the bytes that it encodes. Default: the same as input."`
 	Encoding string `json:"encoding,omitempty" jsonschema_description:"Character set of the input. The output is always UTF-8. Default: UTF-8, or as detected."`
 
-	Strict bool `json:"strict,omitempty" defaults:"0.8=true" jsonschema_description:"Calculate with exact decimals. Fail the message if an object's member has no value, a number's size is compared with another type, text is multiplied, or a time would be misread."`
-	Review bool `json:"review,omitempty" jsonschema_description:"Warn if the program treats numbers as text, or if strict would change a result. Without strict, each message then runs twice. Tests and the workbench turn it on unless it is set."`
-
-	KeyOrder jq.Order `json:"key_order" jsonschema:"enum=written,enum=inferred,default=written" defaults:"0.4=inferred,legacy" jsonschema_description:"Order of the keys in a merged or changed object: as first written, like jq, or inferred from their names, with the input's keys first."`
-
 	OnNoOutput string `json:"on_no_output" jsonschema:"enum=fail,enum=skip,default=fail" jsonschema_description:"Whether a record without a result fails the message, or is skipped and counted. A message is dropped if all its records are skipped."`
 	OnEmpty    string `json:"on_empty" jsonschema:"enum=fail,enum=drop,enum=keep,default=fail" jsonschema_description:"Whether a message without records fails, is dropped with a reason in its history, or continues without records."`
 
@@ -63,7 +58,7 @@ func (s settings) ValidateFiles(files map[string][]byte) error {
 
 // setup checks and returns what a worker needs.
 func (s settings) setup(files map[string][]byte) (setup, error) {
-	options := jq.Options{Order: s.KeyOrder, Strict: s.Strict, Review: s.Review}
+	options := jq.Options{Review: os.Getenv(checkwarning.TrialEnv) != ""}
 	c := setup{Program: s.Program, Options: options, Tables: map[string][]byte{}, Skip: s.OnNoOutput == "skip", MaxMemory: s.MaxMemory, RecordTimeout: time.Duration(s.RecordTimeout)}
 	property := "program"
 	if s.ProgramFile != "" {
@@ -83,10 +78,6 @@ func (s settings) setup(files map[string][]byte) (setup, error) {
 		problems = append(problems, sdk.PropertyErrorf(property, "%ssets %s more than once in one object, so only the last value is kept; to repeat a segment or element, use an array",
 			checkwarning.Prefix, strings.Join(program.RepeatedKeys, ", ")))
 	}
-	if program.MayMisalign && os.Getenv(checkwarning.Env) != "" {
-		problems = append(problems, sdk.PropertyErrorf(property, "%slists unsorted keys, but key_order: inferred sorts values by key, so a header may not match its rows; select values by name, or set key_order: written",
-			checkwarning.Prefix))
-	}
 	add := func(property, name string, table []byte, err error) {
 		if _, exists := c.Tables[name]; exists {
 			err = errors.New("is also listed under tables; rename one")
@@ -99,7 +90,7 @@ func (s settings) setup(files map[string][]byte) (setup, error) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Tables)) {
-		table, err := readTable(files, s.Tables[name], s.Strict)
+		table, err := readTable(files, s.Tables[name])
 		add("tables", name, table, err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.InlineTables)) {

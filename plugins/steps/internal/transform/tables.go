@@ -17,13 +17,13 @@ import (
 )
 
 // readTable returns a lookup table as JSON.
-func readTable(files map[string][]byte, name string, skipSpaces bool) ([]byte, error) {
+func readTable(files map[string][]byte, name string) ([]byte, error) {
 	content, err := listedFile(files, name)
 	switch extension := strings.ToLower(path.Ext(name)); {
 	case err != nil || extension == ".json":
 		return content, err
 	case extension == ".csv" || extension == ".tsv":
-		return csvTable(content, skipSpaces)
+		return csvTable(content)
 	}
 	return nil, fmt.Errorf("%s must be a .json, .csv or .tsv file", name)
 }
@@ -53,8 +53,8 @@ func inlineTable(entries []map[string]tableValue) ([]byte, error) {
 }
 
 // csvTable maps the value in each row's first column to the row.
-func csvTable(content []byte, skipSpaces bool) ([]byte, error) {
-	r, err := csvfile.NewReader(bytes.NewReader(content), csvfile.Settings{Header: true, SkipDelimiterSpaces: skipSpaces})
+func csvTable(content []byte) ([]byte, error) {
+	r, err := csvfile.NewReader(bytes.NewReader(content), csvfile.Settings{Header: true, SkipDelimiterSpaces: true})
 	if err != nil {
 		return nil, err
 	}

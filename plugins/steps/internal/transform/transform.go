@@ -15,7 +15,9 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/jq"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/notice"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/repeats"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -29,21 +31,20 @@ func Step() sdk.StepType {
 
 func openStep(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
 	c, err := s.setup(env.Files)
-	return &step{settings: s, reviewer: newReviewer(c), workers: newPool(c), slots: make(program.Slots, s.MaxProcesses)}, err
+	return &step{settings: s, workers: newPool(c), slots: make(program.Slots, s.MaxProcesses)}, err
 }
 
 type step struct {
 	settings
-	*reviewer
 
 	workers *pool
 	slots   program.Slots
+	notes   [jq.Topics]notice.Latest
 }
 
 // Close stops the workers.
 func (s *step) Close() error {
 	s.workers.close()
-	s.strictWorkers.close()
 	return nil
 }
 
@@ -73,11 +74,6 @@ func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	if err != nil {
 		return err
 	}
-	var actual *sample
-	if s.Review && !s.Strict {
-		actual = &sample{}
-		guard = io.MultiWriter(guard, actual)
-	}
 	w := &output{out: out, guard: guard, layout: layouts[j.Output], limit: s.MaxOutput}
 	counts, err := s.workers.run(ctx, j, content, w)
 	if errors.Is(err, errCrashed) { // for example, killed by an operator
@@ -88,14 +84,7 @@ func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 		return err
 	}
 	s.report(j, counts.Notes)
-	if actual != nil {
-		s.compareWithStrict(ctx, j, content, actual)
-	}
-	if s.Strict || s.Review {
-		out.Count(counts.Items)
-	} else {
-		out.Count(counts.RecordCounts)
-	}
+	out.Count(counts.Items)
 	switch {
 	case counts.In == 0 && s.OnEmpty == "fail":
 		return errors.New("the message has no records; if that is expected, set on_empty")

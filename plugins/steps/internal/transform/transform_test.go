@@ -79,7 +79,7 @@ func TestResults(t *testing.T) {
 
 func TestFailures(t *testing.T) {
 	for _, c := range []struct{ program, settings, input, want string }{
-		{"{x: .a[]}", "input: lines", `{"a":[1,2]}` + "\n" + `{"a":[]}`, "record 2: the program produced no output"},
+		{".a[] | {x: .}", "input: lines", `{"a":[1,2]}` + "\n" + `{"a":[]}`, "record 2: the program produced no output"},
 		{".ordr", "on_no_output: skip", `{"order":1}`, "is null"},
 		{"{a: required(.b[].c)}", "", `{"b":[{"c":1},{}]}`, "missing: b.1.c"},
 		{"., halt", "input: lines", "1 2", "halt"},
@@ -94,7 +94,6 @@ func TestFailures(t *testing.T) {
 		{"[nan]", "", "1", "JSON cannot hold"},
 		{"@base64d", "", `"/w=="`, "not UTF-8"},
 		{"reduce range(300) as $i (.; [.])", "", "1", "nesting"},
-		{". * 3 | decimal_round(2)", "", "19.90", "inexact"},
 		{"decimal_add(.typo; 1)", "", "{}", "null is not a number"},
 		{"decimal_div(1; .; 2)", "", "0.0", "division by zero"},
 		{`lookup("units"; .)`, tables, "1", "table units has no key 1"},
