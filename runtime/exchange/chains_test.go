@@ -262,7 +262,6 @@ func TestAResultKeepsPropertiesButItsReplyDoesNot(t *testing.T) {
 		w.settleAfter("chain")
 		w.lookUp("gold")
 		erp := w.calling(appending("?"), "gold")
-		erp.ResponseKeepsAll = true
 		erp.ResponseRoute = func(p map[string]string) ([]string, error) { return []string{p["answer"]}, nil }
 		answer, _ := w.requestTerm(0, portPolicies{"out": w.calling(appending("!"), "erp"), "erp": erp, "gold": {}})
 		wantLastAnswer(t, "the request", answer, "a&gold!&booked?")

@@ -91,7 +91,7 @@ func portPolicy(name string, p config.SendPort, stopped func(name string, receiv
 	return exchange.PortPolicy{
 		Attempts: p.Retry.Attempts, Interval: time.Duration(p.Retry.Interval), Backoff: p.Retry.Backoff, Jitter: p.Retry.Jitter,
 		Backup: p.Backup, BackupAfter: time.Duration(p.BackupAfter), SuspendInDoubt: p.InDoubt == "suspend",
-		FailedTo: p.FailedTo, ResponseTo: p.ResponsePorts(), ResponseKeepsAll: p.ResponseKeeps == "all", HasRate: p.Rate != "",
+		FailedTo: p.FailedTo, ResponseTo: p.ResponsePorts(), HasRate: p.Rate != "",
 		Shut: func(now time.Time) (string, time.Time) {
 			if stopped(name, false) {
 				return "stopped by an operator", time.Time{}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -164,7 +163,6 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 		}
 		policy.OnlyReads = sync.OnceValue(func() bool { return p.OnlyReads(n.Schemas[p.Adapter].SendSchema) })
 		policy.RepeatsEarly = d.RepeatsEarly(name)
-		policy.KeepsBrokerHeaders = defaults.KeepsBrokerHeaders(v.ApplicationOf(name).Defaults)
 		policy.Counters = d.CountersOf(name)
 		policy.ResponseRoute = responseRoute(d, p)
 		policy.ResponseStepsID = v.ResponseStepsID(name)

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 )
@@ -24,8 +23,6 @@ type Steps struct {
 	List    []config.Step
 	// Files is Deployment.Files.
 	Files map[string][]byte
-	// Defaults is the application's version of the defaults.
-	Defaults string
 	// Binaries has the checksums of the plugins that provide the steps, by name.
 	Binaries map[string]string
 	// Memory is the limit for each process, in bytes; 0 means unlimited.
@@ -64,7 +61,6 @@ func (p stepPlanner) responses(name string, own bool) *Steps {
 func (p stepPlanner) complete(s *Steps) *Steps {
 	d := p.resolved
 	s.Files, s.Memory = d.Files, d.Hosts[s.Host].Limits.Memory
-	s.Defaults = p.version.ApplicationOf(s.Host).Defaults
 	s.Binaries = map[string]string{}
 	secrets := map[string]uint64{}
 	for _, step := range s.List {
@@ -75,8 +71,7 @@ func (p stepPlanner) complete(s *Steps) *Steps {
 		}
 	}
 	s.Process = hash(s.Binaries, s.Memory)
-	s.Fingerprint = hash(s.Endpoint, s.Receive, s.Adapter, s.List, p.version.StepsID(s.Endpoint, s.Receive), secrets, s.Process,
-		defaults.StepsSeePartIDs(s.Defaults))
+	s.Fingerprint = hash(s.Endpoint, s.Receive, s.Adapter, s.List, p.version.StepsID(s.Endpoint, s.Receive), secrets, s.Process)
 	return s
 }
 

@@ -15,7 +15,7 @@ func TestAResponseInheritsNoCredentials(t *testing.T) {
 	}
 	maps.Copy(message, want)
 	want["http.query"] = "dry_run=1&code=DE"
-	if got := Inherited(message, map[string]string{"http.status": "200"}, true); !maps.Equal(got, want) {
+	if got := Inherited(message, map[string]string{"http.status": "200"}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
@@ -23,19 +23,10 @@ func TestAResponseInheritsNoCredentials(t *testing.T) {
 func TestAResponseInheritsABrokersHeadersUnlessTheyAreDeclared(t *testing.T) {
 	credential.Declare(credential.Names{"pin", "Kafka-Key"})
 	defer credential.Declare(nil)
-	want := map[string]string{KafkaKey: "7", "queue.header.code": "DE", "queue.header.cardToken": "t", "queue.header.content-owner": "o"}
+	want := map[string]string{KafkaKey: "7", SpringReplyTopic: "r", KafkaCorrelation: "c", "queue.header.code": "DE", "queue.header.cardToken": "t", "queue.header.content-owner": "o"}
 	message := map[string]string{"queue.header.pin": "1234", "http.header.kafka-key": "k"}
 	maps.Copy(message, want)
-	if got := Inherited(message, nil, true); !maps.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-}
-
-func TestOlderDefaultsKeepABrokersAddressButNotItsCredentials(t *testing.T) {
-	want := map[string]string{KafkaKey: "7", SpringReplyTopic: "r", KafkaCorrelation: "c", "queue.header.country": "DE"}
-	message := map[string]string{"queue.header.Authorization": "a", "queue.header.session-key": "s"}
-	maps.Copy(message, want)
-	if got := Inherited(message, nil, false); !maps.Equal(got, want) {
+	if got := Inherited(message, nil); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

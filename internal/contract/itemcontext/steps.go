@@ -70,14 +70,13 @@ func OfResponse(message map[string]string, id, port, filename string) map[string
 	return properties
 }
 
-// Inherited returns the further properties that a response gets from its message with response_keeps: all.
-// own has the response's own properties, which take precedence. Without allBrokerHeaders, a broker's
-// headers are treated like a caller's.
-func Inherited(message, own map[string]string, allBrokerHeaders bool) map[string]string {
+// Inherited returns the further properties that a response gets from its message.
+// own has the response's own properties, which take precedence.
+func Inherited(message, own map[string]string) map[string]string {
 	inherited := map[string]string{}
 	for name, value := range message {
 		_, replaced := own[name]
-		if replaced || IsAlwaysKept(name) || staysBehind(name, value, allBrokerHeaders) {
+		if replaced || IsAlwaysKept(name) || staysBehind(name, value) {
 			continue
 		}
 		inherited[name] = WithoutCredentials(name, value)
@@ -86,14 +85,14 @@ func Inherited(message, own map[string]string, allBrokerHeaders bool) map[string
 }
 
 // staysBehind reports whether a property is a caller's credential, or is true only of the message itself.
-func staysBehind(name, value string, allBrokerHeaders bool) bool {
+func staysBehind(name, value string) bool {
 	namespace, rest, _ := strings.Cut(name, ".")
 	switch {
 	case name == Part, name == Parts, name == Position, IsAddress(name):
 		return false
 	case namespace == "fairlead", namespace == "claim":
 		return true
-	case allBrokerHeaders && strings.HasPrefix(name, "queue.header."): // a queue port revises those about the body
+	case strings.HasPrefix(name, "queue.header."): // a queue port revises those about the body
 		return credential.Declared().Lists(name)
 	case rest == "decoded", strings.HasPrefix(rest, "header.content-"):
 		return true

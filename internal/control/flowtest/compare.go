@@ -17,7 +17,8 @@ import (
 type output struct {
 	path string
 	data []byte
-	reasonForms
+	// cause is set for an actual reason.
+	cause string
 	// notCanonical says why content that should be canonical is compared as it is.
 	notCanonical error
 }
@@ -29,7 +30,7 @@ func (o output) isReason() bool {
 func (o output) matches(want output) bool {
 	if o.isReason() {
 		text := strings.TrimSpace(string(want.data))
-		return text == o.cause || strings.Contains(string(o.data), text) || strings.Contains(o.released, text)
+		return text == o.cause || strings.Contains(string(o.data), text)
 	}
 	return bytes.Equal(o.data, want.data) && (o.notCanonical == nil) == (want.notCanonical == nil)
 }

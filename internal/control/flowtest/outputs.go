@@ -31,15 +31,12 @@ type outputs struct {
 	files       map[string][]byte
 	repeats     map[string]int
 	size, limit int
-	// reasons has the other forms of the reasons among the files.
-	reasons map[string]reasonForms
+	// causes has the cause of each reason among the files, which does not depend on its wording.
+	causes map[string]string
 }
 
-// reasonForms has a reason without its wording, and as earlier versions worded it.
-type reasonForms struct{ cause, released string }
-
 func newOutputs() *outputs {
-	return &outputs{files: map[string][]byte{}, repeats: map[string]int{}, limit: maxBytes, reasons: map[string]reasonForms{}}
+	return &outputs{files: map[string][]byte{}, repeats: map[string]int{}, limit: maxBytes, causes: map[string]string{}}
 }
 
 func (o *outputs) add(path string, content io.Reader) error {
@@ -53,7 +50,7 @@ func (o *outputs) add(path string, content io.Reader) error {
 
 func (o *outputs) addReason(path string, from *steptrial.Output) error {
 	path = o.unusedPath(path)
-	o.reasons[path] = reasonForms{from.Cause.String(), from.ReleasedReason()}
+	o.causes[path] = from.Cause.String()
 	return o.add(path, strings.NewReader(from.Reason+"\n"))
 }
 
@@ -86,14 +83,14 @@ func readOutputs(dir string) (*outputs, error) {
 }
 
 func (o *outputs) at(path string) output {
-	return output{path: path, data: o.files[path], reasonForms: o.reasons[path]}
+	return output{path: path, data: o.files[path], cause: o.causes[path]}
 }
 
 // record makes the outputs a test's expected files. The old ones stay if a file cannot be written.
 func (o *outputs) record(test string, old *outputs) error {
 	files := maps.Clone(o.files)
-	for path, reason := range o.reasons {
-		files[path] = []byte(reason.cause + "\n")
+	for path, cause := range o.causes {
+		files[path] = []byte(cause + "\n")
 		if chosen, ok := old.files[path]; ok && o.at(path).matches(old.at(path)) { // a user may have written it
 			files[path] = chosen
 		}

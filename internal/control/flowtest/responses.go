@@ -89,7 +89,7 @@ func (r *Runner) respond(ctx context.Context, port string, request, sent *steptr
 	}
 	r.trace.markCalled(port)
 	_, provided := r.canned.unused[port]
-	required := len(p.ResponseSteps)+len(p.ResponseRoutes) > 0 // older tests have no responses
+	required := len(p.ResponseSteps)+len(p.ResponseRoutes) > 0
 	if !provided && !required {
 		return nil
 	}

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/route"
@@ -21,8 +20,6 @@ type Env struct {
 	// Files is Deployment.Files.
 	Files    map[string][]byte
 	Resolver config.Resolver
-	// Defaults is the application's version of the defaults.
-	Defaults string
 	// Location and Adapter are the variables of those names in conditions. As in a route, they
 	// describe the receive location. A send port has several, so leave both empty for it: the
 	// location then comes from each message's fairlead.location, and its adapter from AdapterOf.
@@ -47,8 +44,7 @@ func Build(steps []config.Step, env Env) ([]pipeline.Step, error) {
 func (env Env) build(s config.Step) (pipeline.Step, error) {
 	step := pipeline.Step{
 		Name: s.Step, Timeout: time.Duration(s.Timeout), Files: make(map[string][]byte, len(s.Files)),
-		Properties:  func(ctx context.Context) ([]byte, error) { return env.Resolver.Resolve(ctx, s.With) },
-		SeesPartIDs: defaults.StepsSeePartIDs(env.Defaults),
+		Properties: func(ctx context.Context) ([]byte, error) { return env.Resolver.Resolve(ctx, s.With) },
 	}
 	for _, name := range s.Files {
 		content, ok := env.Files[name]

@@ -1,7 +1,6 @@
 package steptrial
 
 import (
-	"bufio"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -15,16 +14,11 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// Values of a transform step's input setting.
-const (
-	inputDocument = "document"
-	inputLines    = "lines"
-)
-
 // mappingFailure is the place at which a transform step has failed.
 type mappingFailure struct {
-	input  *Output
-	layout string
+	input *Output
+	// isLines means that the step reads JSON Lines. Otherwise the records are the items of an array.
+	isLines bool
 	// record is the number that the step's position starts with, or 0.
 	record int
 }
@@ -35,22 +29,19 @@ func mappingFailureOf(input *Output, steps []config.Step) *mappingFailure {
 	if failure == nil || steps[failure.Number-1].Step != "transform" {
 		return nil
 	}
-	f := &mappingFailure{input: input, layout: layoutOf(input, steps[failure.Number-1])}
+	f := &mappingFailure{input: input, isLines: readsLines(input, steps[failure.Number-1])}
 	_, _ = fmt.Sscanf(failure.Within, "record %d", &f.record) // other positions leave it 0
 	return f
 }
 
-// layoutOf returns a step's input setting, or its documented default.
-func layoutOf(input *Output, step config.Step) string {
+// readsLines follows a step's input setting, or its documented default.
+func readsLines(input *Output, step config.Step) bool {
 	if layout, ok := step.With["input"].(string); ok {
-		return layout
+		return layout == "lines"
 	}
 	contentType, _, _ := strings.Cut(strings.ToLower(input.ContentType), ";")
-	if slices.Contains([]string{"application/x-ndjson", "application/ndjson", "application/jsonl"}, contentType) ||
-		slices.Contains([]string{".jsonl", ".ndjson"}, strings.ToLower(path.Ext(input.Name))) {
-		return inputLines
-	}
-	return inputDocument
+	return slices.Contains([]string{"application/x-ndjson", "application/ndjson", "application/jsonl"}, contentType) ||
+		slices.Contains([]string{".jsonl", ".ndjson"}, strings.ToLower(path.Ext(input.Name)))
 }
 
 // FailedRecord returns the record that a transform step's error names, or "".
@@ -59,57 +50,27 @@ func (o *Output) FailedRecord() string {
 	if f == nil || f.record == 0 {
 		return ""
 	}
-	record, _, err := f.readRecord()
+	record, err := f.readRecord()
 	if err != nil { // the error itself is still reported
 		return ""
 	}
 	return string(record)
 }
 
-// readRecord returns the failed record and its offset.
-func (f *mappingFailure) readRecord() (record json.RawMessage, offset int64, err error) {
+func (f *mappingFailure) readRecord() (record json.RawMessage, err error) {
 	content, err := f.input.Open()
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	defer content.Close()
 	decoder := json.NewDecoder(withoutBOM(content))
-	if f.layout != inputLines {
+	if !f.isLines {
 		_, err = decoder.Token() // the array's bracket
 	}
 	for i := 0; i < f.record && err == nil; i++ {
 		err = decoder.Decode(&record)
 	}
-	return record, decoder.InputOffset() - int64(len(record)), err
-}
-
-// start returns the line and column of the value that the program was given.
-func (f *mappingFailure) start() (position string, err error) {
-	var offset int64
-	if f.layout != inputDocument {
-		if _, offset, err = f.readRecord(); err != nil {
-			return "", err
-		}
-	}
-	content, err := f.input.Open()
-	if err != nil {
-		return "", err
-	}
-	defer content.Close()
-	text := bufio.NewReader(withoutBOM(content))
-	for line, column := 1, 1; ; column++ {
-		r, size, err := text.ReadRune()
-		if err != nil {
-			return "", err
-		}
-		if offset <= 0 && r > ' ' {
-			return fmt.Sprintf("line %d, column %d", line, column), nil
-		}
-		offset -= int64(size)
-		if r == '\n' {
-			line, column = line+1, 0
-		}
-	}
+	return record, err
 }
 
 func withoutBOM(r io.Reader) io.Reader {

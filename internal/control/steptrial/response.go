@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -47,9 +46,7 @@ func (t *Trial) responseProperties(r Response) map[string]string {
 		properties[itemcontext.Filename] = r.Request.Name
 		properties[itemcontext.ResponseCall] = itemcontext.NextCall(r.Request.Context)
 	}
-	if d.SendPorts[t.cfg.Port].ResponseKeeps == "all" {
-		maps.Copy(properties, itemcontext.Inherited(r.Sent.Context, r.Context, defaults.KeepsBrokerHeaders(d.Defaults)))
-	}
+	maps.Copy(properties, itemcontext.Inherited(r.Sent.Context, r.Context))
 	maps.Copy(properties, r.Context)
 	properties["fairlead.id"] = pipeline.ResponseID(r.Sent.ID(), t.cfg.Port) // expected files do not depend on the application's name
 	for _, name := range []string{"fairlead.location", "fairlead.received_at"} {

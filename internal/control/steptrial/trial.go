@@ -22,6 +22,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
+	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
@@ -88,7 +89,7 @@ func Open(ctx context.Context, cfg Config) (*Trial, error) {
 		steps = d.SendPorts[cfg.Port].ResponseSteps
 	}
 	adapterOf := func(location string) string { return d.ReceiveLocations[appname.Local(location)].Adapter }
-	built, err := stepconfig.Build(withReview(steps, cfg.Binaries), stepconfig.Env{Files: d.Files, Defaults: d.Defaults, Resolver: cfg.Resolver, Location: cfg.Location, AdapterOf: adapterOf})
+	built, err := stepconfig.Build(steps, stepconfig.Env{Files: d.Files, Resolver: cfg.Resolver, Location: cfg.Location, AdapterOf: adapterOf})
 	if err != nil {
 		return nil, err
 	}
@@ -106,6 +107,14 @@ func Open(ctx context.Context, cfg Config) (*Trial, error) {
 		return nil, err
 	}
 	return t, nil
+}
+
+// NewWarnings adds the warnings that runs have caused to Warnings, and returns those that it has added.
+func (t *Trial) NewWarnings(ctx context.Context) []string {
+	current, _ := t.chain.Warnings(ctx) // a run reports a step that is broken
+	added := slices.DeleteFunc(current, func(text string) bool { return slices.Contains(t.Warnings, text) })
+	t.Warnings = append(t.Warnings, added...)
+	return added
 }
 
 // Close stops the plugins and removes all temporary content.
@@ -137,7 +146,7 @@ func (t *Trial) pluginOf(step string) (string, error) {
 }
 
 func (t *Trial) launch(ctx context.Context, plugin string) (pipeline.Process, error) {
-	p, err := handler.Prepare(ctx, handler.PrepareSpec{Binary: t.binary(plugin), Log: t.cfg.Log})
+	p, err := handler.Prepare(ctx, handler.PrepareSpec{Binary: t.binary(plugin), Env: []string{checkwarning.TrialEnv + "=1"}, Log: t.cfg.Log})
 	if err != nil {
 		return nil, err
 	}

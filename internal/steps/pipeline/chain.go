@@ -31,9 +31,6 @@ type Step struct {
 	// Files holds the files from the deployment that the step may use.
 	Files   map[string][]byte
 	Timeout time.Duration
-	// SeesPartIDs means that the properties of a part have its own ID and number. Otherwise a part
-	// gets them after the last step.
-	SeesPartIDs bool
 }
 
 // Chain is the steps of one endpoint. Safe for concurrent use.

@@ -156,7 +156,7 @@ func (s *stage) enqueue(e *entry) error {
 	s.bytes += e.SizeVT()
 	if e.GetKind() == adapterpb.StepResult_PASSED {
 		q.input = messageOf(s.root, e)
-		if s.inputParts > 0 && s.step.SeesPartIDs {
+		if s.inputParts > 0 {
 			setPartProperties(q.input.Context, s.root.GetId(), q.index, s.inputParts)
 		}
 	}

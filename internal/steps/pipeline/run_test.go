@@ -353,35 +353,28 @@ func TestAStepSeesThePropertiesThatItsPartIsSentWith(t *testing.T) {
 	identity := func(p map[string]string) string {
 		return fmt.Sprint([]string{p["fairlead.id"], p[itemcontext.ParentID], p[itemcontext.Part], p[itemcontext.Parts]})
 	}
-	for _, sees := range []bool{true, false} {
-		f := newFixture(t)
-		f.options.SkipBadParts = true
-		check := f.step("check", func(c *call) {
-			if c.text == "bad" {
-				c.send(failed("bad"))
-				return
-			}
-			pass(c)
-		})
-		stamp := f.step("stamp", func(c *call) { c.send(passed(inline(identity(c.in.GetContext())))) })
-		stamp.SeesPartIDs = sees
-		chain := f.chain(f.step("files", splitAt(";")), f.step("records", splitAt(",")), check, stamp)
-		r, err := f.run(t.Context(), chain, message("a,bad;b"+strings.Repeat(",c", batchInputs)))
-		if err != nil {
-			t.Fatal(err)
+	f := newFixture(t)
+	f.options.SkipBadParts = true
+	check := f.step("check", func(c *call) {
+		if c.text == "bad" {
+			c.send(failed("bad"))
+			return
 		}
-		equal(t, r.Count, batchInputs+3)
-		for o := range r.Outcomes() {
-			want := identity(nil)
-			if sees {
-				want = identity(o.Message.GetContext())
-			}
-			if o.Failure == nil {
-				equal(t, textOf(o.Message.GetParts()[0]), want)
-			}
-		}
-		equal(t, summarize(f.run(t.Context(), f.chain(stamp), message("whole"))), identity(nil))
+		pass(c)
+	})
+	stamp := f.step("stamp", func(c *call) { c.send(passed(inline(identity(c.in.GetContext())))) })
+	chain := f.chain(f.step("files", splitAt(";")), f.step("records", splitAt(",")), check, stamp)
+	r, err := f.run(t.Context(), chain, message("a,bad;b"+strings.Repeat(",c", batchInputs)))
+	if err != nil {
+		t.Fatal(err)
 	}
+	equal(t, r.Count, batchInputs+3)
+	for o := range r.Outcomes() {
+		if o.Failure == nil {
+			equal(t, textOf(o.Message.GetParts()[0]), identity(o.Message.GetContext()))
+		}
+	}
+	equal(t, summarize(f.run(t.Context(), f.chain(stamp), message("whole"))), identity(nil))
 }
 
 func TestRefuseSplit(t *testing.T) {

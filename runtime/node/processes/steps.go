@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
+	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
@@ -19,10 +20,15 @@ func (l *Launcher) LaunchSteps(ctx context.Context, plugin string, s *planning.S
 	if err != nil {
 		return nil, err
 	}
+	env := l.cfg.Env
+	isTrial := s.Host == "" // the steps are only examined, or run in the workbench
+	if isTrial {
+		env = append(slices.Clip(env), checkwarning.TrialEnv+"=1")
+	}
 	p, err := handler.Prepare(ctx, handler.PrepareSpec{
-		Binary: binary, RuntimeDir: l.cfg.RuntimeDir, Inherit: l.cfg.Inherit, Env: l.cfg.Env, Log: log, Host: s.Host, Memory: s.Memory,
+		Binary: binary, RuntimeDir: l.cfg.RuntimeDir, Inherit: l.cfg.Inherit, Env: env, Log: log, Host: s.Host, Memory: s.Memory,
 	})
-	if err == nil && s.Host != "" { // without a host, the steps are only examined
+	if err == nil && !isTrial {
 		l.cfg.Debug.announce(plugin, Debuggee{PID: p.PID(), Path: binary.Path, Host: s.Host, Runs: "steps"})
 	}
 	return p, err
@@ -68,7 +74,7 @@ func (l *Launcher) HasSteps(s *planning.Steps) bool {
 
 // BuildSteps converts steps for a runner. Their references are resolved on this node.
 func (l *Launcher) BuildSteps(s *planning.Steps) ([]pipeline.Step, error) {
-	env := stepconfig.Env{Files: s.Files, Defaults: s.Defaults, Resolver: l.cfg.Resolver}
+	env := stepconfig.Env{Files: s.Files, Resolver: l.cfg.Resolver}
 	if s.Receive {
 		env.Location, env.Adapter = s.Endpoint, s.Adapter
 	} else {

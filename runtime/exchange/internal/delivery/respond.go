@@ -156,7 +156,6 @@ func (p *responses) asMessage(ctx context.Context, s *portSend, r *adapterpb.Res
 			return nil, err
 		}
 	}
-	policy := p.ports.Policy(s.port)
 	content := s.contentOf(r)
 	var properties map[string]string
 	if p.isCall(s.port) {
@@ -167,18 +166,13 @@ func (p *responses) asMessage(ctx context.Context, s *portSend, r *adapterpb.Res
 		content.Parts = append(content.Parts, &adapterpb.Part{
 			Name: fileNameOf(request), ContentType: body.GetContentType(), Size: body.GetSize(), Sha256: body.GetSha256(), Content: body.GetContent(),
 		})
-		if policy.ResponseKeepsAll || r.GetReadOnly() { // a lookup has not sent the attachments
-			content.Parts = append(content.Parts, request.GetParts()[1:]...)
-		}
+		content.Parts = append(content.Parts, request.GetParts()[1:]...)
 	} else {
 		properties = itemcontext.OfResponse(s.m.GetContext(), s.m.GetId(), s.port, fileNameOf(s.m))
-		properties[items.ResendToProperty] = strings.Join(policy.ResponseTo, ",")
+		properties[items.ResendToProperty] = strings.Join(p.ports.Policy(s.port).ResponseTo, ",")
 	}
-	var inherited map[string]string
-	if policy.ResponseKeepsAll {
-		inherited = itemcontext.Inherited(s.m.GetContext(), r.GetContext(), policy.KeepsBrokerHeaders)
-		maps.Copy(properties, inherited)
-	}
+	inherited := itemcontext.Inherited(s.m.GetContext(), r.GetContext())
+	maps.Copy(properties, inherited)
 	if p.passesSenderOn(s.port) {
 		properties[senderProperty] = p.senderAt(s.port)
 		if len(inherited) > 0 {

@@ -62,10 +62,6 @@ type Policy struct {
 	FailedTo string `json:",omitempty"`
 	// ResponseTo lists the ports that get this port's responses as new messages.
 	ResponseTo []string `json:",omitempty"`
-	// ResponseKeepsAll means that responses get all properties and attachments of their messages.
-	ResponseKeepsAll bool `json:",omitempty"`
-	// KeepsBrokerHeaders extends that to the broker headers that look like credentials.
-	KeepsBrokerHeaders bool `json:",omitempty"`
 	// ResponseRoute chooses among ResponseTo, after ResponseSteps. It is set if the port has response
 	// steps or routes. ResponseStepsID identifies the steps, like the StepsID of a location.
 	ResponseRoute   func(properties map[string]string) ([]string, error) `json:"-"`
