@@ -86,19 +86,18 @@ func TestHarmlessOrInterruptedSendIsRepeatedSoon(t *testing.T) {
 	}
 }
 
-func TestOrderedFlowRepeatsOneUnansweredSendEarly(t *testing.T) {
+func TestUnansweredSendWaitsForItsRetry(t *testing.T) {
 	for name, c := range map[string]struct {
-		policy       PortPolicy
-		ordered      bool
-		err          error
-		early, total int // sends
+		policy  PortPolicy
+		ordered bool
+		err     error
+		sends   int
 	}{
-		"old defaults":      {PortPolicy{RepeatsEarly: true, Attempts: 3}, true, errGateway, 2, 5},
-		"later defaults":    {PortPolicy{Attempts: 3}, true, errGateway, 1, 4},
-		"not ordered":       {PortPolicy{RepeatsEarly: true, Attempts: 3}, false, errGateway, 1, 4},
-		"answered":          {PortPolicy{RepeatsEarly: true, Attempts: 3}, true, errServer, 1, 4},
-		"no retries":        {PortPolicy{RepeatsEarly: true}, true, errGateway, 1, 1},
-		"in_doubt: suspend": {PortPolicy{RepeatsEarly: true, Attempts: 3, SuspendInDoubt: true}, true, errGateway, 1, 1},
+		"ordered":           {PortPolicy{Attempts: 3}, true, errGateway, 4},
+		"not ordered":       {PortPolicy{Attempts: 3}, false, errGateway, 4},
+		"answered":          {PortPolicy{Attempts: 3}, true, errServer, 4},
+		"no retries":        {PortPolicy{}, true, errGateway, 1},
+		"in_doubt: suspend": {PortPolicy{Attempts: 3, SuspendInDoubt: true}, true, errGateway, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -109,11 +108,11 @@ func TestOrderedFlowRepeatsOneUnansweredSendEarly(t *testing.T) {
 				e, s := w.owner(map[string]PortPolicy{"out": c.policy})
 				defer e.Close()
 				s.listEvery(time.Second, 2)
-				w.wantSends("out", c.early)
+				w.wantSends("out", 1)
 				s.listEvery(time.Minute, 4)
-				w.wantSends("out", c.early)
+				w.wantSends("out", 1)
 				s.listEvery(time.Minute, 15)
-				w.wantSends("out", c.total)
+				w.wantSends("out", c.sends)
 			})
 		})
 	}
@@ -124,7 +123,7 @@ func TestRequestOfAWaitingSenderIsNotRepeatedEarly(t *testing.T) {
 		w := newWorld(t)
 		w.location = func(l *Location) { l.Ordered = true }
 		w.failFor(time.Hour, errGateway, adapterpb.Arrival_ARRIVAL_UNKNOWN)
-		w.requestTerm(0, portPolicies{"out": {RepeatsEarly: true, Attempts: 3, Interval: time.Hour}})
+		w.requestTerm(0, portPolicies{"out": {Attempts: 3, Interval: time.Hour}})
 		w.wantSends("out", 1)
 	})
 }

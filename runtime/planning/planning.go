@@ -162,7 +162,6 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 			policy.DeployedAt = time.UnixMilli(own.GetAtMs())
 		}
 		policy.OnlyReads = sync.OnceValue(func() bool { return p.OnlyReads(n.Schemas[p.Adapter].SendSchema) })
-		policy.RepeatsEarly = d.RepeatsEarly(name)
 		policy.Counters = d.CountersOf(name)
 		policy.ResponseRoute = responseRoute(d, p)
 		policy.ResponseStepsID = v.ResponseStepsID(name)

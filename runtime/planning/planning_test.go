@@ -187,12 +187,3 @@ func TestPortOnlyReadsIfItsAdapterSaysSo(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyOldDefaultsRepeatEarly(t *testing.T) {
-	for line, want := range map[string]bool{"": true, `defaults: "0.5"`: true, `defaults: "0.6"`: false, `defaults: "0.8"`: false} {
-		g := place{source: line + source, state: &pb.State{}}.plan(t, "edi")
-		if got := g.Ports["out"].RepeatsEarly; got != want {
-			t.Errorf("with %q, the port repeats early: %t, want %t", line, got, want)
-		}
-	}
-}

@@ -43,7 +43,6 @@ type portSend struct {
 	responses     *responses
 	turn          *turn
 	stayedInOrder bool
-	holdsLane     bool // later messages wait for this one
 
 	port  string
 	state sendState
@@ -104,7 +103,7 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 	s := &portSend{
 		journal: f.journal, fate: f.fate, halt: f.halt, ports: f.ports, activity: f.activity, caller: f.caller, responses: f.responses,
 		port: port, m: m, original: m, stream: stream, progress: p.GetState(), receipt: p.GetReceipt(), stagedAt: p.GetDestination(), tried: inDoubt,
-		turn: f.turn, stayedInOrder: f.stayedInOrder, marker: p.GetMarker(), holdsLane: f.cfg.Ordered || f.responses.lane != "",
+		turn: f.turn, stayedInOrder: f.stayedInOrder, marker: p.GetMarker(),
 	}
 	if s.marker != "" && s.progress == pb.Progress_STAGED {
 		s.markerUse = stagedWithMarker

@@ -86,9 +86,6 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 	s.journal.log().Info("message in doubt", "port", s.port, "probe", reply.Arrival)
 	unknown := !arrived && !s.doubt.absent
 	if unknown && !s.doubt.suspends(policy) {
-		if s.holdsLane {
-			s.attempts.AllowEarlyRepeat(&policy)
-		}
 		if next := s.attempts.CountRepeat(&policy, time.Now()); next != (ports.Decision{}) {
 			return false, &repeatRefused{next}
 		}

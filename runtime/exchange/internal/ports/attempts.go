@@ -68,8 +68,6 @@ type Attempts struct {
 	// uncounted is the error of a send that may have arrived and has used no attempt; see CountRepeat.
 	uncounted   error
 	uncountedAt time.Time
-	// repeatedEarly means that AllowEarlyRepeat has had its effect.
-	repeatedEarly bool
 
 	// These are readings of the breaker's logical clock.
 	firstBegan, began, failedAt uint64
@@ -142,19 +140,6 @@ func (a *Attempts) Excuse(err error, now time.Time) {
 	case e.GetKind() == adapterpb.Error_RETRYABLE && !e.GetNotSent():
 		a.uncounted = err
 		a.uncountedAt = now
-	}
-}
-
-// AllowEarlyRepeat exempts the first unanswered send from CountRepeat, if the policy has RepeatsEarly. It does
-// so only if a retry would repeat the send anyway, which is not certain while a sender waits.
-func (a *Attempts) AllowEarlyRepeat(p *Policy) {
-	if !p.RepeatsEarly || a.repeatedEarly || a.uncounted == nil {
-		return
-	}
-	willRetry := a.counted < p.Attempts && !a.Awaited
-	if willRetry && ToWire(a.uncounted).GetUnanswered() {
-		a.repeatedEarly = true
-		a.uncounted = nil
 	}
 }
 

@@ -35,8 +35,6 @@ type Policy struct {
 	// SuspendInDoubt suspends a message instead of resending it if the adapter cannot determine
 	// whether it arrived.
 	SuspendInDoubt bool
-	// RepeatsEarly lets an ordered flow repeat one unanswered send before its retry is due.
-	RepeatsEarly bool `json:",omitempty"`
 	// RestoreRisk returns why the port must not repeat a message that a restore has left in doubt, or "".
 	// rolledBack means that the destination was restored too. RestoreRisk may be nil.
 	RestoreRisk func() (harm string, rolledBack bool) `json:"-"`
