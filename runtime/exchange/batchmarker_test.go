@@ -27,12 +27,12 @@ func newBatchWorld(t *testing.T, n int) (f *batchFolder, keys []string) {
 		keys = append(keys, fmt.Sprintf("f%02d", i))
 	}
 	f = &batchFolder{world: newStagingWorld(t, keys...), shared: map[string]bool{}, delay: func(Request) time.Duration { return 10 * time.Millisecond }}
-	f.named, f.configure, f.folder.around = true, func(c *Config) { c.Caller = f }, f.withMarkers
+	f.named, f.configure, f.folder.around = true, func(c *Config) { c.BatchCaller = singleCaller{f} }, f.withMarkers
 	return f, keys
 }
 
-func (f *batchFolder) Abilities(context.Context, string) Abilities {
-	return Abilities{Running: true, Stages: true, SharesMarkers: true, StagesAhead: true}
+func (f *batchFolder) Capabilities(context.Context, string) Capabilities {
+	return Capabilities{Running: true, Stages: true, SharesMarkers: true, StagesAhead: true}
 }
 
 func (f *batchFolder) Call(ctx context.Context, t ownership.Tenure, r Request) (Reply, error) {
@@ -141,7 +141,7 @@ func TestMarkersAreNotSharedWhileAMemberHasAnOldAdapter(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		f, keys := newBatchWorld(t, 10)
 		f.configure = func(c *Config) {
-			c.Caller = f
+			c.BatchCaller = singleCaller{f}
 			c.IgnoresDeliveryID = func(string) bool { return true }
 		}
 		f.term(0, map[string]PortPolicy{"out": {}})

@@ -10,7 +10,6 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/fairlead-io/fairlead/internal/contract/growing"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -30,18 +29,12 @@ func (w *benchWorld) propose(context.Context, *pb.Command) error {
 	return nil
 }
 
-func (w *benchWorld) Deliver(context.Context, ownership.Tenure, string, *Message) error { return nil }
-
-func (w *benchWorld) StartSend(_ string, _ *Message, done func(error)) bool { done(nil); return true }
-
-func (w *benchWorld) Follows(context.Context, string) bool { return false }
-
-func (w *benchWorld) DeliverGrowing(context.Context, ownership.Tenure, string, *Message, *growing.Content) error {
-	return nil
+func (w *benchWorld) Capabilities(context.Context, string) Capabilities {
+	return Capabilities{Running: true}
 }
 
-func (w *benchWorld) Probe(context.Context, ownership.Tenure, string, *Message) (adapterpb.Arrival, error) {
-	return adapterpb.Arrival_ARRIVAL_ABSENT, nil
+func (w *benchWorld) CallBatch(_ context.Context, _ ownership.Tenure, batch []Request) []Result {
+	return make([]Result, len(batch))
 }
 
 func (w *benchWorld) Done() <-chan struct{} { return nil }
@@ -67,7 +60,7 @@ func BenchmarkMessages(b *testing.B) {
 			}
 			w.e = New(Config{
 				Tenure: ownership.Tenure{Group: "g", Incarnation: "i", Epoch: 1}, Locations: []Location{{Name: "in", Ports: []string{"out"}, MaxInFlight: window, AtLeastOnce: atLeastOnce}},
-				Ports: map[string]PortPolicy{"out": {}}, Propose: w.propose, Deliverer: w, Spool: spool,
+				Ports: map[string]PortPolicy{"out": {}}, Propose: w.propose, BatchCaller: w, Spool: spool,
 				Fate:  func(string, string) *pb.Fate { return nil },
 				NewID: func() string { return uuid.Must(uuid.NewV7()).String() },
 				Log:   slog.New(slog.NewTextHandler(io.Discard, nil)),
@@ -118,7 +111,7 @@ func BenchmarkIdlePoll(b *testing.B) {
 	}
 	w.e = New(Config{
 		Tenure: ownership.Tenure{Group: "g", Incarnation: "i", Epoch: 1}, Locations: []Location{{Name: "in", Ports: []string{"out"}, MaxInFlight: 16}},
-		Ports: map[string]PortPolicy{"out": {}}, Fates: map[string]map[string]*pb.Fate{"in": fates}, Propose: w.propose, Deliverer: w, Spool: spool,
+		Ports: map[string]PortPolicy{"out": {}}, Fates: map[string]map[string]*pb.Fate{"in": fates}, Propose: w.propose, BatchCaller: w, Spool: spool,
 		Fate: func(string, string) *pb.Fate { return nil }, NewID: uuid.NewString, Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
 	})
 	defer w.e.Close()

@@ -93,19 +93,6 @@ type Config struct {
 	// Steps, if not nil, is called at every failpoint of every message. It is for tests.
 	Steps func(Failpoint)
 	Log   *slog.Logger
-
-	// Caller is used if BatchCaller is nil.
-	//
-	// Deprecated: Set BatchCaller.
-	Caller PortCaller
-	// Deliverer is used if Caller is nil.
-	//
-	// Deprecated: Set BatchCaller.
-	Deliverer Deliverer
-	// Delivery is used if both Caller and Deliverer are nil.
-	//
-	// Deprecated: Set BatchCaller.
-	Delivery Delivering
 }
 
 // Location configures a receive location.

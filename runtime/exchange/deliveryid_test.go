@@ -42,7 +42,7 @@ func (r *idRecorder) Call(ctx context.Context, t ownership.Tenure, req Request) 
 func (r *idRecorder) run(cutAt int, ports map[string]PortPolicy) (cut bool) {
 	r.steps, r.cutAt = 0, cutAt
 	r.configure = func(cfg *Config) {
-		cfg.Caller = r
+		cfg.BatchCaller = singleCaller{r}
 		cfg.LedgerVersion = func() uint32 { return r.version }
 		cfg.IgnoresDeliveryID = func(port string) bool { return port == r.oldPort }
 	}

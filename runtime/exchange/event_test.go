@@ -23,7 +23,7 @@ func TestHistoryRecordsDroppedParts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.configure = func(cfg *Config) {
-			cfg.Caller = droppingPort{w}
+			cfg.BatchCaller = singleCaller{droppingPort{w}}
 		}
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()

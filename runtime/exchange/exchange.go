@@ -32,7 +32,6 @@ type Exchange struct {
 
 // New starts an exchange. Its locations are idle until Attach gives them handlers.
 func New(cfg Config) *Exchange {
-	cfg = cfg.withDeprecated()
 	if cfg.LedgerVersion == nil {
 		cfg.LedgerVersion = func() uint32 { return 0 }
 	}

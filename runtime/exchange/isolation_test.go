@@ -18,6 +18,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/ownership"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -234,7 +235,7 @@ type slowNight struct {
 	now, most int
 }
 
-func (p *slowNight) Call(ctx context.Context, t Tenure, r Request) (Reply, error) {
+func (p *slowNight) Call(ctx context.Context, t ownership.Tenure, r Request) (Reply, error) {
 	if r.Port == "night" {
 		count := func(by int) { p.mu.Lock(); defer p.mu.Unlock(); p.now += by; p.most = max(p.most, p.now) }
 		count(1)
@@ -248,7 +249,7 @@ func TestSlowPortDoesNotBlockOtherRoutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _ := nightWorld(t, func(*Location) {})
 		slow, reads := &slowNight{world: w}, 0
-		w.configure = func(c *Config) { c.Caller = slow }
+		w.configure = func(c *Config) { c.BatchCaller = singleCaller{slow} }
 		w.readFail = func(string) *adapterpb.Error { reads++; return nil }
 		w.putMany("n", 200)
 		w.putMany("o", 5)
@@ -296,7 +297,7 @@ func TestSlowPortDoesNotBlockOtherRoutesOfAListener(t *testing.T) {
 		slow := &slowNight{world: w}
 		routes := w.location
 		w.useSteps(nil, salting())
-		w.configure = func(c *Config) { c.Caller = slow; routes(&c.Locations[0]) }
+		w.configure = func(c *Config) { c.BatchCaller = singleCaller{slow}; routes(&c.Locations[0]) }
 		e, s := w.owner(map[string]PortPolicy{"out": {}, "night": {}})
 		defer e.Close()
 		keys := strings.Fields("n1 n2 n3 n4 n5 n6 n7 n8 n9 o1 night-leaves")

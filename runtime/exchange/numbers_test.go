@@ -29,7 +29,7 @@ func recordNumbers(w *world) *numberRecorder {
 	w.machine.State().Counters = map[string]*pb.Counter{"n": {Settings: &pb.CounterSettings{First: 1, Last: 9}}}
 	r := &numberRecorder{w, map[string]string{}}
 	w.configure = func(cfg *Config) {
-		cfg.Caller = r
+		cfg.BatchCaller = singleCaller{r}
 		cfg.CheckDraw = func(wanted []*pb.Number) error {
 			w.mu.Lock()
 			defer w.mu.Unlock()

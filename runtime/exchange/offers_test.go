@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/ownership"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -46,7 +47,7 @@ func useSlowCaller(w *world) {
 	w.configure = func(cfg *Config) { cfg.BatchCaller = slowCaller{singleCaller{w}} }
 }
 
-func (c slowCaller) CallBatch(ctx context.Context, t Tenure, batch []Request) []Result {
+func (c slowCaller) CallBatch(ctx context.Context, t ownership.Tenure, batch []Request) []Result {
 	return CallEach(batch, func(r Request) (Reply, error) {
 		if string(r.Message.GetParts()[0].GetInline()) == "slow" {
 			pause.For(ctx, time.Minute)

@@ -11,8 +11,8 @@ import (
 // inTurnFolder stages a message only in its turn, like an FTP port.
 type inTurnFolder struct{ *batchFolder }
 
-func (inTurnFolder) Abilities(context.Context, string) Abilities {
-	return Abilities{Running: true, Stages: true, SharesMarkers: true}
+func (inTurnFolder) Capabilities(context.Context, string) Capabilities {
+	return Capabilities{Running: true, Stages: true, SharesMarkers: true}
 }
 
 func TestOvertakenFollowersLeaveNoUploadsAfterAFailover(t *testing.T) {
@@ -28,7 +28,7 @@ func overtakeAfterEveryStep(t *testing.T, ahead bool) {
 			f, keys := newBatchWorld(t, 5)
 			f.location = oneLane
 			if !ahead {
-				f.configure = func(c *Config) { c.Caller = inTurnFolder{f} }
+				f.configure = func(c *Config) { c.BatchCaller = singleCaller{inTurnFolder{f}} }
 			}
 			late, content := keys[1], f.items[keys[1]]
 			delete(f.items, late)

@@ -76,7 +76,7 @@ func TestWaitingMessagesHaveAReasonAndParkedOnesNoGoroutine(t *testing.T) {
 func TestNewItemsDoNotStarveParkedOnesAtASlowPort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _ := nightWorld(t, func(*Location) {})
-		w.configure = func(c *Config) { c.Caller = &slowNight{world: w} }
+		w.configure = func(c *Config) { c.BatchCaller = singleCaller{&slowNight{world: w}} }
 		first := w.putMany("n", 60)
 		e, s := w.owner(map[string]PortPolicy{"out": {}, "night": {}})
 		defer e.Close()
@@ -113,7 +113,7 @@ func TestParkedItemsOfAStoppedLocationDoNotBlameThePort(t *testing.T) {
 func TestSendInsideARateLimitNamesItsPort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.configure = func(c *Config) { c.Caller = &slowNight{world: w} }
+		w.configure = func(c *Config) { c.BatchCaller = singleCaller{&slowNight{world: w}} }
 		w.put("a", "a")
 		e, s := w.owner(map[string]PortPolicy{"night": {HasRate: true}})
 		defer e.Close()

@@ -238,7 +238,7 @@ func TestAnOfferWaitsForTheNodeThatHasTheItem(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newSharedWorld(t, "x")
 			port := &limitedPort{world: w, turn: make(chan struct{}, 1)}
-			a, b := w.join("a", retrying(3)), w.join("b", retrying(3), func(cfg *Config) { cfg.Caller = port })
+			a, b := w.join("a", retrying(3)), w.join("b", retrying(3), func(cfg *Config) { cfg.BatchCaller = singleCaller{port} })
 			w.setFail(portIsDown)
 			a.offer("x")
 			waitIdle()
@@ -390,7 +390,7 @@ func TestThreeNodesShareTheLoadEvenly(t *testing.T) {
 		for _, name := range []string{"a", "b", "c"} {
 			port := &limitedPort{world: w, turn: make(chan struct{}, 1)}
 			ports = append(ports, port)
-			w.join(name, retrying(3), func(cfg *Config) { cfg.Caller = port }).list()
+			w.join(name, retrying(3), func(cfg *Config) { cfg.BatchCaller = singleCaller{port} }).list()
 		}
 		time.Sleep(11 * time.Second) // one node would need 30 s
 		synctest.Wait()

@@ -108,7 +108,7 @@ func newSimulation(t *testing.T, seed uint64, spoolDir string) *simulation {
 	for _, port := range simPorts {
 		caller.delays[port] = oneOf(s, 0, time.Millisecond, 200*time.Millisecond, 200*time.Millisecond, 3500*time.Millisecond)
 	}
-	s.configure = func(c *Config) { c.Caller = caller }
+	s.configure = func(c *Config) { c.BatchCaller = singleCaller{caller} }
 	s.kind = oneOf(s, folderSource, feedSource, brokerSource)
 	s.records = oneOf(s, 1, 2, 8)
 	s.lookups = s.oneIn(2)

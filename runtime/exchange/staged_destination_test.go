@@ -10,10 +10,10 @@ import (
 )
 
 // repointedAfterStaging is a port that gets destination 2 after it has staged a message at 1.
-type repointedAfterStaging struct{ PortCaller }
+type repointedAfterStaging struct{ portCaller }
 
 func (p repointedAfterStaging) Call(ctx context.Context, t ownership.Tenure, r Request) (Reply, error) {
-	reply, err := p.PortCaller.Call(ctx, t, r)
+	reply, err := p.portCaller.Call(ctx, t, r)
 	if reply.Destination = 2; r.Op == OpStage {
 		reply.Destination = 1
 	}
@@ -26,7 +26,7 @@ func TestStagedMessageCountsForStagingDestination(t *testing.T) {
 		w := newStagingWorld(t, "one")
 		w.kept = true
 		w.configure = func(cfg *Config) {
-			cfg.Caller = repointedAfterStaging{w}
+			cfg.BatchCaller = singleCaller{repointedAfterStaging{w}}
 		}
 		e, s := w.owner(map[string]PortPolicy{"out": {Destination: now}})
 		defer e.Close()

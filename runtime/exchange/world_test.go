@@ -204,7 +204,7 @@ func (w *world) start(tenure ownership.Tenure, ports map[string]PortPolicy, edit
 			defer w.mu.Unlock()
 			w.happened = append(w.happened, h)
 		},
-		Ports: ports, Fates: fates, Propose: w.propose, Caller: w, Spool: spool,
+		Ports: ports, Fates: fates, Propose: w.propose, BatchCaller: singleCaller{w}, Spool: spool,
 		Fenced:        func(error) { w.fenced.Store(true) },
 		EarlierSteps:  func(id uint64) (Pipeline, func()) { return w.earlierSteps[id-1], func() {} },
 		LedgerVersion: func() uint32 { return ledger.MachineVersion },
@@ -291,22 +291,42 @@ func (w *world) Deliver(ctx context.Context, _ ownership.Tenure, port string, m 
 	return nil
 }
 
-func (w *world) Abilities(ctx context.Context, port string) Abilities {
-	return Abilities{Running: true, Follows: w.Follows(ctx, port), Stages: w.folder != nil}
+// portCaller calls send ports with one request at a time.
+type portCaller interface {
+	Capabilities(ctx context.Context, port string) Capabilities
+	Call(ctx context.Context, t ownership.Tenure, r Request) (Reply, error)
 }
 
-func (w *world) Call(ctx context.Context, t ownership.Tenure, r Request) (Reply, error) {
+// singleCaller is a BatchCaller that makes one call for each request.
+type singleCaller struct{ portCaller }
+
+func (c singleCaller) CallBatch(ctx context.Context, t ownership.Tenure, batch []Request) []Result {
+	return CallEach(batch, func(r Request) (Reply, error) { return c.Call(ctx, t, r) })
+}
+
+func (w *world) Capabilities(_ context.Context, port string) Capabilities {
+	return Capabilities{Running: true, Follows: port != w.deaf, Stages: w.folder != nil}
+}
+
+func (w *world) Call(ctx context.Context, t ownership.Tenure, r Request) (reply Reply, err error) {
 	if w.folder != nil && r.Op != OpSend && r.Op != OpProbe {
 		return w.folder.call(ctx, r)
 	}
-	reply, err := deliveringCaller{w}.Call(ctx, t, r)
+	switch {
+	case r.Op == OpProbe:
+		reply.Arrival, err = w.Probe(ctx, t, r.Port, r.Message)
+	case r.Op != OpSend:
+		reply.Arrival = adapterpb.Arrival_ARRIVAL_UNKNOWN
+	case r.Growth != nil:
+		err = w.DeliverGrowing(ctx, t, r.Port, r.Message, r.Growth)
+	default:
+		err = w.Deliver(ctx, t, r.Port, r.Message)
+	}
 	if (err == nil || errors.As(err, new(labAnswer))) && r.WantsResponse && w.response != nil {
 		reply.Response = w.response(r.Message)
 	}
 	return reply, err
 }
-
-func (w *world) Follows(_ context.Context, port string) bool { return port != w.deaf }
 
 // DeliverGrowing delivers the message once its content is complete. Here the checksum stands in
 // for the content.

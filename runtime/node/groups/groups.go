@@ -54,14 +54,6 @@ type Config struct {
 	// Ports are the ports that run here, and BatchCaller reaches those of all nodes.
 	Ports       *exchange.Ports
 	BatchCaller exchange.BatchCaller
-	// Caller is used if BatchCaller is nil.
-	//
-	// Deprecated: Set BatchCaller.
-	Caller exchange.PortCaller //nolint:staticcheck // released
-	// Sender is used if Caller is nil.
-	//
-	// Deprecated: Set BatchCaller.
-	Sender exchange.Deliverer //nolint:staticcheck // released
 	// Spool buffers large content in flight. Kept stores content that the source cannot
 	// redeliver, and KeptServers connects to the queue servers for such content that is
 	// replicated. History records what happens to messages.

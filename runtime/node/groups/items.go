@@ -34,7 +34,6 @@ func (g *group) newExchange() *exchange.Exchange {
 		IgnoresDeliveryID: g.ignoresDeliveryID,
 		HasOutageAlert:    g.hasOutageAlert,
 		HideCredentials:   g.cfg.HideCredentials,
-		Deliverer:         g.cfg.Sender, Caller: g.cfg.Caller, //nolint:staticcheck // all are deprecated
 	}
 	if g.tenure.Group == ownership.Local {
 		cfg.Propose, cfg.View, cfg.AllFates = g.cfg.Peers.ProposeAndApply, g.cfg.Ledger.View, g.cfg.Ledger.Fates

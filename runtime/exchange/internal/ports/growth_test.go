@@ -35,7 +35,7 @@ func TestCanceledStreamingSendNotifiesPort(t *testing.T) {
 		p.Attach(l, "a", Limits{Follows: true})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		err := p.SendGrowing(ctx, "a", &Message{Id: "m"}, growing.NewContent())
+		_, err := p.Call(ctx, Request{Port: "a", Message: &Message{Id: "m"}, Growth: growing.NewContent()})
 		if !errors.Is(err, ErrInterrupted) {
 			t.Errorf("send: %v, want ErrInterrupted", err)
 		}

@@ -43,7 +43,7 @@ func TestRateLimitSurvivesHandlerRestart(t *testing.T) {
 				ports.Attach(link, "out", limits)
 			}
 			sends.Go(func() {
-				if err := ports.Send(t.Context(), "out", &Message{Id: fmt.Sprint(i)}); err != nil {
+				if _, err := ports.Call(t.Context(), Request{Port: "out", Message: &Message{Id: fmt.Sprint(i)}}); err != nil {
 					t.Error(err)
 				}
 			})

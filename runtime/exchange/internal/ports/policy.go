@@ -42,10 +42,6 @@ type Policy struct {
 	OnlyReads func() bool `json:"-"`
 	// HasRate means that the port limits its sends per second.
 	HasRate bool `json:"-"`
-	// Replaces has no effect.
-	//
-	// Deprecated: The versions of a file stay in order at every port.
-	Replaces bool `json:"-"`
 	// ClaimCheck handles messages that are too large for the port. If it is nil, the port gives
 	// up on them.
 	ClaimCheck *ClaimCheck

@@ -40,7 +40,7 @@ func TestStalledPorts(t *testing.T) {
 		link := &erringLink{ports: ports}
 		ports.Attach(link, "out", Limits{})
 		for _, link.err = range c.answers {
-			ports.Send(t.Context(), "out", &Message{Id: "m"})
+			ports.Call(t.Context(), Request{Port: "out", Message: &Message{Id: "m"}})
 		}
 		if got := ports.Stalled(time.Now().Add(c.after))["out"]; got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
