@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -213,18 +212,6 @@ func TestPartlyRefusedRequestAlwaysGetsAnAnswer(t *testing.T) {
 			w.wantSends("archive", 1)
 		})
 	}
-}
-
-func TestFaultSuspendsWhileTheLedgerCannotRecordIt(t *testing.T) {
-	race.Synctest(t, func(t *testing.T) {
-		w := labWorld(t, errLabFault)
-		w.configure = func(c *Config) { c.LedgerVersion = func() uint32 { return ledger.VersionOfReplies - 1 } }
-		e, s := w.owner(map[string]PortPolicy{"lab": retrying(3)})
-		defer e.Close()
-		wantReply(t, "first", s.call("one"), rejected, true)
-		wantVerdict(t, "repeat", s.call("one"), undecided)
-		w.wantSends("lab", 1)
-	})
 }
 
 func TestSendersTimeoutDoesNotBringTheRetryForward(t *testing.T) {

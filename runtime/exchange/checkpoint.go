@@ -10,15 +10,10 @@ import (
 	"sync/atomic"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
-
-// versionOfUpgraded is the ledger version of 0.4.0. Adapters use the keys of 0.3.0 while a cluster is not
-// upgraded, so later rolling upgrades must not count.
-const versionOfUpgraded = 6
 
 // checkpointSerial orders the checkpoints of this process. It is global because an incarnation
 // outlives its receivers and exchanges.
@@ -29,7 +24,6 @@ type checkpointStore struct {
 	record, incarnation string
 	shared              bool
 	replica             func(record string) []byte
-	version             func() uint32
 	committer           *commit.Committer
 	log                 *slog.Logger
 	// setting maps the IDs of SetPosition requests to channels with capacity 1.
@@ -52,7 +46,7 @@ func (c *checkpointStore) answer(link Link, m *adapterpb.Checkpoint) func(contex
 			err = c.save(ctx, &pb.Checkpoint{Data: m.GetData(), Position: m.GetPosition(), Incarnation: c.incarnation, Serial: serial})
 		default:
 			answer.Data = c.load()
-			answer.Upgraded = c.version() >= versionOfUpgraded
+			answer.Upgraded = true // otherwise an adapter would use its former keys
 		}
 		if err != nil {
 			answer.Error = &adapterpb.Error{Kind: adapterpb.Error_RETRYABLE, Text: err.Error()}
@@ -68,9 +62,6 @@ func (c *checkpointStore) answer(link Link, m *adapterpb.Checkpoint) func(contex
 func (c *checkpointStore) checkSupport() error {
 	if c.shared {
 		return errors.New("the location keeps a position in its source, which several nodes cannot share; set clustered: true on its host")
-	}
-	if c.replica == nil || c.version() < ledger.VersionOfCheckpoints {
-		return errors.New("the ledger cannot store checkpoints yet; finish upgrading all nodes")
 	}
 	return nil
 }

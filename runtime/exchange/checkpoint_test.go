@@ -79,22 +79,15 @@ func TestCheckpointReachesTheNextOwnerAndNeverGoesBack(t *testing.T) {
 		if got := string(second.ask("").GetData()); got != "first" {
 			t.Errorf("the next owner loaded %q, want first", got)
 		}
-		second.e.receivers.get("in").checkpoint.version = func() uint32 { return ledger.VersionOfCheckpoints - 1 }
-		if second.ask("").GetError() == nil {
-			t.Error("a load succeeded during an upgrade")
-		}
 	})
 }
 
-func TestClusterCountsAsUpgradedFromLedgerVersion6(t *testing.T) {
+func TestAdaptersAreToldThatTheClusterIsUpgraded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newCheckpointOwner(newWorld(t))
 		defer l.e.Close()
-		for version, want := range map[uint32]bool{5: false, 6: true, ledger.MachineVersion: true} {
-			l.e.receivers.get("in").checkpoint.version = func() uint32 { return version }
-			if got := l.ask("").GetUpgraded(); got != want {
-				t.Errorf("version %d: got %v, want %v", version, got, want)
-			}
+		if !l.ask("").GetUpgraded() {
+			t.Error("the cluster does not count as upgraded")
 		}
 	})
 }

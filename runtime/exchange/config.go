@@ -45,10 +45,7 @@ type Config struct {
 	// replica has applied the command.
 	View     func(func(*pb.State))
 	AllFates func(record string) iter.Seq2[string, *pb.Fate]
-	// LedgerVersion returns the version of the replica's state machine. Staged sends require
-	// ledger.VersionOfProgress or later. If LedgerVersion is nil, sends are never staged.
-	LedgerVersion func() uint32
-	Propose       ProposeFunc
+	Propose  ProposeFunc
 	// IgnoresDeliveryID, if not nil, reports whether some node's adapter for a port predates
 	// delivery IDs. Such a port gets the message ID, so that all nodes use the same one.
 	IgnoresDeliveryID func(port string) bool

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -17,15 +18,16 @@ import (
 // idRecorder records the delivery IDs of all calls to a world's ports.
 type idRecorder struct {
 	*world
-	version uint32
-	oldPort string // its adapter predates delivery IDs
-	ids     map[string][]string
+	// unseeded stores intents without seeds, as releases before delivery IDs did.
+	unseeded bool
+	oldPort  string // its adapter predates delivery IDs
+	ids      map[string][]string
 }
 
 const sameAsMessage = "the message ID"
 
 func recordIDs(w *world) *idRecorder {
-	return &idRecorder{world: w, version: ledger.MachineVersion, ids: map[string][]string{}}
+	return &idRecorder{world: w, ids: map[string][]string{}}
 }
 
 func (r *idRecorder) Call(ctx context.Context, t ownership.Tenure, req Request) (Reply, error) {
@@ -38,12 +40,21 @@ func (r *idRecorder) Call(ctx context.Context, t ownership.Tenure, req Request) 
 	return r.world.Call(ctx, t, req)
 }
 
+func (r *idRecorder) propose(ctx context.Context, c *pb.Command) error {
+	for _, change := range c.GetFates().GetChanges() {
+		if intent := change.GetIntend(); intent != nil && r.unseeded {
+			intent.Seeds = nil
+		}
+	}
+	return r.world.propose(ctx, c)
+}
+
 // run is like world.term.
 func (r *idRecorder) run(cutAt int, ports map[string]PortPolicy) (cut bool) {
 	r.steps, r.cutAt = 0, cutAt
 	r.configure = func(cfg *Config) {
 		cfg.BatchCaller = singleCaller{r}
-		cfg.LedgerVersion = func() uint32 { return r.version }
+		cfg.Propose = r.propose
 		cfg.IgnoresDeliveryID = func(port string) bool { return port == r.oldPort }
 	}
 	e, s := r.owner(ports)
@@ -177,10 +188,10 @@ func TestDeliveryIDsAcrossChanges(t *testing.T) {
 				r.t.Errorf("got %v, want an ID per destination", r.ids)
 			}
 		},
-		"cluster upgrade": func(r *idRecorder) {
-			r.version = ledger.VersionOfDeliveryIDs - 1
+		"stored without seeds": func(r *idRecorder) {
+			r.unseeded = true
 			suspendAtB(r, both)
-			r.version++
+			r.unseeded = false
 			resume(r, "", both)
 			r.wantMessageID("b")
 			r.wantIDs(1, "a", "b")

@@ -32,8 +32,8 @@ type Exchange struct {
 
 // New starts an exchange. Its locations are idle until Attach gives them handlers.
 func New(cfg Config) *Exchange {
-	if cfg.LedgerVersion == nil {
-		cfg.LedgerVersion = func() uint32 { return 0 }
+	if cfg.Checkpoint == nil {
+		cfg.Checkpoint = func(string) []byte { return nil }
 	}
 	if cfg.Fate == nil {
 		cfg.Fate = func(_, _ string) *pb.Fate { return nil }
@@ -52,7 +52,7 @@ func New(cfg Config) *Exchange {
 	e.cfg.Fates = nil
 	e.cfg.Ports = nil
 	log := cfg.Log
-	e.committer = commit.New(ctx, cfg.Tenure, cfg.Propose, cfg.LedgerVersion, func(err error) {
+	e.committer = commit.New(ctx, cfg.Tenure, cfg.Propose, func(err error) {
 		log.Warn("ownership lost: the ledger rejected a commit", "error", err)
 		cancel()
 		if cfg.Fenced != nil {

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -15,11 +14,9 @@ func TestItemKeepsFormerKeyAcrossUpgrade(t *testing.T) {
 	former := offerOf("one", 3).GetOffer()
 	for name, c := range map[string]struct {
 		offers []*adapterpb.Offer
-		mixed  bool
 		want   int
 	}{
 		"redelivered after the upgrade":   {offers: []*adapterpb.Offer{former, upgraded}, want: 1},
-		"taken over by an old node":       {offers: []*adapterpb.Offer{fresh, former}, mixed: true, want: 1},
 		"another item has the former key": {offers: []*adapterpb.Offer{former, fresh}, want: 2},
 		"the former key is unknown":       {offers: []*adapterpb.Offer{upgraded, former}, want: 2},
 		"both keys are known":             {offers: []*adapterpb.Offer{fresh, former, upgraded}, want: 2},
@@ -27,11 +24,6 @@ func TestItemKeepsFormerKeyAcrossUpgrade(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t, "one", "one#digest")
-				w.configure = func(cfg *Config) {
-					if c.mixed {
-						cfg.LedgerVersion = func() uint32 { return ledger.VersionOfProgress - 1 }
-					}
-				}
 				e, s := w.owner(map[string]PortPolicy{"out": {}})
 				defer e.Close()
 				waitIdle()

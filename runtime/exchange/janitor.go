@@ -2,7 +2,6 @@ package exchange
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -55,8 +53,7 @@ func (j *janitor) endDoubt(ctx context.Context) {
 	defer cancel()
 	release := &pb.ReleaseLocation{CaughtUp: j.idle.record}
 	err := j.idle.propose(ctx, &pb.Command{Kind: &pb.Command_ReleaseLocation{ReleaseLocation: release}, AtMs: time.Now().UnixMilli()})
-	// An older leader commits the command, but does not understand it. The next tick retries other errors.
-	if err == nil || errors.Is(err, ledger.ErrUnknown) {
+	if err == nil { // otherwise the next tick retries
 		j.intake.do(func(m *intake.Machine) { m.Gap.SetStopped(time.Time{}) })
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
@@ -25,6 +25,8 @@ type rowSource struct {
 	ambiguous bool
 	// unversioned makes it settle items that have changed.
 	unversioned bool
+	// hashesBytes makes its digest the hash of the bytes, which is what the fates of old releases hold.
+	hashesBytes bool
 }
 
 func rowDigest(content string) uint64 { return 7<<48 | uint64(crc32.ChecksumIEEE([]byte(content))) }
@@ -51,6 +53,9 @@ func (s *rowSource) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 	case take != nil:
 		if answer = s.take(take.GetKey()); answer.GetContent() != nil {
 			answer.GetContent().Digest = rowDigest(s.w.items[take.GetKey()])
+			if s.hashesBytes {
+				answer.GetContent().Digest = items.ContentHash(answer.GetContent().GetParts())
+			}
 			answer.GetContent().Unversioned = s.unversioned
 		}
 	case s.stays:
@@ -211,15 +216,14 @@ func TestMutableItemKeepsAFateWithoutDigest(t *testing.T) {
 	for _, edit := range []bool{false, true} {
 		race.Synctest(t, func(t *testing.T) {
 			w := newWorld(t, "row")
-			w.configure = func(c *Config) { c.LedgerVersion = func() uint32 { return ledger.VersionOfDigests - 1 } }
 			w.failPortB(true)
 			s := w.rowOwner()
+			s.hashesBytes = true
 			s.poll(time.Second, 1)
 			s.close()
 			if w.failPortB(false); edit {
 				w.put("row", "edited")
 			}
-			w.configure = nil
 			s = w.rowOwner()
 			defer s.close()
 			if s.poll(time.Second, 3); !edit {

@@ -10,7 +10,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -21,7 +20,6 @@ type scheduler struct {
 	intake    *guardedIntake
 	handler   *sources.Handler
 	committer *commit.Committer
-	version   func() uint32
 	log       *slog.Logger
 	wake      chan struct{} // capacity 1
 
@@ -56,9 +54,6 @@ func (s *scheduler) nudge() {
 
 // savePoll commits the progress of the poll if it has changed.
 func (s *scheduler) savePoll(ctx context.Context) {
-	if s.version() < ledger.VersionOfProgress {
-		return
-	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()

@@ -30,7 +30,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	store := items.Store{Contents: cfg.storeFor(l), Record: record}
 	r.intake = in
 	r.scheduler = &scheduler{
-		record: record, intake: in, handler: r.handler, committer: e.committer, version: cfg.LedgerVersion, log: log,
+		record: record, intake: in, handler: r.handler, committer: e.committer, log: log,
 		ctx: r.tasks.ctx, wake: make(chan struct{}, 1), saving: make(chan struct{}, 1), saved: l.Poll,
 	}
 	r.idle = &idleItems{location: l.Name, record: record, shared: l.Shared, intake: in, committer: e.committer, propose: cfg.Propose, log: log}
@@ -46,7 +46,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	r.releaser = &releaser{record: record, newID: cfg.NewID, intake: in, handler: r.handler, idle: r.idle, log: log}
 	r.checkpoint = &checkpointStore{
 		record: record, shared: l.Shared, incarnation: cfg.Tenure.Incarnation, replica: cfg.Checkpoint,
-		version: cfg.LedgerVersion, committer: e.committer, log: log,
+		committer: e.committer, log: log,
 	}
 	if l.HoldsClaims {
 		r.files = sources.NewClaimFiles(r.handler)
@@ -62,7 +62,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		Ports:      l.Ports, Routed: l.Route != nil, SeveralPorts: l.Route != nil || len(l.Ports) > 1,
 		StoresFirst: l.storesFirst(), HoldsClaims: l.HoldsClaims, CompleteLedger: l.CompleteLedger, Epoch: cfg.Tenure.Epoch,
 		SharesStore: l.KeepShared || l.SharedStore != nil, AtLeastOnce: l.AtLeastOnce, Listens: l.Listens, BelongsElsewhere: l.BelongsElsewhere,
-		Now: time.Now, Version: cfg.LedgerVersion, Store: store, Canceled: r.tasks.isStopped, Log: log,
+		Now: time.Now, Store: store, Canceled: r.tasks.isStopped, Log: log,
 		Port: r.waker.view, Turn: r.waker.turn, Watch: r.waker.watch, Replica: in.replica, PassedPorts: e.sendPorts.Passed, UnrelatedPorts: e.sendPorts.Unrelated,
 	}
 	if l.Shared {
@@ -115,7 +115,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 		Router: delivery.NewRouter(l.Ports, l.Route),
 		Fates: delivery.Fates{
 			Record: l.record(), Epoch: cfg.Tenure.Epoch, Committer: e.committer, Locks: &e.locks, Exemption: exemptionOf(l, e.committer), Releasing: new(sync.Map),
-			Replica: cfg.Fate, Version: cfg.LedgerVersion, Table: in, All: cfg.AllFates, Suspended: cfg.Suspended, CheckDraw: cfg.CheckDraw,
+			Replica: cfg.Fate, Table: in, All: cfg.AllFates, Suspended: cfg.Suspended, CheckDraw: cfg.CheckDraw,
 		},
 		Ports: delivery.Ports{Set: e.sendPorts, Caller: cfg.BatchCaller, Tenure: cfg.Tenure, Leftovers: e.leftovers, IgnoresDeliveryID: cfg.IgnoresDeliveryID},
 		Store: delivery.Store{

@@ -205,10 +205,9 @@ func (w *world) start(tenure ownership.Tenure, ports map[string]PortPolicy, edit
 			w.happened = append(w.happened, h)
 		},
 		Ports: ports, Fates: fates, Propose: w.propose, BatchCaller: singleCaller{w}, Spool: spool,
-		Fenced:        func(error) { w.fenced.Store(true) },
-		EarlierSteps:  func(id uint64) (Pipeline, func()) { return w.earlierSteps[id-1], func() {} },
-		LedgerVersion: func() uint32 { return ledger.MachineVersion },
-		NewID:         func() string { return uuid.Must(uuid.NewV7()).String() },
+		Fenced:       func(error) { w.fenced.Store(true) },
+		EarlierSteps: func(id uint64) (Pipeline, func()) { return w.earlierSteps[id-1], func() {} },
+		NewID:        func() string { return uuid.Must(uuid.NewV7()).String() },
 		Suspended: func(location string) (n int) {
 			w.mu.Lock()
 			defer w.mu.Unlock()

@@ -78,9 +78,6 @@ func groupFacts(g config.Group, s *pb.State, paths localPaths, now time.Time) pl
 }
 
 // stopped returns why a group should not run if all its hosts are stopped, and "" otherwise.
-//
-// The reason is stored in the ledger, and nodes up to 0.5.0 recognize it by
-// the words "stopped by order".
 func stopped(g config.Group, s *pb.State) string {
 	for _, h := range g.Hosts {
 		if !HostStopped(s, h) {
@@ -88,9 +85,9 @@ func stopped(g config.Group, s *pb.State) string {
 		}
 	}
 	if len(g.Hosts) == 1 {
-		return fmt.Sprintf("host %s is stopped by order of an operator", g.Hosts[0])
+		return fmt.Sprintf("host %s is stopped by an operator", g.Hosts[0])
 	}
-	return fmt.Sprintf("its %d hosts are stopped by order of an operator", len(g.Hosts))
+	return fmt.Sprintf("its %d hosts are stopped by an operator", len(g.Hosts))
 }
 
 // NewestSessions returns each node's newest live incarnation.

@@ -48,7 +48,7 @@ func TestGroupIsStoppedWhenAllHostsAre(t *testing.T) {
 		t.Errorf("stopped although out runs: %s", why)
 	}
 	s.Hosts["out"] = &pb.Host{Stopped: true}
-	if why := stopped(g, s); why != "its 2 hosts are stopped by order of an operator" {
+	if why := stopped(g, s); why != "its 2 hosts are stopped by an operator" {
 		t.Errorf("got %q", why)
 	}
 }

@@ -7,13 +7,8 @@ import (
 )
 
 // IgnoresDeliveryID reports whether a live member has a build of the adapter that predates
-// delivery IDs.
-func IgnoresDeliveryID(s *pb.State, adapter string) bool {
-	return PinnedIgnoresDeliveryID(s, adapter, nil)
-}
-
-// PinnedIgnoresDeliveryID is like IgnoresDeliveryID for the builds that the pins choose.
-func PinnedIgnoresDeliveryID(s *pb.State, adapter string, pins config.Pins) bool {
+// delivery IDs. Only the builds that the pins choose count.
+func IgnoresDeliveryID(s *pb.State, adapter string, pins config.Pins) bool {
 	for _, session := range s.GetSessions() {
 		if session.GetExpired() || session.GetRole() == "witness" {
 			continue

@@ -13,11 +13,11 @@ func TestDeliveryIDsWaitForEveryMembersAdapter(t *testing.T) {
 		"expired":  {Adapters: old, Expired: true},
 		"witness":  {Adapters: old, Role: "witness"},
 	}}
-	if IgnoresDeliveryID(s, "ftp") {
+	if IgnoresDeliveryID(s, "ftp", nil) {
 		t.Error("an adapter that cannot run the port disables delivery IDs")
 	}
 	s.Sessions["behind"] = &pb.Session{Adapters: old}
-	if !IgnoresDeliveryID(s, "ftp") {
+	if !IgnoresDeliveryID(s, "ftp", nil) {
 		t.Error("delivery IDs are enabled although a member has an old adapter")
 	}
 }

@@ -27,7 +27,7 @@ func (g *group) newExchange() *exchange.Exchange {
 		Propose:   g.propose, BatchCaller: g.cfg.BatchCaller, Spool: g.cfg.Spool, Kept: g.cfg.Sealer.Wrap(g.cfg.Kept),
 		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.recordStep, Keep: g.archive, Traffic: g.cfg.Traffic, Tracer: g.cfg.Tracer, Fenced: g.fenced,
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
-		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version, EarlierSteps: g.earlierSteps,
+		Steps:   g.cfg.Steps, Log: g.log, EarlierSteps: g.earlierSteps,
 		ArchiveOutput:     g.archiveOutput,
 		Untracked:         g.cfg.History.NoteUntracked,
 		CheckKept:         g.cfg.Kept.CheckRoom,
@@ -44,7 +44,7 @@ func (g *group) newExchange() *exchange.Exchange {
 func (gs *Groups) ignoresDeliveryID(port string) (ignores bool) {
 	gs.cfg.Deployed.View(func(s *pb.State) {
 		if d := gs.cfg.Deployed.Of(s); d != nil {
-			ignores = planning.PinnedIgnoresDeliveryID(s, d.SendPorts[port].Adapter, gs.cfg.Deployed.Now(s).PinsOf(port))
+			ignores = planning.IgnoresDeliveryID(s, d.SendPorts[port].Adapter, gs.cfg.Deployed.Now(s).PinsOf(port))
 		}
 	})
 	return ignores

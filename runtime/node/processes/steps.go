@@ -34,11 +34,6 @@ func (l *Launcher) LaunchSteps(ctx context.Context, plugin string, s *planning.S
 	return p, err
 }
 
-// NewRunner is RunnerFor for the steps of the default application.
-func (l *Launcher) NewRunner(launch func(ctx context.Context, plugin string) (pipeline.Process, error)) *pipeline.Runner {
-	return l.RunnerFor(&planning.Steps{}, launch)
-}
-
 // RunnerFor returns a runner for steps with the plugins of s, which starts its processes with launch.
 func (l *Launcher) RunnerFor(s *planning.Steps, launch func(ctx context.Context, plugin string) (pipeline.Process, error)) *pipeline.Runner {
 	pluginOf := func(step string) (string, error) { return l.pluginOf(s, step) }

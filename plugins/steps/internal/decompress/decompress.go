@@ -56,8 +56,8 @@ func (s step) Process(_ context.Context, in *sdk.StepInput, out *sdk.StepOutput)
 	return s.extract(in, out, format)
 }
 
-// alreadyDecoded reports whether an http location has done this step's work. Earlier versions left
-// a request's Content-Encoding to this step, and those deployments must keep working.
+// alreadyDecoded reports whether an http location has done this step's work. A sender may mark a
+// gzip file with Content-Encoding, which the location decodes.
 func (s step) alreadyDecoded(in *sdk.StepInput) bool {
 	if in.Context["http.decoded"] == "" {
 		return false

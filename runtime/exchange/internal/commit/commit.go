@@ -45,7 +45,6 @@ const (
 type Committer struct {
 	ctx        context.Context // canceling it stops the committer
 	tenure     ownership.Tenure
-	version    func() uint32 // of the ledger
 	propose    ProposeFunc
 	fenced     func(error) // called when the ledger reports that the tenure has ended
 	log        *slog.Logger
@@ -70,9 +69,9 @@ type request struct {
 }
 
 // New starts a committer that runs until ctx is done.
-func New(ctx context.Context, t ownership.Tenure, propose ProposeFunc, version func() uint32, fenced func(error), log *slog.Logger) *Committer {
+func New(ctx context.Context, t ownership.Tenure, propose ProposeFunc, fenced func(error), log *slog.Logger) *Committer {
 	c := &Committer{
-		ctx: ctx, tenure: t, propose: propose, version: version, fenced: fenced, log: log,
+		ctx: ctx, tenure: t, propose: propose, fenced: fenced, log: log,
 		queue: make(chan request, MaxBatch), laterQueue: make(chan request, MaxBatch),
 		laterAdded: make(chan struct{}, 1), gathering: make(chan struct{}, 1), fewer: make(chan struct{}, 1),
 	}
@@ -278,7 +277,7 @@ func (c *Committer) commitBatch(ctx context.Context, requests []request) {
 func (c *Committer) proposeUntilAnswered(ctx context.Context, requests []request) error {
 	fates := &pb.FateBatch{Group: c.tenure.Group, Incarnation: c.tenure.Incarnation, Epoch: c.tenure.Epoch, Journaled: true}
 	b := batch{requests: requests}
-	fates.Changes = ledger.MergeChanges(b.allChanges(), c.version())
+	fates.Changes = ledger.MergeChanges(b.allChanges(), ledger.MachineVersion)
 	records := b.allRecords()
 	if len(fates.Changes)+len(records) == 0 {
 		return nil

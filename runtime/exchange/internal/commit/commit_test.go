@@ -11,7 +11,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
@@ -31,20 +30,16 @@ func (e *entries) propose(_ context.Context, c *pb.Command) error {
 	return nil
 }
 
-func newestVersion() uint32 { return ledger.MachineVersion }
-
-func TestChangesMergeOnceTheLedgerSupportsIt(t *testing.T) {
-	for version, want := range map[uint32]int{ledger.VersionOfRuns - 1: 2, ledger.VersionOfRuns: 1} {
-		e := &entries{}
-		c := New(t.Context(), ownership.Tenure{}, e.propose, func() uint32 { return version }, func(error) {}, slog.New(slog.DiscardHandler))
-		t.Cleanup(c.Wait)
-		forget := &pb.FateChange_Forget{Forget: &pb.Forget{}}
-		if err := c.Commit(t.Context(), &pb.FateChange{Key: "a", Change: forget}, &pb.FateChange{Key: "b", Change: forget}); err != nil {
-			t.Fatal(err)
-		}
-		if got := e.sizes[0]; got != want {
-			t.Errorf("version %d: the entry has %d changes, want %d", version, got, want)
-		}
+func TestEqualChangesAreMerged(t *testing.T) {
+	e := &entries{}
+	c := New(t.Context(), ownership.Tenure{}, e.propose, func(error) {}, slog.New(slog.DiscardHandler))
+	t.Cleanup(c.Wait)
+	forget := &pb.FateChange_Forget{Forget: &pb.Forget{}}
+	if err := c.Commit(t.Context(), &pb.FateChange{Key: "a", Change: forget}, &pb.FateChange{Key: "b", Change: forget}); err != nil {
+		t.Fatal(err)
+	}
+	if got := e.sizes[0]; got != 1 {
+		t.Errorf("the entry has %d changes, want 1", got)
 	}
 }
 
@@ -53,7 +48,7 @@ func TestChangesMergeOnceTheLedgerSupportsIt(t *testing.T) {
 func committing(t *testing.T, moving, changes int, apart time.Duration) (e *entries, longest time.Duration) {
 	ctx, cancel := context.WithCancel(t.Context())
 	e = &entries{}
-	c := New(ctx, ownership.Tenure{}, e.propose, newestVersion, func(error) {}, slog.New(slog.DiscardHandler))
+	c := New(ctx, ownership.Tenure{}, e.propose, func(error) {}, slog.New(slog.DiscardHandler))
 	c.CountActive(moving)
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -80,7 +75,7 @@ func TestLedgerEntryFitsInOnePeerMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := &entries{}
 		ctx, cancel := context.WithCancel(t.Context())
-		c := New(ctx, ownership.Tenure{}, e.propose, newestVersion, func(error) {}, slog.New(slog.DiscardHandler))
+		c := New(ctx, ownership.Tenure{}, e.propose, func(error) {}, slog.New(slog.DiscardHandler))
 		c.CountActive(MaxBatch)
 		suspend := &pb.Suspend{Reason: strings.Repeat("x", 40<<10)}
 		var all sync.WaitGroup

@@ -14,7 +14,7 @@ import (
 func TestBatchDoesNotWaitForDeliveriesThatHaveEnded(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		c := New(ctx, ownership.Tenure{}, (&entries{}).propose, newestVersion, func(error) {}, slog.New(slog.DiscardHandler))
+		c := New(ctx, ownership.Tenure{}, (&entries{}).propose, func(error) {}, slog.New(slog.DiscardHandler))
 		defer c.Wait()
 		defer cancel()
 		c.CountActive(64)

@@ -76,9 +76,8 @@ type Fates struct {
 	Locks     *commit.Locks
 	// Exemption is nil if every delivery of the location gets a row in the cluster's journal.
 	Exemption *Exemption
-	// Replica returns a fate from this node's replica, and Version the version of its state machine.
+	// Replica returns a fate from this node's replica.
 	Replica func(record, key string) *pb.Fate
-	Version func() uint32
 	Table   FateTable
 	// All iterates over a record's fates in the replica. It is set for shared locations. Suspended counts
 	// the suspended ones, and may be nil.

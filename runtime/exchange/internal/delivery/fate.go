@@ -85,11 +85,6 @@ func (f *itemFate) skipsLedger() bool {
 	return f.transient
 }
 
-// hasProgress reports whether the cluster's ledger version records progress and notices.
-func (f *itemFate) hasProgress() bool {
-	return f.store.Version() >= ledger.VersionOfProgress
-}
-
 // commit commits changes in one ledger entry, unless the fate skips the ledger, and applies them
 // locally.
 func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error {
@@ -226,9 +221,6 @@ func (f *itemFate) report(ctx context.Context, kind, port, text string) error {
 	f.journal.log().Warn(text, "event", kind, "port", port)
 	if add := f.journal.to.AddHistory; add != nil {
 		add(f.journal.event(Event{Kind: kind, Port: port, Text: text}))
-	}
-	if !f.hasProgress() {
-		return nil
 	}
 	notice := &pb.Notice{Kind: kind, MessageId: f.journal.id, Name: shortened(f.journal.name()), Port: port, Text: shortened(text)}
 	change := &pb.FateChange{Location: f.store.Record, Key: f.journal.key(), Change: &pb.FateChange_Notice{Notice: notice}}

@@ -3,7 +3,6 @@ package delivery
 import (
 	"context"
 	"log/slog"
-	"math"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -60,14 +59,12 @@ func scenario(t *testing.T, to string, deployed policies, test func(*fixture)) {
 		f.source.handler.Attach(&f.source)
 		f.port = fakePorts{trace: &f.trace, script: map[string][]func() error{}}
 		f.scheduler = fakeScheduler{waiting: map[*items.Ticket]bool{}}
-		unmerged := func() uint32 { return 0 } // the fake ledger reads one item per change
-		committer := commit.New(t.Context(), ownership.Tenure{Epoch: 1}, f.ledger.propose, unmerged, func(error) {}, log)
+		committer := commit.New(t.Context(), ownership.Tenure{Epoch: 1}, f.ledger.propose, func(error) {}, log)
 		f.cfg = &Config{
 			Router: NewRouter(nil, func(map[string]string) ([]string, error) { return strings.Fields(to), nil }),
 			Fates: Fates{
 				Record: "in", Epoch: 1, Committer: committer, Locks: &commit.Locks{Committer: committer}, Table: quietLocation{},
 				Replica: func(string, string) *pb.Fate { return f.ledger.current() },
-				Version: func() uint32 { return math.MaxUint32 },
 			},
 			Ports:     Ports{Set: ports.NewSet(deployed), Caller: &f.port, Markers: NewMarkers(nil), Leftovers: NewLeftovers()},
 			Store:     Store{Drop: func(string) {}},

@@ -261,14 +261,8 @@ func (d *Delivery) renewOvertakenID(ctx context.Context) error {
 	return nil
 }
 
-// versionOfRecordKeys is the first ledger version whose nodes all expect a record in an order key.
-const versionOfRecordKeys = 8
-
 // orderKey returns the order key for the item's fate.
 func (d *Delivery) orderKey() string {
-	if d.cfg.Hold && d.job.Record != 0 && d.fate.store.Version() < versionOfRecordKeys {
-		return d.job.Lane // an older node would hold the wrong lane
-	}
 	return items.OrderKey(d.job.Lane, d.job.Record)
 }
 

@@ -160,7 +160,7 @@ func (o *wholeItem) Reject(ctx context.Context, r rejection) error {
 		r.Context[items.PushedProperty] = "true"
 	}
 	r.Attempts = j.failedAttempts()
-	r.Outstanding = o.fate.hasProgress() && (r.Outstanding || o.fate.current().IsOutstanding())
+	r.Outstanding = r.Outstanding || o.fate.current().IsOutstanding()
 	if err := r.commit(); err != nil {
 		return err
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
@@ -131,12 +130,12 @@ func (k *keptCopy) discard() (*adapterpb.Content, error) {
 	return content, nil
 }
 
-// hashOf returns the hash by which the fate identifies the content. Earlier releases know only the hash
-// of the bytes, so a fate keeps that form, and new fates use it until all nodes are upgraded.
+// hashOf returns the hash by which the fate identifies the content. A stored fate that has the hash
+// of the bytes instead of the digest keeps that form.
 func (f *itemFate) hashOf(content *adapterpb.Content) uint64 {
 	hash := items.ContentHash(content.GetParts())
 	needsDigest := content.GetDigest() != 0 && hash != f.current().GetContent()
-	if !needsDigest || f.store.Version() < ledger.VersionOfDigests {
+	if !needsDigest {
 		return hash
 	}
 	return content.GetDigest()

@@ -212,9 +212,6 @@ func (r *stepRunner) run(ctx context.Context, steps ports.Pipeline, m *Message, 
 
 // try runs steps on a message once. The caller must free the reservation.
 func (r *stepRunner) try(ctx context.Context, steps ports.Pipeline, m *Message, o pipeline.Options) (*pipeline.Result, *spool.Reservation, error) {
-	if !r.fate.hasProgress() {
-		return nil, nil, errors.New("steps cannot run until every node runs this version of Fairlead")
-	}
 	room := r.spool.Scratch()
 	o.Dir = room.Dir()
 	o.MaxBytes = r.spool.Budget()

@@ -16,7 +16,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -95,7 +94,7 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 		d.fate.markInDoubt()
 		return err
 	case errors.As(d.halt.err(), &operator):
-		return d.suspend(ctx, d.fate.suspension(operator.why()))
+		return d.suspend(ctx, items.Suspension(operator.why()))
 	case d.halt.err() != nil:
 		d.fate.markInDoubt()
 		return d.halt.err()
@@ -104,7 +103,7 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 	if d.fate.parent == nil && !items.HasOpenChain(d.fate.current()) {
 		reason += "; to correct their content, use `fairlead message replace`"
 	}
-	return d.suspend(ctx, d.fate.suspension(because(reasons.PartsFailed, reason)))
+	return d.suspend(ctx, items.Suspension(because(reasons.PartsFailed, reason)))
 }
 
 // partLimits returns how many parts may be in flight, and how many may fail before no further one starts.
@@ -152,9 +151,7 @@ func (d *Delivery) beginParts(ctx context.Context) error {
 		changes = append(changes, d.intent(nil, nil))
 	}
 	state := parts.state(0, before.GetSerial()+1)
-	if d.fate.store.Version() >= ledger.VersionOfPartPaths {
-		state.Path = d.path()
-	}
+	state.Path = d.path()
 	if parts.dropped != "" {
 		d.journal.queueDecision(nil, &tracking.Decision{End: apitypes.OutcomeFilteredOut})
 	}

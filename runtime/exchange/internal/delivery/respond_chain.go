@@ -14,7 +14,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
 	"github.com/fairlead-io/fairlead/runtime/kept"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -76,7 +75,7 @@ func (p *responses) senderAt(port string) string {
 
 // passesSenderOn reports whether a port's call takes over the duty to answer the sender.
 func (p *responses) passesSenderOn(port string) bool {
-	if p.replyFrom == "" || p.fate.store.Version() < ledger.VersionOfCalls {
+	if p.replyFrom == "" {
 		return false
 	}
 	if p.repliesFrom(port) {

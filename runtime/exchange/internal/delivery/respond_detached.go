@@ -8,12 +8,11 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/settling"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // A detached response is stored as an item of its own, so that its message can be settled. It then takes the
-// same steps as a result. Nodes before ledger version 8 know only this form, and settle_after: call keeps it.
+// same steps as a result. Package settling decides which responses are detached.
 
 // settlingOf describes the responses to an item and its parts.
 func (c *Config) settlingOf(item *adapterpb.Item) settling.Response {
@@ -32,9 +31,6 @@ func (f *fanOut) detaches(lookup bool) bool {
 // isDetached reports whether the response that a send has just received is detached. A chain that has
 // begun keeps its form.
 func (f *fanOut) isDetached(s *portSend) bool {
-	if f.fate.store.Version() < ledger.VersionOfResults {
-		return true
-	}
 	return f.responses.resultAt(s.port) == nil && f.detaches(s.wasLookup())
 }
 
@@ -45,7 +41,7 @@ func (p *responses) detach(ctx context.Context, port string, response *kept.Copy
 	}
 	isCall := response.Item.Context[itemcontext.ResponseCall] != ""
 	response.Item.Key = items.ResendKeyPrefix + response.Message
-	response.MayInline = isCall // older releases cannot deliver a call anyway
+	response.MayInline = isCall
 	err := p.storeResponse(ctx, *response, p.store.Add)
 	if errors.Is(err, kept.ErrTooLarge) && ctx.Err() == nil {
 		return p.lost(ctx, port, err.Error(), isCall)

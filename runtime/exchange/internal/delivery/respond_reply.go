@@ -13,7 +13,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/kept"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -31,15 +30,13 @@ const (
 
 func (p *responses) hasKey() bool { return p.journal.item.GetRequest().GetRememberMs() != 0 }
 
-func (p *responses) canRecord() bool { return p.fate.store.Version() >= ledger.VersionOfReplies }
-
 // outcomeOf returns what the ledger records of a finished send, or nil. An empty Reply means that
 // a step has dropped the message, so that there was no response to lose.
 func (p *responses) outcomeOf(s *portSend, chained bool) *pb.Reply {
 	if chained {
 		return chainedReply(chainDetached)
 	}
-	if !p.repliesFrom(s.port) || !p.canRecord() {
+	if !p.repliesFrom(s.port) {
 		return nil
 	}
 	r := s.last.Response
@@ -83,9 +80,7 @@ func (p *responses) replyCopy(port string, r *adapterpb.Response) (kept.Copy, bo
 // storeReply stores a positive reply.
 func (p *responses) storeReply(ctx context.Context, port string, r *adapterpb.Response) error {
 	if r.GetSpooled() != nil {
-		if p.canRecord() { // an older node could not pass it to its listener
-			p.tryStoreReply(ctx, port, r)
-		}
+		p.tryStoreReply(ctx, port, r)
 	} else if c, ok := p.replyCopy(port, r); ok {
 		return p.storeResponse(ctx, c, p.store.Add)
 	}
@@ -253,7 +248,7 @@ func (s *portSend) takeAnswer(port *ports.Port, err error) error {
 		s.responses.declined.Store(&err)
 		s.halt.signal(errDeclined)
 		return errDeclined
-	case s.responses.senderWaits(s.port) && s.responses.canRecord(), s.responses.sender.isWaiting():
+	case s.responses.senderWaits(s.port), s.responses.sender.isWaiting():
 		s.refusal = err
 		return nil
 	}

@@ -48,7 +48,7 @@ func (d *Delivery) suspendRerouted(ctx context.Context, routed []string) error {
 		remedy = "resume the message to send it to " + strings.Join(missing, ", ") + " instead"
 	}
 	reason := fmt.Sprintf("the new response has another route than the earlier one, which was waiting for %s; %s", strings.Join(fate.GetPending(), ", "), remedy)
-	s := d.fate.suspension(because(reasons.ChainFailed, reason))
+	s := items.Suspension(because(reasons.ChainFailed, reason))
 	s.Missing = missing
 	return cmp.Or(d.suspend(ctx, s), errEnded)
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/settling"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -61,7 +60,7 @@ func needsCall(p *pb.Progress) bool {
 
 // hasAnswered reports whether a port's result can continue from what an earlier delivery has left.
 func (f *fanOut) hasAnswered(ctx context.Context, s *portSend) (bool, error) {
-	if f.fate.store.Version() < ledger.VersionOfResults || s.lostAnswer != nil {
+	if s.lostAnswer != nil {
 		return false, nil
 	}
 	p := f.fate.current().ProgressAt(s.port)

@@ -298,14 +298,10 @@ func (f *itemFate) wasResumed() bool { return f.item().current().GetSuspensions(
 // its own ID. The ID is derived from the message ID and a seed. The intent fixes the seeds, so
 // later owners, deployments and upgrades cannot change the ID of a send that may have arrived.
 
-// seeds returns the seeds for an intent with the given ports. It returns nil while a node that
-// ignores them may take over.
+// seeds returns the seeds for an intent with the given ports.
 func (f *itemFate) seeds(deployed *Ports, ports []string) *pb.DeliverySeeds {
 	if fate := f.current(); len(fate.GetPending())+len(fate.GetDelivered()) > 0 {
 		return fate.GetSeeds() // an at-least-once message is recorded after its first sends
-	}
-	if f.store.Version() < ledger.VersionOfDeliveryIDs {
-		return nil
 	}
 	seeds := &pb.DeliverySeeds{}
 	if round := f.catchUpRound(); round > 0 {

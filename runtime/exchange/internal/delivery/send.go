@@ -163,7 +163,7 @@ func (f *fanOut) begin(source *Message, first bool) {
 // stage or have steps, and ports that it has to wait for. The intent records them as unsent. For
 // all other ports, the intent is the last commit before the send.
 func (f *fanOut) deferred(ctx context.Context, ports []string) (unsent []string) {
-	if f.fate.skipsLedger() || !f.fate.hasProgress() {
+	if f.fate.skipsLedger() {
 		return nil
 	}
 	if f.fate.isInDoubt() && f.fate.current() == nil {
@@ -404,7 +404,7 @@ func (f *fanOut) redirect(ctx context.Context, from *portSend, r *pb.Redirect, g
 	}
 	changes := []*pb.FateChange{{Change: &pb.FateChange_Redirect{Redirect: r}}}
 	untried := sends && before.ProgressAt(to) == nil
-	if untried && f.fate.hasProgress() {
+	if untried {
 		changes = append(changes, f.fate.progress(to, pb.Progress_UNSENT, ""))
 	}
 	f.fate.queueOutcome(from.port, decision.Ports[from.port], to)

@@ -110,7 +110,7 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 	}
 	s.refusals = p.GetRefusals()
 	s.recordedRefusals = s.refusals
-	s.tracked = slices.Contains(fate.GetPending(), port) && f.fate.hasProgress()
+	s.tracked = slices.Contains(fate.GetPending(), port)
 	if p != nil {
 		inDoubt = s.progress != pb.Progress_UNSENT
 	}

@@ -47,7 +47,7 @@ func (f *itemFate) gap() pb.FateDetails_Gap {
 func (f *itemFate) gapProgress(ports []string) (changes []*pb.FateChange) {
 	gap := f.gap()
 	state := pb.Progress_NONE
-	if gap == pb.FateDetails_NONE || !f.hasProgress() {
+	if gap == pb.FateDetails_NONE {
 		return nil
 	}
 	if gap == pb.FateDetails_RESUMED {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -213,7 +212,7 @@ func (f *fanOut) sharesMarkers(ctx context.Context, name string) bool {
 	if f.ports.Markers == nil || f.ports.ifOpen(name) == nil {
 		return false
 	}
-	if f.fate.store.Version() < ledger.VersionOfMarkers || !f.ports.Caller.Capabilities(ctx, name).SharesMarkers {
+	if !f.ports.Caller.Capabilities(ctx, name).SharesMarkers {
 		return false
 	}
 	// Any member may take over. Adapters have read shared markers since the release that added delivery IDs.

@@ -154,7 +154,7 @@ func (d *Delivery) suspendIfChanged(ctx context.Context) (held bool, err error) 
 	}
 	text := "the item has changed under the same key since it was read for message " + d.journal.id +
 		", so a port may have only the earlier content; check the destinations, then resume this message to send the current content, or discard it to remove the item"
-	s := d.fate.suspension(because(reasons.Changed, text))
+	s := items.Suspension(because(reasons.Changed, text))
 	d.fate.recordEnd("settled", "the item at the source has changed, and is now another message")
 	d.copy.setID(d.journal.to.NewID())
 	return true, d.origin.Reject(ctx, rejection{Suspend: s, commit: func() error {
@@ -201,13 +201,10 @@ func (d *Delivery) suspendIfUndelivered(ctx context.Context) (held bool, err err
 	if len(missing) == 0 {
 		return false, nil
 	}
-	s := d.fate.suspension(because(reasons.Changed, reason))
+	s := items.Suspension(because(reasons.Changed, reason))
 	s.Missing = missing
 	s.KeepDeliveries = !fate.GetUnclear()
 	if err := d.suspend(ctx, s); err != nil {
-		if errors.Is(err, ledger.ErrIllegal) {
-			err = fmt.Errorf("the item stays at its source until every node runs this version of Fairlead: %s", reason)
-		}
 		return false, err
 	}
 	return true, nil

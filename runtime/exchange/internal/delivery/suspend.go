@@ -48,17 +48,12 @@ func (s *suspension) why() reasons.Reason {
 // because returns a reason without a subject.
 func because(code, text string) reasons.Reason { return reasons.Reason{Code: code, Text: text} }
 
-// suspension returns the change that suspends the item.
-func (f *itemFate) suspension(why reasons.Reason) *pb.Suspend {
-	return items.Suspension(why, f.store.Version())
-}
-
 // suspendFor suspends an item that cannot be sent as it is. It never returns nil.
 func (d *Delivery) suspendFor(ctx context.Context, why reasons.Reason) error {
 	if err := d.sends.awaitLane(ctx); err != nil {
 		return err
 	}
-	return cmp.Or(d.suspend(ctx, d.fate.suspension(why)), errEnded)
+	return cmp.Or(d.suspend(ctx, items.Suspension(why)), errEnded)
 }
 
 // suspendOn is suspendFor if err is a *suspension. It returns any other error unchanged.
@@ -127,18 +122,18 @@ func (d *Delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 // SuspendIdle suspends an intended item that no delivery is working on. Its source is not told.
 func SuspendIdle(ctx context.Context, cfg *Config, item *adapterpb.Item, fate *pb.Fate, reason string) error {
 	d := New(cfg, items.Job{Candidate: items.Candidate{Item: item}, Fate: fate, InDoubt: true}, nil)
-	s := d.fate.suspension(because(reasons.Operator, reason))
+	s := items.Suspension(because(reasons.Operator, reason))
 	s.Outstanding = !fate.GetRecall() && fate.GetRequest() == nil && !items.IsResend(item.GetKey(), fate.GetMessageId())
 	return d.suspend(ctx, s)
 }
 
 func (d *Delivery) commitSuspension(ctx context.Context, s *pb.Suspend) error {
-	s.Refused = d.journal.item.GetRequest() != nil && d.activity.refused.Load() && d.responses.canRecord()
+	s.Refused = d.journal.item.GetRequest() != nil && d.activity.refused.Load()
 	changes := append(d.missingChanges(), &pb.FateChange{Change: &pb.FateChange_Suspend{Suspend: s}})
 	for _, port := range s.Missing {
 		fate := d.fate.current()
 		isNew := !slices.Contains(fate.GetPending(), port) && fate.ProgressAt(port) == nil
-		if isNew && d.fate.hasProgress() {
+		if isNew {
 			changes = append(changes, d.fate.progress(port, pb.Progress_UNSENT, ""))
 		}
 	}
@@ -211,7 +206,7 @@ func shortened(value string) string {
 // suspensionOf builds the suspension for an item on which some ports gave up. Ports that are no
 // longer deployed are replaced by the item's ports under the current deployment.
 func (d *Delivery) suspensionOf(ctx context.Context, why reasons.Reason) *pb.Suspend {
-	s := d.fate.suspension(why)
+	s := items.Suspension(why)
 	s.KeepDeliveries = true
 	fate := d.fate.current()
 	replaced := func(port string) bool { return d.cfg.Ports.Get(port) == nil && !items.IsChainOpenAt(fate, port) }
@@ -256,8 +251,7 @@ func (d *Delivery) fail(ctx context.Context, failure *pipeline.Failure) error {
 	// A message that has ports already stays theirs, until an operator decides otherwise.
 	fate := d.fate.current()
 	hasPorts := len(fate.GetPending()) > 0 || fate.GetParts().IsSplit()
-	canDivert := d.cfg.FailedTo != "" && d.fate.hasProgress()
-	if hasPorts || !canDivert {
+	if hasPorts || d.cfg.FailedTo == "" {
 		return d.suspendFor(ctx, reasons.Reason{Code: code, Subject: f.GetStep(), Text: text})
 	}
 	f.Port = d.cfg.FailedTo

@@ -177,7 +177,7 @@ func (t *fateTable) absenceChange(key string, what absence, why reasons.Reason) 
 			why = reasons.Reason{Code: reasons.LeftOut, Text: reasons.LeftOutText}
 		}
 		t.cfg.Log.Error("item suspended", "item", key, "reason", why.Text)
-		s := items.Suspension(why, t.cfg.Version())
+		s := items.Suspension(why)
 		s.Name = k.fate.GetName()
 		change.Change = &pb.FateChange_Suspend{Suspend: s}
 	case noteGone, noteBack:
@@ -192,7 +192,7 @@ func (t *fateTable) absenceChange(key string, what absence, why reasons.Reason) 
 
 // resuspension returns a suspension that keeps what the fate shows to operators.
 func (t *fateTable) resuspension(f *pb.Fate, why reasons.Reason) *pb.Suspend {
-	s := items.Suspension(why, t.cfg.Version())
+	s := items.Suspension(why)
 	s.Name = f.GetName()
 	s.Context = f.GetContext()
 	s.Attempts = f.GetAttempts()

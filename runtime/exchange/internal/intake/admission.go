@@ -90,7 +90,7 @@ func (m *Machine) begin(c items.Candidate) bool {
 		job.InGap = m.Gap.covers(c)
 	}
 	job.Action = m.NextAction(c, job.Fate)
-	job.Resubmitted = m.isResubmitted(c, job.Fate)
+	job.Resubmitted = isResubmitted(c, job.Fate)
 	skipped := job.Action == items.NoAction || m.Reservations.byKey[key] || m.Parking.isParked(key)
 	if skipped || m.Recalls.deferOffer(c) { // the item is listed or queued again later
 		m.lanes.done(c.Lane)
@@ -138,7 +138,7 @@ func (m *Machine) NextAction(c items.Candidate, fate *pb.Fate) items.Action {
 		return items.DeferItem
 	case fate == nil && items.IsCorrection(c.Item):
 		return items.NoAction
-	case m.isResubmitted(c, fate) && m.Fates.isDiscarded(c.Key()):
+	case isResubmitted(c, fate) && m.Fates.isDiscarded(c.Key()):
 		return items.ReplaceItem
 	case isReplayed(fate, c.Replays):
 		return items.DeliverAgain

@@ -37,7 +37,6 @@ type Config struct {
 	Now func() time.Time
 	// MayGrow reports whether steps or claims can make a message larger than its item. It may be nil.
 	MayGrow func() bool
-	Version func() uint32 // of the ledger's state machine
 
 	// These are as in exchange.Location.
 	HoldFor          []string

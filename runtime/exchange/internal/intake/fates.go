@@ -36,9 +36,6 @@ type knownItem struct {
 	// recalled is when the source was last asked to offer the item again.
 	recalled time.Time
 	recall   recallState
-	// sourceUnaware means that this owner suspended the item while the source was not offering it.
-	// It replaces Fate.IsOutstanding before ledger version 5.
-	sourceUnaware bool
 	// removalDeferred means that the source was told to remove the item and will do so in a
 	// later batch. This cannot be undone.
 	removalDeferred bool
@@ -160,7 +157,7 @@ func (t *fateTable) ShareSettled(key string, replica *pb.Fate) {
 	if k == nil {
 		return
 	}
-	if k.fate.IsRequest() && !k.fate.HasSameDetails(replica) { // older ledger versions drop the request's key
+	if k.fate.IsRequest() && !k.fate.HasSameDetails(replica) { // repeats of the request are answered from them
 		return
 	}
 	bothSettled := k.fate.GetState() == pb.Fate_SETTLED && replica.GetState() == pb.Fate_SETTLED

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 // A location with a single lane starts the next files before their turn; see delivery/ordering.go. These
@@ -42,7 +41,7 @@ func (a *lookahead) hasActiveFollowers() bool { return len(a.followers) > 0 && !
 
 // isSequenced reports whether a job can have followers or be one.
 func (a *lookahead) isSequenced(job items.Job) bool {
-	if !a.cfg.ReadsAhead || a.cfg.Version() < ledger.VersionOfMarkers {
+	if !a.cfg.ReadsAhead {
 		return false
 	}
 	isNew := job.Action == items.DeliverNew && job.Fate == nil && !job.InGap

@@ -13,7 +13,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -64,7 +63,7 @@ func newSimulation(t *testing.T, ordered bool) *simulation {
 	s.Machine = New(Config{
 		MaxInFlight: 2, Ordered: ordered, Routed: true, SeveralPorts: true, Log: slog.New(slog.DiscardHandler),
 		Lane: func(p map[string]string) (string, error) { return p["lane"], nil },
-		Now:  func() time.Time { return s.now }, Version: func() uint32 { return ledger.MachineVersion }, Canceled: func() bool { return false },
+		Now:  func() time.Time { return s.now }, Canceled: func() bool { return false },
 		Port: func(name string) PortView {
 			return PortView{Closed: s.closed[name], Paused: s.closed[name], Lasting: s.closed[name]}
 		},

@@ -3,7 +3,6 @@ package intake
 import (
 	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -39,9 +38,6 @@ func (m *Machine) needsFormerKey(o *adapterpb.Offer) bool {
 	known := func(key string) bool { return m.Fates.ofAnyNode(key) != nil || m.flights.has(key) }
 	if o.GetFormerKey() == "" || known(o.GetItem().GetKey()) {
 		return false
-	}
-	if v := m.cfg.Version(); v != 0 && v < ledger.VersionOfProgress {
-		return true // a node that knows only the former key may take over
 	}
 	return !o.GetFresh() && known(o.GetFormerKey())
 }

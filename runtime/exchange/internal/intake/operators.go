@@ -5,7 +5,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -56,7 +55,6 @@ func (r *reservations) BeginSuspend(key string) (*pb.Fate, error) {
 		return nil, ErrBusy
 	}
 	r.byKey[key] = true
-	r.fates.byKey[key].sourceUnaware = r.cfg.Version() < ledger.VersionOfProgress
 	return fate, nil
 }
 

@@ -3,7 +3,6 @@ package intake
 import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -114,7 +113,7 @@ func (p *parking) shouldPark(item *loadedItem) bool {
 		return false
 	case item.Kind == items.Listed && !p.canReread(item):
 		return false
-	case len(p.parked) >= maxParked, p.cfg.Version() < ledger.VersionOfProgress:
+	case len(p.parked) >= maxParked:
 		return false
 	}
 	if p.queues.wouldOvertake(item) {

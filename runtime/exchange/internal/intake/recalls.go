@@ -125,8 +125,7 @@ func (r *recalls) endRecall(key string, what absence, why reasons.Reason) {
 	// Keep the fate if the discarded item can still reappear: it is listed, the source was never
 	// told about the suspension, an earlier recall found it, or another node may have stored it.
 	atSource := k.listed || k.recall == recallConfirmed
-	outstanding := k.sourceUnaware || k.fate.IsOutstanding()
-	mayReappear := atSource || outstanding || items.IsResend(key, k.fate.GetMessageId())
+	mayReappear := atSource || k.fate.IsOutstanding() || items.IsResend(key, k.fate.GetMessageId())
 	if k.fate.GetState() == pb.Fate_DISCARDED && !mayReappear {
 		changes = append(changes, r.fates.absenceChange(key, forgetFate, reasons.Reason{}))
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -14,12 +13,7 @@ import (
 
 // isResubmitted reports whether an offer is the sender's new copy of a message that was set aside.
 // Fresh alone does not prove that, because an adapter repeats its offer until a verdict succeeds.
-func (m *Machine) isResubmitted(c items.Candidate, fate *pb.Fate) bool {
-	if !c.Fresh || !items.IsSetAside(fate) {
-		return false
-	}
-	return m.cfg.Version() >= ledger.VersionOfProgress // earlier versions mark no item as outstanding
-}
+func isResubmitted(c items.Candidate, fate *pb.Fate) bool { return c.Fresh && items.IsSetAside(fate) }
 
 // resumeResubmitted defers a job until its suspended message is resumed, and reports whether it did.
 func (m *Machine) resumeResubmitted(job items.Job) bool {

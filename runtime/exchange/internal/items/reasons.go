@@ -4,17 +4,12 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Suspension returns the change that suspends an item, for a ledger of the given version.
-func Suspension(why reasons.Reason, version uint32) *pb.Suspend {
-	s := &pb.Suspend{Reason: why.String()}
-	if version >= ledger.VersionOfReasons {
-		s.Code = &pb.ReasonCode{Code: why.Code, Subject: why.Subject, Unlisted: why.Unlisted}
-	}
-	return s
+// Suspension returns the change that suspends an item.
+func Suspension(why reasons.Reason) *pb.Suspend {
+	return &pb.Suspend{Reason: why.String(), Code: &pb.ReasonCode{Code: why.Code, Subject: why.Subject, Unlisted: why.Unlisted}}
 }
 
 // MissingReason returns the suspension reason for an item whose content is neither at the source

@@ -30,9 +30,7 @@ const chunkSize = 128 << 10
 // overtake the call that it withdraws.
 const withdrawRetryDelay = 200 * time.Millisecond
 
-// CallRemote passes a request to a port on another node. Nodes that predate staged sends treat
-// every request except a probe as a send, so the caller must rule them out by checking the
-// ledger's version.
+// CallRemote passes a request to a port on another node.
 func CallRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenure, r Request) (Reply, error) {
 	var withdrawing sync.WaitGroup
 	defer withdrawing.Wait()
@@ -81,7 +79,7 @@ func forwardWithdrawal(ctx context.Context, client peerpb.PeerClient, r *Request
 	for {
 		_, err := client.Withdraw(ctx, &peerpb.WithdrawRequest{Port: r.Port, Message: r.Message.GetId()})
 		if err != nil || !pause.For(ctx, withdrawRetryDelay) {
-			return // older nodes do not support the request
+			return
 		}
 	}
 }

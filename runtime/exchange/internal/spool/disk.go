@@ -33,7 +33,7 @@ func (s *Spool) checkDiskLocked(location string, size int64) error {
 		return nil
 	}
 	shared := s.onDisk + 3*size
-	if s.held.byLocation[location] > 0 {
+	if s.held[location] > 0 {
 		shared = 4 * (s.onDisk + size)
 	}
 	switch limit := s.disk.Limit(datadir.Transit, s.onDisk, shared); {

@@ -26,12 +26,7 @@ type Spool struct {
 	onDisk int64         // like used, but without estimates and not capped at the budget
 	freed  chan struct{} // closed and replaced whenever a reservation is freed
 	next   uint64
-	held   *holdings // a pointer, because Spool was released as a comparable type
-}
-
-// holdings counts the reservations that have disk space.
-type holdings struct {
-	byLocation map[string]int
+	held   map[string]int // the number of reservations that have disk space, by location
 }
 
 // InlineMax is the largest content that is kept in memory.
@@ -63,7 +58,7 @@ func Open(dir string, budget int64) (*Spool, error) {
 			return nil, fmt.Errorf("empty the spool: %w", err)
 		}
 	}
-	return &Spool{dir: dir, budget: budget, freed: make(chan struct{}), held: &holdings{byLocation: map[string]int{}}}, nil
+	return &Spool{dir: dir, budget: budget, freed: make(chan struct{}), held: map[string]int{}}, nil
 }
 
 // Reservation is spool space for one message, with its own directory.
@@ -128,7 +123,7 @@ func (s *Spool) reserveLocked(location string, onDisk, size int64) (*Reservation
 	room := &Reservation{s: s, dir: dir, size: size, onDisk: onDisk, claim: claim}
 	if location != "" && onDisk > 0 {
 		room.location = location
-		s.held.byLocation[location]++
+		s.held[location]++
 	}
 	return room, nil
 }
@@ -180,9 +175,9 @@ func (l *Reservation) Free() {
 		defer l.s.mu.Unlock()
 		l.s.used -= l.size
 		l.s.onDisk -= l.onDisk
-		l.s.held.byLocation[l.location]--
-		if l.s.held.byLocation[l.location] <= 0 {
-			delete(l.s.held.byLocation, l.location)
+		l.s.held[l.location]--
+		if l.s.held[l.location] <= 0 {
+			delete(l.s.held, l.location)
 		}
 		close(l.s.freed)
 		l.s.freed = make(chan struct{})
