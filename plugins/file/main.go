@@ -20,6 +20,7 @@ import (
 	"context"
 	"path"
 	"runtime"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/internal/lib/localpath"
@@ -42,6 +43,9 @@ func adapter() sdk.Adapter {
 	}
 }
 
+// defaultWritePause is the wait for a file whose writer cannot be seen.
+const defaultWritePause = 30 * time.Second
+
 func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.PolledSource, error) {
 	if err := checkSystem(p.Directory); err != nil {
 		return nil, err
@@ -52,16 +56,17 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 		Protocol: "file", Directory: directory, Selection: p.Selection, Taking: p.PickupOptions, Marker: p.Marker,
 		SizeIs: sdk.Exact, Near: true, IgnoresCase: onWindows, NativePath: localpath.Native,
 		Keys:       files.Keys{Path: keyPath(directory), Version: versionText},
-		ChangeTime: files.LocalChangeTime, Local: true, Checkpoint: true,
+		ChangeTime: files.LocalChangeTime, Checkpoint: true,
 		AlwaysCompare: runtime.GOOS == "windows", // NTFS gives a replacement the old creation time
 	}
-	pause, closedSkips := p.writePause()
-	l.Taking.MaxWritePause = sdk.Duration(pause)
+	if p.WritePauseUnset {
+		l.Taking.MaxWritePause = sdk.Duration(defaultWritePause)
+	}
 	f := newFolder(native(directory), l.Wait(env), env)
-	if p.StableForUnset && pause > 0 {
+	if p.StableForUnset && l.Taking.MaxWritePause > 0 {
 		f.writers = &writerDetector{}
-		if closedSkips {
-			l.Guarded = p.alertOnSkippedPause(f.writers.covers, env.WarnAbout)
+		if p.WritePauseUnset {
+			l.Guarded = f.writers.covers
 		}
 	}
 	return files.NewSource(l, f, env)

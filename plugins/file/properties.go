@@ -20,8 +20,8 @@ type receiveProperties struct {
 	Directory string `json:"directory" local:"true" in_flight:"128" jsonschema:"required,minLength=1" jsonschema_description:"Directory to read. Must be an absolute Unix or Windows path that refers to the same directory on every node that can own the host."`
 	Marker    string `json:"marker,omitempty" jsonschema_description:"Name of a file that must exist in directory. If it is missing, the endpoint waits. Use it to guard against an unmounted file system, whose mount point looks like an empty directory."`
 
-	ClosedSkipsPause string `json:"closed_skips_pause,omitempty" defaults:"0.7=at_30s,0.8=if_unset,legacy" jsonschema:"enum=always,enum=at_30s,enum=if_unset" jsonschema_description:"When a local file that its writer has closed skips max_write_pause: always (the same as not set), at_30s (if the pause is exactly 30s) or if_unset (if no pause is set; files whose writer cannot be seen then wait for 30s)."`
-	WritePauseUnset  bool   `json:"-" unset:"max_write_pause"`
+	// WritePauseUnset means that a closed file skips the pause.
+	WritePauseUnset bool `json:"-" unset:"max_write_pause"`
 }
 
 // Reads declares which files a location reads.
@@ -90,8 +90,12 @@ func checkMarker(name string) error {
 	return nil
 }
 
-// JSONSchemaExtend lets the default of max_in_flight follow the rule of the location's port.
+// JSONSchemaExtend lets the default of max_in_flight follow the rule of the location's port. It also
+// removes the default of max_write_pause, because no value has the same effect as omitting it.
 func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
 	inflight.Rule{Defaults: "0.7", Messages: 128}.Declare(s)
-	declareWritePause(s)
+	pause := s.Properties.Value("max_write_pause")
+	pause.Default = nil
+	pause.Description = "How long a file must stay unchanged if no done file shows that it is complete, even if its writer has closed it. " +
+		"If unset, a closed file waits for 2s, and a file whose writer cannot be seen waits for 30s. Ignored if stable_for is set."
 }

@@ -64,8 +64,8 @@ func TestSelectionOfADirectory(t *testing.T) {
 		want       []string
 	}{
 		{map[string]any{"sort": "name", "exclude": []string{"*.bak"}}, []string{"B2.EDI", "a3.edi", "a4.edi", "c1.edi"}},
-		{map[string]any{"pattern": "*.edi", "ignore_case": true, "min_age": "1h"}, []string{"c1.edi", "B2.EDI", "a3.edi"}},
-		{map[string]any{"regexp": `[a-c]\d\.edi`, "sort": "size", "descending": true, "max_size": 7}, []string{"a3.edi", "c1.edi"}},
+		{map[string]any{"pattern": "*.edi", "min_age": "1h"}, []string{"c1.edi", "B2.EDI", "a3.edi"}},
+		{map[string]any{"regexp": `[a-c]\d\.edi`, "ignore_case": false, "sort": "size", "descending": true, "max_size": 7}, []string{"a3.edi", "c1.edi"}},
 	} {
 		got := []string{}
 		for _, item := range list(t, newSource(t, dir, c.properties)) {

@@ -130,7 +130,8 @@ type SourceCase struct {
 type SourceFixture struct {
 	// Properties are the endpoint's properties: a map, a json.RawMessage, or any other value
 	// that marshals to the JSON used in a deployment. Do not use the adapter's own struct if it
-	// has an sdk.Secret, which marshals as ***.
+	// has an sdk.Secret, which marshals as ***. The checks shorten the default max_write_pause of
+	// package files to 2s.
 	Properties any
 	// MakeOrdered prepares the source for an ordered location, if it needs extra setup.
 	MakeOrdered func(t testing.TB)

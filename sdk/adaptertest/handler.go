@@ -120,6 +120,14 @@ func StartWithoutLease(t testing.TB, a sdk.Adapter, endpoints ...Endpoint) *Hand
 func configure(t testing.TB, a subject, endpoints ...Endpoint) *Handler {
 	t.Helper()
 	h := connect(t, a)
+	h.run(a, endpoints...)
+	return h
+}
+
+// run opens the stream, and waits until the endpoints are ready.
+func (h *Handler) run(a subject, endpoints ...Endpoint) {
+	t := h.t
+	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	h.cancel = cancel
 	stream, err := h.client.Run(ctx)
@@ -137,7 +145,6 @@ func configure(t testing.TB, a subject, endpoints ...Endpoint) *Handler {
 	for _, r := range h.ready.GetRejected() {
 		t.Fatalf("endpoint %s was rejected: %s", r.GetEndpoint(), r.GetError().GetText())
 	}
-	return h
 }
 
 // SetTimeout sets the timeout for each later wait. The default is 15s.

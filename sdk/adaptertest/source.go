@@ -2,11 +2,15 @@ package adaptertest
 
 import (
 	"bytes"
+	"context"
+	"encoding/json"
+	"maps"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // location is the receive location's name in all checks.
@@ -154,9 +158,32 @@ func (c *sourceCheck) startWithoutLease() *Handler {
 // startEndpoint starts a handler with this endpoint, without a lease.
 func (c *sourceCheck) startEndpoint(e Endpoint) *Handler {
 	c.t.Helper()
-	h := configure(c.t, c.subject(), e)
+	h := connect(c.t, c.subject())
+	e.Properties = h.withShortWritePause(e.Properties)
+	h.run(c.subject(), e)
 	h.timeout = orDefault(c.Timeout, defaultTimeout)
 	return h
+}
+
+// withShortWritePause sets max_write_pause if the adapter would wait 30s for each file. Put is
+// atomic, so no check needs that wait.
+func (h *Handler) withShortWritePause(properties any) any {
+	const pause = "max_write_pause"
+	ctx, cancel := context.WithTimeout(h.t.Context(), defaultTimeout)
+	defer cancel()
+	d, _ := h.client.Describe(ctx, &adapterpb.DescribeRequest{}) // another check reports a bad description
+	var schema struct {
+		Properties map[string]struct{ Default any }
+	}
+	_ = json.Unmarshal(d.GetReceive().GetSchema(), &schema)
+	var given map[string]json.RawMessage
+	_ = json.Unmarshal(propertiesJSON(h.t, properties), &given)
+	if schema.Properties[pause].Default != "30s" || given[pause] != nil {
+		return properties
+	}
+	all := map[string]json.RawMessage{pause: json.RawMessage(`"2s"`)}
+	maps.Copy(all, given)
+	return all
 }
 
 // add creates an item with random content of the given size.

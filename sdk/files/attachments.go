@@ -8,7 +8,6 @@ import (
 
 // AttachmentNaming is the part of [Placement] that names the files of email attachments.
 type AttachmentNaming struct {
-	AttachmentNames bool `json:"attachment_names" defaults:"0.6=true,legacy" jsonschema:"default=false" jsonschema_description:"If name is unset, add an email attachment's own name to the message ID, as in ID-invoice.pdf."`
 	// NameUnset means that the name property is the default, and not the user's choice.
 	NameUnset bool `json:"-" unset:"name"`
 }
@@ -17,7 +16,7 @@ type AttachmentNaming struct {
 // of the email chooses the attachment's name, so it is changed as needed to be valid on any system.
 func (a AttachmentNaming) WithAttachmentName(name string, m *sdk.Message) string {
 	isAttachment := m.Context["mail.attachment"] != ""
-	if !a.AttachmentNames || !a.NameUnset || !isAttachment {
+	if !a.NameUnset || !isAttachment {
 		return name
 	}
 	name += "-" + itemcontext.PathElement(itemcontext.FileName(m.Context, ""))

@@ -13,19 +13,18 @@ func TestAttachmentKeepsItsName(t *testing.T) {
 		Directory sdk.Template `json:"directory" jsonschema:"default=out"`
 		Placement
 	}
-	const id, on = "01900000-0000-7000-8000-000000000000", `"attachment_names": true`
+	const id = "01900000-0000-7000-8000-000000000000"
 	room := nameMax - sidecarMax - len(id+"-.pdf")
 	for name, c := range map[string]struct {
 		properties, attachment, suffix string
 		claims                         bool
 	}{
-		"on":            {properties: on, attachment: "a.pdf", suffix: "-a.pdf"},
-		"off":           {attachment: "a.pdf"},
-		"no attachment": {properties: on},
-		"explicit name": {properties: on + `, "name": "{{fairlead.id}}"`, attachment: "a.pdf"},
-		"claim check":   {properties: on, attachment: "a.pdf", claims: true},
-		"invalid name":  {properties: on, attachment: "../a:b\n.pdf", suffix: "-.._a_b_.pdf"},
-		"long name":     {properties: on, attachment: strings.Repeat("a", 300) + ".pdf", suffix: "-" + strings.Repeat("a", room) + ".pdf"},
+		"attachment":    {attachment: "a.pdf", suffix: "-a.pdf"},
+		"no attachment": {},
+		"explicit name": {properties: `"name": "{{fairlead.id}}"`, attachment: "a.pdf"},
+		"claim check":   {attachment: "a.pdf", claims: true},
+		"invalid name":  {attachment: "../a:b\n.pdf", suffix: "-.._a_b_.pdf"},
+		"long name":     {attachment: strings.Repeat("a", 300) + ".pdf", suffix: "-" + strings.Repeat("a", room) + ".pdf"},
 	} {
 		p, err := sdk.DecodeProperties[properties]([]byte("{" + c.properties + "}"))
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -110,6 +111,20 @@ func TestSourceConformance(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestConformanceDoesNotWaitForTheDefaultWritePause(t *testing.T) {
+	t.Parallel()
+	checks := adaptertest.SourceChecks(adaptertest.SourceCase{
+		Adapter: adapterWith(replaces), Local: true, Sizes: []int{1},
+		New: func(t testing.TB) adaptertest.SourceFixture {
+			f := newDisk(t).source(nil)
+			delete(f.Properties.(map[string]any), "stable_for")
+			return f
+		},
+	})
+	i := slices.IndexFunc(checks, func(c adaptertest.Check) bool { return c.Name == "delivers every size whole" })
+	checks[i].Run(t)
 }
 
 func TestSinkConformance(t *testing.T) {

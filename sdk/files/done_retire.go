@@ -21,7 +21,6 @@ import (
 //
 // A handover is the done file of only those file versions, so it cannot release a later upload.
 // A file that is not stable yet is identified by its name until its location claims it.
-// Releases before 0.4.0 ignore it as another location's claim.
 const (
 	handoverLocation  = "done"
 	handoverSeparator = "x"

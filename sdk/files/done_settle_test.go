@@ -106,7 +106,7 @@ func (f *stickyFolder) Remove(ctx context.Context, name string) error {
 
 func (f *stickyFolder) source(t *testing.T, claim bool, edits ...func(*files.Location)) sdk.PolledSource {
 	t.Helper()
-	l := files.Location{Protocol: "file", Directory: ".", Taking: files.Taking{Claim: claim, AfterDelivery: files.AfterDelete}}
+	l := files.Location{Protocol: "file", Directory: ".", Taking: files.PickupOptions{Claim: claim, AfterDelivery: files.AfterDelete}}
 	l.Selection = files.Selection{Pattern: "*", DoneFile: "{{stem}}.ok", Sort: files.SortName}
 	for _, edit := range edits {
 		edit(&l)

@@ -61,3 +61,26 @@ func TestFallbackNameOfEarlierReleasesCountsAsArrival(t *testing.T) {
 		})
 	}
 }
+
+func TestAttachmentUnderItsBareIDCountsAsArrival(t *testing.T) {
+	for _, ifExists := range []string{files.ExistsReplace, files.ExistsFail, files.ExistsRename, files.ExistsAppend} {
+		t.Run(ifExists, func(t *testing.T) {
+			p := &process{memory: newMemory(), renameStyle: both}
+			placement := files.Placement{IfExists: ifExists, AttachmentNaming: files.AttachmentNaming{NameUnset: true}}
+			k := p.open(t, files.Port{Name: template(t, "{{fairlead.id}}"), Placement: placement})
+			m := newMessage(t, "invoice")
+			m.Context, m.Redelivered = map[string]string{"mail.attachment": "a.pdf"}, true
+			bare := "out/" + m.ID
+			p.put(bare, "invoice")
+			if got, err := k.Probe(t.Context(), m); got != sdk.Arrived || m.Written() != bare {
+				t.Errorf("probe: got %v, %v and the path %q, want Arrived at %q", got, err, m.Written(), bare)
+			}
+			if ifExists == files.ExistsAppend {
+				return // an append is never checked before it is sent
+			}
+			if err := k.Send(t.Context(), m); err != nil || !slices.Equal(p.names(), []string{bare}) {
+				t.Errorf("send: got %v and the files %q, want only %q", err, p.names(), bare)
+			}
+		})
+	}
+}

@@ -15,7 +15,7 @@ func TestWaitingFilesKeepTheirPlaceInAnOrderedLocation(t *testing.T) {
 		d := doneFolder{newDisk(t), t}
 		d.upload(1, "0.pdf", "0-too-large.xml", "1.xml", "2.ok", "3.xml", "3.ok")
 		d.put(t, "2.xml", []byte("young"))
-		l := files.Location{Protocol: "file", Directory: ".", Taking: files.Taking{AfterDelivery: after}}
+		l := files.Location{Protocol: "file", Directory: ".", Taking: files.PickupOptions{AfterDelivery: after}}
 		l.Selection = files.Selection{Pattern: "*.xml", DoneFile: "{{stem}}.ok", Sort: files.SortName, MaxSize: 10, MinAge: sdk.Duration(time.Hour)}
 		e := env(t)
 		e.Ordered = true

@@ -39,7 +39,7 @@ func (k *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	arrival := sdk.Unknown
 	err = session(ctx, k.server, false, func(on FileSystem) (bool, error) {
 		if k.Placement.IfExists == ExistsAppend {
-			arrival, err = k.on(on).probeAppended(ctx, path.Join(at.Directory, at.Name), m)
+			arrival, err = k.on(on).probeAppended(ctx, at, m)
 		} else {
 			arrival, err = k.on(on).probe(ctx, at, m)
 		}
@@ -52,11 +52,16 @@ func (k *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	return arrival, nil
 }
 
-func (k *sink) probeAppended(ctx context.Context, target string, m *sdk.Message) (sdk.Arrival, error) {
+func (k *sink) probeAppended(ctx context.Context, at place, m *sdk.Message) (sdk.Arrival, error) {
 	if !k.Name.Unique() {
 		return sdk.Unknown, nil
 	}
+	target := path.Join(at.Directory, at.Name)
 	info, err := k.statFinal(ctx, target)
+	if errors.Is(err, fs.ErrNotExist) && len(at.bare) > 0 {
+		target = path.Join(at.Directory, at.bare[0])
+		info, err = k.statFinal(ctx, target)
+	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return sdk.Unknown, nil // a consumer may have taken it
@@ -103,7 +108,7 @@ func (k *sink) probe(ctx context.Context, at place, m *sdk.Message) (sdk.Arrival
 // arrived checks each possible final name for the message's file. Names that other messages also
 // use are checked only if shared is set.
 func (k *sink) arrived(ctx context.Context, at place, m *sdk.Message, shared bool) (bool, error) {
-	for _, name := range at.Names() {
+	for _, name := range append(at.Names(), at.bare...) {
 		unique := k.Name.Unique() || name != at.Name
 		if !unique && !shared {
 			continue

@@ -86,10 +86,3 @@ func (r *rewrites) alert(now time.Time, text string) {
 	r.alerted = now
 	r.warn(pastevent.Warning(now, text))
 }
-
-// waitShortened replaces a file's alert about lost versions with one about incomplete ones.
-func (r *rewrites) waitShortened(name string, now time.Time) {
-	delete(r.waiting, name)
-	r.alert(now, fmt.Sprintf("%s keeps being replaced, so it waits only %v; a version can still be missed, and an upload that pauses can arrive incomplete; "+
-		"poll more often, and set stable_for to the writer's longest pause, or to 0s if it renames complete files into place", Text(name), shortWait))
-}

@@ -1,7 +1,6 @@
 package files
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -50,23 +49,5 @@ func TestFileReplacedDuringARestartedWaitRaisesAnAlert(t *testing.T) {
 	r.observe([]sdk.Item{{StableFor: longWait, Handle: listed{name: "a", size: 9, modified: replaced}}}, replaced)
 	if alert == "" {
 		t.Error("a version that had been complete for 50s was replaced without an alert")
-	}
-}
-
-func TestAlertLastsWhileAFileGetsTheShortWait(t *testing.T) {
-	var alert string
-	s := &source{location: &location{env: sdk.Env{PollEvery: longWait}}}
-	s.Taking.StableForUnset = true
-	s.rewrites.warn = func(text string) { alert = text }
-	s.replaced.names = map[string]replacedName{}
-	now := time.Now()
-	for range 2 * rewriteAlertFor / longWait {
-		now = now.Add(longWait)
-		items := []sdk.Item{{Key: now.String(), WaitsAlone: true, StableFor: longWait, Handle: listed{name: "rates.csv", at: "rates.csv", size: 9, modified: now}}}
-		s.rewrites.observe(items, now)
-		s.shortenWaits(items, now)
-	}
-	if !strings.Contains(alert, "can arrive incomplete") {
-		t.Errorf("got the alert %q", alert)
 	}
 }

@@ -43,7 +43,7 @@ type Selection struct {
 	Pattern       string       `json:"pattern" jsonschema:"default=*" jsonschema_description:"Glob for the file names to pick up: * matches any characters, ? one character, and [a-z] a range. Names that start with a dot or ~$, or end in .part, .tmp or .filepart, are skipped unless the pattern starts or ends the same way."`
 	Regexp        string       `json:"regexp,omitempty" jsonschema_description:"Regular expression (RE2) that the whole file name must match, in addition to pattern."`
 	Exclude       []string     `json:"exclude,omitempty" jsonschema_description:"Globs for file names to skip, even if they match pattern and regexp."`
-	IgnoreCase    bool         `json:"ignore_case" defaults:"0.6=true" jsonschema:"default=false" jsonschema_description:"Match pattern, regexp, exclude, exclude_directories and done_file case-insensitively."`
+	IgnoreCase    bool         `json:"ignore_case" jsonschema:"default=true" jsonschema_description:"Match pattern, regexp, exclude, exclude_directories and done_file case-insensitively."`
 	IncludeHidden bool         `json:"include_hidden" jsonschema:"default=false" jsonschema_description:"Also pick up hidden files and read hidden subdirectories: names that start with a dot or ~$, Thumbs.db, desktop.ini, and anything with the Windows hidden or system attribute."`
 	MinAge        sdk.Duration `json:"min_age" jsonschema:"default=0s" jsonschema_description:"Minimum age of a file before it is picked up, comparing its modification time with this node's clock. If set, files with an unknown modification time are skipped."`
 	MaxSize       int64        `json:"max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Maximum file size in bytes. Larger files are left in place. 0 means no limit."`

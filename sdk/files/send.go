@@ -126,6 +126,8 @@ type Target struct {
 	Second string
 	// former is the fallback name that releases up to 0.4.0 used, if it differs from Second.
 	former string
+	// bare has the names that earlier releases gave to an email attachment, which lack its own name.
+	bare []string
 }
 
 // addFallback sets the fallback names for a delivery.
@@ -156,9 +158,16 @@ func (p Placement) Target(directory, name sdk.Template, m *sdk.Message) (Target,
 		t.Directory = path.Join(t.Directory, folders)
 		t.Name = base
 	}
+	bare := t
 	t.Name = p.WithAttachmentName(t.Name, m)
 	if p.IfExists == ExistsRename {
 		t.addFallback(m.DeliveryID())
+	}
+	if bare.Name != t.Name && name.Unique() {
+		if t.Second != "" {
+			bare.addFallback(m.DeliveryID())
+		}
+		t.bare = bare.Names()
 	}
 	if name := p.SidecarName(t.Name); name != "" {
 		if err := CheckName(name); err != nil {
@@ -179,6 +188,10 @@ func (t Target) Names() []string {
 	}
 	return []string{t.Name, t.Second, t.former}
 }
+
+// BareNames returns the names under which an earlier release may have written an email attachment.
+// A probe must check them too, but no file is written under them.
+func (t Target) BareNames() []string { return t.bare }
 
 // MarkedName returns the fallback name for a message whose usual name exists. It inserts a
 // suffix derived from the delivery ID, so the result is unique to the delivery and the same on

@@ -113,7 +113,7 @@ var (
 func NewSink(p Port, server FileSystem, env sdk.Env) sdk.Sink {
 	p.TimePrecision = max(p.TimePrecision, 1)
 	if env.HoldsClaims {
-		p.Placement.AttachmentNames = false
+		p.Placement.NameUnset = false // the file of a claim check is named by its ID alone
 	}
 	if p.Placement.TemporaryNames == NamesShort {
 		// Short names do not contain the message's ID, so all attempts at a message must have the

@@ -53,9 +53,6 @@ type Location struct {
 	// ChangeTime, if set, returns when a file was put in place, even if its writer preserved an older
 	// modification time. It returns the zero time if that is unknown. It is used for done files.
 	ChangeTime func(fs.FileInfo) time.Time
-	// Local means that the directory is mounted on the node. Its files wait for max_write_pause only
-	// if that is set.
-	Local bool
 	// AlwaysCompare means that a replaced file may keep all its attributes, so each file is read again
 	// before it is deleted or moved.
 	AlwaysCompare bool
@@ -127,7 +124,6 @@ type location struct {
 	doneHistory doneHistory
 	facts       factStore
 	rewrites    rewrites
-	replaced    replacedNames
 }
 
 var (
@@ -155,7 +151,6 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
 	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}, alone: map[string]bool{}}
 	s.rewrites = rewrites{warn: func(text string) { env.WarnAbout("file-rewritten", text) }}
-	s.replaced.names = map[string]replacedName{}
 	hasFacts := filter.done != nil || l.Wait(env) > shortWait
 	s.facts = factStore{env: env, enabled: l.Checkpoint && env.Epoch > 0 && hasFacts}
 	s.claims.readsHandovers = filter.done != nil && filter.done.own
@@ -263,7 +258,6 @@ func (s *source) List(ctx context.Context) (items []sdk.Item, err error) {
 	if err == nil || errors.Is(err, sdk.ErrTruncated) {
 		s.syncFacts(ctx, items, started)
 		s.rewrites.observe(items, time.Now())
-		s.shortenWaits(items, time.Now())
 	}
 	return items, err
 }

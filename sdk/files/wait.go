@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// shortWait and longWait limit the default of max_write_pause.
+	// shortWait is the minimum of max_write_pause, and longWait is its default.
 	shortWait = 2 * time.Second
 	longWait  = 30 * time.Second
 	// minuteHold is the minimum wait for a file whose time is accurate only to the minute. It
@@ -18,26 +18,13 @@ const (
 
 // Wait returns how long a file must stay unchanged if nothing else shows that it is complete.
 func (l Location) Wait(env sdk.Env) time.Duration {
-	// A kept file is delivered again once it is complete, and one that is refreshed often must get its turn.
-	retaken := l.Taking.AfterDelivery == AfterKeep && l.Taking.Retake != RetakeNever
-	switch {
-	case !l.Taking.StableForUnset, env.HoldsClaims:
+	if !l.Taking.StableForUnset || env.HoldsClaims {
 		return l.Taking.StableFor.D()
-	case l.Taking.MaxWritePause == 0 && (l.Local || retaken):
-		return shortWait
 	}
-	return l.maxWritePause(env)
+	return l.maxWritePause()
 }
 
-func (l Location) maxWritePause(env sdk.Env) time.Duration {
-	switch {
-	case l.Taking.MaxWritePause > 0:
-		return max(l.Taking.MaxWritePause.D(), shortWait)
-	case env.Cron, env.Examining: // an examination does not know the schedule
-		return longWait
-	}
-	return min(max(env.PollEvery, shortWait), longWait)
-}
+func (l Location) maxWritePause() time.Duration { return max(l.Taking.MaxWritePause.D(), shortWait) }
 
 // stableFor returns how long a file must stay unchanged before it is picked up.
 func (s *source) stableFor(l listed) time.Duration {
@@ -47,7 +34,7 @@ func (s *source) stableFor(l listed) time.Duration {
 	switch {
 	case l.guarded, declaredComplete:
 	case l.trailing && (wait == 0 || s.Taking.StableForUnset): // stable_for: 0s relies on a done file that is written last
-		wait = s.maxWritePause(s.env)
+		wait = s.maxWritePause()
 	default:
 		wait = s.Wait(s.env)
 	}

@@ -25,38 +25,32 @@ func (p pickupProperties) location() files.Location {
 
 func TestWaitForACompleteFile(t *testing.T) {
 	const (
-		pause     = `"max_write_pause": "30s"`
+		pause     = `"max_write_pause": "45s"`
 		doneLast  = `"done_file": "{{stem}}.last"`
 		doneFirst = `"done_file": "{{stem}}.first"`
 	)
 	every := func(d time.Duration) sdk.Env { return sdk.Env{PollEvery: d} }
 	for name, c := range map[string]struct {
-		properties     string
-		env            sdk.Env
-		local, guarded bool
-		seconds        time.Duration
+		properties string
+		env        sdk.Env
+		guarded    bool
+		seconds    time.Duration
 	}{
-		"frequent polls":      {env: every(time.Second), seconds: 2},
-		"one interval":        {env: every(10 * time.Second), seconds: 10},
-		"rare polls":          {env: every(time.Hour), seconds: 30},
+		"frequent polls":      {env: every(time.Second), seconds: 30},
 		"cron":                {env: sdk.Env{Cron: true}, seconds: 30},
-		"local":               {env: every(time.Hour), local: true, seconds: 2},
-		"pause":               {properties: pause, env: every(time.Second), seconds: 30},
-		"pause, local":        {properties: pause, local: true, seconds: 30},
-		"pause, guarded":      {properties: pause, guarded: true, seconds: 2},
-		"kept":                {properties: `"after_delivery": "keep"`, env: every(time.Hour), seconds: 2},
-		"kept, taken once":    {properties: `"after_delivery": "keep", "retake": "never"`, env: every(time.Hour), seconds: 30},
-		"pause, kept":         {properties: pause + `, "after_delivery": "keep"`, seconds: 30},
-		"fixed done file":     {properties: pause + `, "done_file": "a.last"`, seconds: 30},
-		"first, local":        {properties: doneFirst, env: every(time.Hour), local: true, seconds: 30},
-		"claim checks":        {properties: pause, env: sdk.Env{HoldsClaims: true}, seconds: 2},
+		"pause":               {properties: pause, seconds: 45},
+		"no pause":            {properties: `"max_write_pause": "0s"`, env: every(time.Hour), seconds: 2},
+		"guarded":             {properties: pause, guarded: true, seconds: 2},
+		"kept":                {properties: `"after_delivery": "keep"`, seconds: 30},
+		"fixed done file":     {properties: `"done_file": "a.last"`, seconds: 30},
+		"claim checks":        {env: sdk.Env{HoldsClaims: true}, seconds: 2},
 		"stable_for":          {properties: pause + `, "stable_for": "2s"`, seconds: 2},
-		"no wait":             {properties: pause + `, "stable_for": "0s"`},
-		"done file last":      {properties: pause + "," + doneLast, seconds: 2},
-		"done file first":     {properties: doneFirst, env: every(time.Hour), seconds: 30},
-		"first, stable_for":   {properties: doneFirst + `, "stable_for": "5s"`, env: every(time.Hour), seconds: 5},
-		"first, no wait":      {properties: doneFirst + `, "stable_for": "0s"`, env: every(time.Hour), seconds: 30},
-		"first, time ignored": {properties: doneFirst + `, "done_file_time": "ignore"`, env: every(time.Hour), seconds: 2},
+		"no wait":             {properties: `"stable_for": "0s"`},
+		"done file last":      {properties: doneLast, seconds: 2},
+		"done file first":     {properties: doneFirst, seconds: 30},
+		"first, stable_for":   {properties: doneFirst + `, "stable_for": "5s"`, seconds: 5},
+		"first, no wait":      {properties: doneFirst + `, "stable_for": "0s"`, seconds: 30},
+		"first, time ignored": {properties: doneFirst + `, "done_file_time": "ignore"`, seconds: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := doneFolder{newDisk(t), t}
@@ -68,7 +62,6 @@ func TestWaitForACompleteFile(t *testing.T) {
 			}
 			l := p.location()
 			l.Selection.Pattern = "*.xml"
-			l.Local = c.local
 			l.Guarded = func(string, fs.FileInfo) bool { return c.guarded }
 			src, err := files.NewSource(l, folder{d.dir}, c.env)
 			if err != nil {

@@ -24,7 +24,7 @@ func (r *Runner) nameAt(port string, o *steptrial.Output) (string, error) {
 	}
 	m := &sdk.Message{ID: o.ID(), Context: o.Context, Parts: []sdk.MessagePart{{Name: o.Name}}}
 	name, err := expand(name, m, files.FinalPath)
-	naming := files.AttachmentNaming{AttachmentNames: true, NameUnset: p.Endpoint["name"] == nil}
+	naming := files.AttachmentNaming{NameUnset: p.Endpoint["name"] == nil}
 	name = naming.WithAttachmentName(name, m)
 	directory, _ := p.Endpoint["directory"].(string)
 	fixed, _, varies := strings.Cut(directory, "{{")

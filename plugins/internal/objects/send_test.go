@@ -54,6 +54,19 @@ func TestOlderMessageDoesNotReplaceANewerOne(t *testing.T) {
 	})
 }
 
+func TestAttachmentUnderItsBareIDCountsAsArrival(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		m := message("invoice")
+		m.Context = map[string]string{"mail.attachment": "a.pdf"}
+		ot.Check(t, newPort(t, s, ot.Properties{"name": "{{fairlead.id}}"}).Send(t.Context(), m))
+		m.Redelivered = true
+		p := newPort(t, s, ot.Properties{})
+		probe(t, p, m, sdk.Arrived)
+		ot.Check(t, p.Send(t.Context(), m))
+		s.holds(t, "invoice")
+	})
+}
+
 func TestResendAfterALostResponseDoesNotDuplicate(t *testing.T) {
 	withStore(t, func(t *testing.T, s *memStore) {
 		renames := ot.Properties{"name": "a.txt", "if_exists": "rename"}

@@ -61,7 +61,7 @@ var (
 // NewSink returns a sink for the port. Closing the sink closes store.
 func (s Service) NewSink(p Port, store Store, env sdk.Env) sdk.Sink {
 	if env.HoldsClaims {
-		p.AttachmentNames = false
+		p.NameUnset = false // the object of a claim check is named by its ID alone
 	}
 	k := &sink{Port: p, service: s, store: store, env: env, buffers: make(chan struct{}, partsPerPort)}
 	k.latest, _ = lru.New[string, string](maxRemembered) // fails only for a size below 1
@@ -193,9 +193,13 @@ func (k *sink) lock(ctx context.Context, key string) (unlock func(), err error) 
 	return unlock, nil
 }
 
+func (k *sink) target(m *sdk.Message) (files.Target, error) {
+	return files.Placement{IfExists: k.IfExists, AttachmentNaming: k.AttachmentNaming}.Target(k.Directory, k.Name, m)
+}
+
 // keys returns the keys that a message may get, the preferred one first.
 func (k *sink) keys(m *sdk.Message) (keys []string, err error) {
-	target, err := files.Placement{IfExists: k.IfExists, AttachmentNaming: k.AttachmentNaming}.Target(k.Directory, k.Name, m)
+	target, err := k.target(m)
 	if err == nil && k.env.HoldsClaims {
 		_, err = files.FinalName(k.Name, m) // a claim cannot name a subfolder
 	}
@@ -212,6 +216,29 @@ func (k *sink) keys(m *sdk.Message) (keys []string, err error) {
 	return keys, nil
 }
 
+// bareKeys returns the keys of [files.Target.BareNames].
+func (k *sink) bareKeys(m *sdk.Message) (keys []string) {
+	target, _ := k.target(m) // keys reports the error
+	for _, name := range target.BareNames() {
+		keys = append(keys, keyOf(target.Directory, name))
+	}
+	return keys
+}
+
+// findDelivered returns the first of these keys that has the message's object, or "".
+func (k *sink) findDelivered(ctx context.Context, m *sdk.Message, keys []string) (key, answer string, err error) {
+	for _, key := range keys {
+		o, err := k.store.Stat(ctx, key)
+		if ignoreMissing(err) != nil {
+			return "", "", fmt.Errorf("check %s: %w", key, err)
+		}
+		if o.Metadata[deliveryKey] == m.DeliveryID() {
+			return key, answerOf(o.ETag, ""), nil
+		}
+	}
+	return "", "", nil
+}
+
 // ownsName reports whether no other delivery has the message's name.
 func (k *sink) ownsName(m *sdk.Message) bool { return k.Name.Unique() && m.DeliveryID() == m.ID }
 
@@ -221,6 +248,16 @@ func (k *sink) choose(ctx context.Context, m *sdk.Message, keys []string) (*rece
 	if k.ownsName(m) && !retried {
 		r.Key = keys[0]
 		return r, nil
+	}
+	if m.Redelivered {
+		key, answer, err := k.findDelivered(ctx, m, k.bareKeys(m))
+		if err != nil {
+			return nil, err
+		}
+		if key != "" {
+			r.Key, r.Skipped, r.answer = key, true, answer
+			return r, nil
+		}
 	}
 	for _, key := range keys {
 		switch o, err := k.store.Stat(ctx, key); {
@@ -289,18 +326,16 @@ func (k *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	if err != nil {
 		return sdk.Unknown, err
 	}
-	for _, key := range keys {
-		o, err := k.store.Stat(ctx, key)
-		if ignoreMissing(err) != nil {
-			return sdk.Unknown, k.explain(outage(fmt.Errorf("check %s: %w", key, err)))
-		}
-		if o.Metadata[deliveryKey] == m.DeliveryID() {
-			m.ReportWritten(key)
-			m.ReportAnswer(k.store.Address(), answerOf(o.ETag, ""))
-			return sdk.Arrived, k.explain(outage(k.removeAttempts(ctx, m, keys)))
-		}
+	key, answer, err := k.findDelivered(ctx, m, append(keys, k.bareKeys(m)...))
+	if err != nil {
+		return sdk.Unknown, k.explain(outage(err))
 	}
-	return k.rememberedArrival(m), nil
+	if key == "" {
+		return k.rememberedArrival(m), nil
+	}
+	m.ReportWritten(key)
+	m.ReportAnswer(k.store.Address(), answer)
+	return sdk.Arrived, k.explain(outage(k.removeAttempts(ctx, m, keys)))
 }
 
 // rememberedArrival returns Absent, once, if this process knows that the last attempt did not arrive.
