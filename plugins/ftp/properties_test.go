@@ -19,7 +19,7 @@ import (
 func TestPropertyDefaults(t *testing.T) {
 	t.Parallel()
 	p := decode[receiveProperties](t, map[string]any{"address": "ftp.example"})
-	if p.User != "anonymous" || p.TLS != tlsNone || p.Connections != 2 || p.Timeout.D() != 30*time.Second {
+	if p.User != "anonymous" || p.TLS != "auto" || p.Connections != 2 || p.Timeout.D() != 30*time.Second {
 		t.Errorf("connection defaults: %+v", p.connection)
 	}
 	if p.Directory != "." || p.Pattern != "*" || p.StableFor.D() != 2*time.Second || p.AfterDelivery != files.AfterDelete {
@@ -82,7 +82,7 @@ func TestInvalidPropertiesAreExplained(t *testing.T) {
 		"no time at all":                {map[string]any{"timeout": "0s"}, "timeout"},
 		"no connection at all":          {map[string]any{"connections": 0}, "connections"},
 		"a URL as address":              {map[string]any{"address": "ftp://ftp.example"}, "address"},
-		"TLS settings without TLS":      {map[string]any{"insecure_skip_verify": true}, "insecure_skip_verify"},
+		"TLS settings without TLS":      {map[string]any{"tls": "none", "insecure_skip_verify": true}, "insecure_skip_verify"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

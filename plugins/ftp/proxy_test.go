@@ -31,8 +31,8 @@ func TestFilesGoThroughAProxy(t *testing.T) {
 			cfg   ftpd.Config
 			pairs []any
 		}{
-			"EPSV": {pairs: []any{"disable_epsv", false}},
-			"PASV": {pairs: []any{"disable_epsv", true}},
+			"EPSV": {pairs: []any{"disable_epsv", false, "tls", "none"}},
+			"PASV": {pairs: []any{"disable_epsv", true, "tls", "none"}},
 			"TLS":  {cfg: ftpd.Config{TLS: ftpd.Explicit}, pairs: []any{"server_name", "127.0.0.1"}},
 		} {
 			t.Run(kind+" "+name, func(t *testing.T) {

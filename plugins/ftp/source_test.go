@@ -81,7 +81,7 @@ func TestFilesAreListedReadAndDeleted(t *testing.T) {
 				t.Errorf("%q is not listed", name)
 				continue
 			}
-			if item.Size != int64(len(content)) || item.StableFor != 2*time.Second || item.Kept {
+			if item.Size != int64(len(content)) || item.StableFor != 30*time.Second || item.Kept {
 				t.Errorf("%q: size %d, stable for %s, kept %t", name, item.Size, item.StableFor, item.Kept)
 			}
 			got, err := read(t, src, item)
@@ -108,10 +108,10 @@ func TestPatternChoosesFiles(t *testing.T) {
 		s.write(t, name, []byte("x"))
 	}
 	for pattern, want := range map[string][]string{
-		"*.edi":       {"a.edi", "d1.edi"},
+		"*.edi":       {"a.edi", "b.EDI", "d1.edi"},
 		".*.edi":      {".hidden.edi"},
 		"*.tmp":       {"c.edi.tmp"},
-		"?.edi":       {"a.edi"},
+		"?.edi":       {"a.edi", "b.EDI"},
 		"[a-c].*":     {"a.edi", "b.EDI"},
 		"nothing":     {},
 		"*.[eE][dD]*": {"a.edi", "b.EDI", "d1.edi"},
@@ -330,10 +330,10 @@ func TestEverySelectionWorksOverFTP(t *testing.T) {
 			properties []any
 			want       []string
 		}{
-			{[]any{"regexp", `ord\d`, "max_size", 50}, []string{"ord2", "ord1", "ord6"}},
+			{[]any{"regexp", `ord\d`, "ignore_case", false, "max_size", 50}, []string{"ord2", "ord1", "ord6"}},
 			{[]any{"regexp", `ord\d`, "ignore_case", true, "sort", "name"}, []string{"ORD3", "ord1", "ord2", "ord6"}},
-			{[]any{"pattern", "ord*", "exclude", []string{"*.bak", "ord1"}}, []string{"ord2", "ord6"}},
-			{[]any{"pattern", "ord?", "min_age", "1h", "sort", "size", "descending", true}, []string{"ord1", "ord2"}},
+			{[]any{"pattern", "ord*", "exclude", []string{"*.bak", "ord1"}}, []string{"ord2", "ORD3", "ord6"}},
+			{[]any{"pattern", "ord?", "min_age", "1h", "sort", "size", "descending", true}, []string{"ord1", "ord2", "ORD3"}},
 			{[]any{"max_size", 99, "exclude", []string{"ord*", "ORD*"}}, []string{"inv5"}},
 		} {
 			props := s.props
