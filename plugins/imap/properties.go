@@ -37,7 +37,7 @@ type receiveProperties struct {
 	mail.Server   `reach:"address:143,tls=implicit:993"`
 	Mailbox       string   `json:"mailbox" jsonschema:"minLength=1,default=INBOX" jsonschema_description:"Full name of the mailbox to read, using the server's hierarchy separator."`
 	Mailboxes     []string `json:"mailboxes,omitempty" jsonschema_description:"Additional mailboxes to read."`
-	Search        string   `json:"search" defaults:"0.6=auto" jsonschema:"enum=unseen,enum=all,enum=auto,default=unseen" jsonschema_description:"Which emails to receive: unseen (not marked as seen by any client), all, or auto (unseen with after_delivery: mark, and otherwise all). Emails marked as deleted are always skipped."`
+	Search        string   `json:"search" jsonschema:"enum=unseen,enum=all,enum=auto,default=auto" jsonschema_description:"Which emails to receive: unseen (not marked as seen by any client), all, or auto (unseen with after_delivery: mark, and otherwise all). Emails marked as deleted are always skipped."`
 	SearchFrom    string   `json:"search_from,omitempty" jsonschema_description:"Receive only emails whose sender name or address contains this text."`
 	SearchSubject string   `json:"search_subject,omitempty" jsonschema_description:"Receive only emails whose subject contains this text."`
 	SearchFlag    string   `json:"search_flag,omitempty" jsonschema:"example=\\Flagged" jsonschema_description:"Receive only emails that have this IMAP flag or keyword."`
@@ -49,8 +49,6 @@ type receiveProperties struct {
 	Idle          bool     `json:"idle" jsonschema:"default=true" jsonschema_description:"Use IMAP IDLE, if the server supports it, to pick up new emails between polls. Only the mailbox named by the mailbox property is watched."`
 	Content       string   `json:"content" several:"parts" several_refused_with:"body_index,body_type,text_charset" jsonschema:"enum=raw,enum=parts,enum=body,default=raw" jsonschema_description:"Form of the message: raw (the whole email, byte for byte), parts (its decoded MIME parts, body first) or body (only the body). An email that cannot be parsed is always delivered raw."`
 	mail.PartOptions
-
-	SearchUnset bool `json:"-" unset:"search"`
 }
 
 // skipsSeen reports whether the location ignores emails that are marked as seen.

@@ -45,9 +45,6 @@ type source struct {
 	// copied holds the emails that have been copied but not yet marked or deleted.
 	copied map[ref]bool
 
-	// opened has the emails that the latest listing skipped only because they are marked as seen.
-	opened []ref
-
 	watch       *watch // nil if IDLE is disabled
 	onNewMail   func()
 	reportError func(error)
@@ -171,7 +168,6 @@ func (s *source) list(se *session) ([]sdk.Item, error) {
 	var items []sdk.Item
 	sizes, matches := map[ref]int64{}, map[ref]bool{}
 	s.unmatchable = nil
-	s.opened = nil
 	for _, mailbox := range s.props.mailboxes() {
 		if err := se.open(s.props, mailbox); err != nil {
 			return nil, err
@@ -185,9 +181,6 @@ func (s *source) list(se *session) ([]sdk.Item, error) {
 		}
 		for _, r := range refs {
 			items = append(items, s.item(r, sizes))
-		}
-		if err := s.findOpened(se, matches); err != nil {
-			return nil, err
 		}
 	}
 	s.sizes, s.matches = sizes, matches

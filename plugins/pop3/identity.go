@@ -26,7 +26,7 @@ const (
 	// redownloadMax is the size above which downloading an email again could outlast Flush. Its
 	// exact size is accepted as evidence instead.
 	redownloadMax = 8 << 20
-	// checkpointWait limits a checkpoint request, which older nodes never answer.
+	// checkpointWait limits a checkpoint request, which a ledger without a quorum does not answer.
 	checkpointWait = 3 * time.Second
 	// savedMax limits the number of keys in a checkpoint.
 	savedMax = 3000

@@ -12,7 +12,7 @@ func TestPropertyDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p.Auth != "auto" || p.AfterDelivery != "delete" || p.Content != "raw" || p.TLS != "none" || p.Timeout.String() != "30s" {
+	if p.Auth != "auto" || p.AfterDelivery != "delete" || p.Content != "raw" || p.TLS != "auto" || p.Timeout.String() != "30s" {
 		t.Errorf("defaults are %+v", p)
 	}
 	for tls, want := range map[string]string{"none": "mail.example:110", "starttls": "mail.example:110", "implicit": "mail.example:995"} {
@@ -25,7 +25,7 @@ func TestPropertyDefaults(t *testing.T) {
 
 func TestAllInvalidPropertiesAreReported(t *testing.T) {
 	_, err := sdk.DecodeProperties[receiveProperties]([]byte(`{
-		"address": "a:b:c", "user": "u\r\nDELE 1", "password": "p\n", "timeout": "0s", "server_name": "x",
+		"address": "a:b:c", "user": "u\r\nDELE 1", "password": "p\n", "timeout": "0s", "tls": "none", "server_name": "x",
 		"auth": "ntlm", "after_delivery": "move", "content": "mime"}`))
 	mailtest.Contains(t, err, "address: ", "user: ", "password: ", "timeout: ", "server_name: ", "auth: ", "after_delivery: ", "content: ")
 	_, err = sdk.DecodeProperties[receiveProperties]([]byte(`{"address": "a", "user": "u", "password": "p", "mailbox": "x"}`))

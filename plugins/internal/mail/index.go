@@ -20,7 +20,7 @@ const (
 	// indexPrefix starts a saved index. It is not JSON, because earlier pop3 adapters take any JSON
 	// checkpoint to mean that the server reuses UIDLs.
 	indexPrefix = "parts1:"
-	// indexWait limits a checkpoint request, which older nodes never answer.
+	// indexWait limits a checkpoint request, which a ledger without a quorum does not answer.
 	indexWait = 10 * time.Second
 	// indexCloseWait limits the last save, which must not delay a drain.
 	indexCloseWait = time.Second

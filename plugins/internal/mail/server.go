@@ -35,7 +35,7 @@ const (
 // Connection holds the properties of a connection to a mail server.
 type Connection struct {
 	Address string       `json:"address" jsonschema:"required,minLength=1" jsonschema_description:"Server address, as host or host:port. The default port is 143 for IMAP, 110 for POP3 and 25 for SMTP, or 993, 995 and 465 with tls: implicit. Authenticated SMTP often uses 587."`
-	TLS     string       `json:"tls" jsonschema:"enum=none,enum=required,enum=starttls,enum=implicit,enum=auto,default=none" defaults:"0.6=auto" jsonschema_description:"Encryption: none, required or starttls (upgrade to TLS before logging in, and never fall back to plain text), or implicit (TLS from the start of the connection). With auto, it is required if a password or token would leave this machine, or if a TLS property is set."`
+	TLS     string       `json:"tls" jsonschema:"enum=none,enum=required,enum=starttls,enum=implicit,enum=auto,default=auto" jsonschema_description:"Encryption: none, required or starttls (upgrade to TLS before logging in, and never fall back to plain text), or implicit (TLS from the start of the connection). With auto, it is required if a password or token would leave this machine, or if a TLS property is set."`
 	Timeout sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"How long a connection attempt, reply or transfer may go without progress. An SMTP server gets at least ten minutes to accept a complete email."`
 	netconf.Client
 

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"log/slog"
 	"maps"
 	"slices"
@@ -515,12 +514,4 @@ func (d *splitSource) Close() error {
 	d.index.save(context.Background(), indexCloseWait)
 	d.cache.close()
 	return d.box.Close()
-}
-
-// Omitted implements [sdk.Omitter].
-func (s *splitSource) Omitted() iter.Seq[sdk.Omission] {
-	if box, ok := s.box.(sdk.Omitter); ok {
-		return box.Omitted()
-	}
-	return func(func(sdk.Omission) bool) {}
 }

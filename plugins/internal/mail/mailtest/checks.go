@@ -1,12 +1,16 @@
 package mailtest
 
 import (
+	"context"
 	"maps"
+	"net"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+
+	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
 
 // Within limits every wait in the mail adapters' tests.
@@ -35,4 +39,12 @@ func Contains(t testing.TB, err error, parts ...string) {
 			t.Errorf("error %q lacks %q", err, part)
 		}
 	}
+}
+
+// DialOnly returns a context whose dialers reach this test server for any address, so that the
+// server can pass for a remote one.
+func DialOnly(t testing.TB, server string) context.Context {
+	return netconf.WithDial(t.Context(), func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, server)
+	})
 }
