@@ -32,7 +32,7 @@ const (
 	// closeTimeout is how long the last responses may take when a port closes.
 	closeTimeout = time.Second
 	// reopenWindow is how long the path of a closed location gets 503 instead of 404. Callers do not
-	// retry after 404, and an older runtime does not report which paths are still deployed.
+	// retry after 404, and the path may be about to return or to move to another host.
 	reopenWindow = time.Minute
 )
 

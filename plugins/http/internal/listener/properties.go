@@ -38,8 +38,8 @@ type Properties struct {
 	CompressReplies bool   `json:"compress_replies" jsonschema:"default=false" jsonschema_description:"Compress text, JSON and XML replies of 1 KiB or more for callers that accept gzip."`
 
 	Idempotency Idempotency `json:"idempotency,omitzero" jsonschema_description:"Detection of repeated requests."`
-	CallerOrder bool        `json:"caller_order" defaults:"0.7=true" jsonschema:"default=false" jsonschema_description:"With keep: cluster: deliver each caller's requests one at a time, in the order in which they were accepted. Unnamed callers count as one. For the files of multipart: files, see upload_order."`
-	UploadOrder bool        `json:"upload_order" defaults:"0.8=true" jsonschema:"default=false" jsonschema_description:"With keep: cluster and multipart: files: deliver each caller's files one at a time, in the order in which they were accepted. Otherwise only files with the same name keep their order."`
+	CallerOrder bool        `json:"caller_order" jsonschema:"default=true" jsonschema_description:"With keep: cluster: deliver each caller's requests one at a time, in the order in which they were accepted. Unnamed callers count as one. For the files of multipart: files, see upload_order."`
+	UploadOrder bool        `json:"upload_order" jsonschema:"default=true" jsonschema_description:"With keep: cluster and multipart: files: deliver each caller's files one at a time, in the order in which they were accepted. Otherwise only files with the same name keep their order."`
 
 	MaxBodySize    int64        `json:"max_body_size" jsonschema:"minimum=0,default=33554432" jsonschema_description:"Maximum size of a request body in bytes, both before and after decompression."`
 	MaxBuffered    int64        `json:"max_buffered" jsonschema:"minimum=0,default=1073741824" jsonschema_description:"Maximum total size in bytes of the temporary files for this location's request bodies above 64 KiB."`

@@ -56,8 +56,6 @@ type feed struct {
 	untilPoll int
 	// more means that the latest walk has not reached the last page.
 	more bool
-	// blocking has the keys of the listed items that hold back a later version; see holdLaterVersions.
-	blocking map[string]bool
 }
 
 func (d *feed) load(ctx context.Context) error {
@@ -309,9 +307,6 @@ func (d *feed) list(ctx context.Context, failure error) (items []sdk.Item, _ err
 		_, unsettled := d.records[item.Key]
 		return !unsettled
 	})
-	if !d.env.SupportsRecords {
-		items = d.holdLaterVersions(items)
-	}
 	if errors.Is(failure, errBacklog) && d.env.PollEvery > 0 {
 		d.env.Note(failure.Error())
 		return items, nil
@@ -338,7 +333,7 @@ func (d *feed) Settle(ctx context.Context, item sdk.Item) error {
 	d.records[key].body.buffer.release()
 	delete(d.records, key)
 	d.untilPoll--
-	due := d.untilPoll == 0 || d.blocking[key]
+	due := d.untilPoll == 0
 	d.mu.Unlock()
 	if due {
 		d.env.Changed()

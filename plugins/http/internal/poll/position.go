@@ -11,7 +11,7 @@ import (
 )
 
 // position is a feed's stored state. Every record that a walk has passed is either delivered or listed
-// in Undelivered. Version 0.4.0 refuses unknown fields, so its settings must not produce any.
+// in Undelivered.
 type position struct {
 	// Page is the token of the page that the next poll starts with, and First the key that was first on it.
 	Page  string `json:"page"`

@@ -74,7 +74,7 @@ func TestStoredLinkOmitsTheBearerToken(t *testing.T) {
 	}
 }
 
-func TestVersionsShareARecordOrWaitOnOldNodes(t *testing.T) {
+func TestVersionsShareARecord(t *testing.T) {
 	pages := map[string]string{
 		"":  `{"data":[{"id":1,"v":1},{"id":1,"v":2},{"id":2}],"sync":"a"}`,
 		"a": `{"data":[],"sync":"a"}`,
@@ -82,13 +82,6 @@ func TestVersionsShareARecordOrWaitOnOldNodes(t *testing.T) {
 	settings := paged(serve(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, pages[r.FormValue("after")]) }), "cursor", false)
 	settings["paging"].(object)["delta"] = "sync"
 	l := start(t, settings)
-	l.delivers(`{"id":1,"v":1}`, `{"id":2}`)
-	l.failOver()
-	l.delivers(`{"id":1,"v":2}`)
-
-	l = start(t, settings)
-	l.env.SupportsRecords = true
-	l.reset()
 	if got := l.items(); len(got) != 3 || got[0].Record != got[1].Record || got[0].Record == got[2].Record {
 		t.Errorf("got %v, want two versions of one record, and another record", got)
 	}

@@ -65,7 +65,7 @@ func (s *store) save(ctx context.Context, guard *sync.Mutex, position storable) 
 func encode(position any) []byte {
 	var data bytes.Buffer
 	if _, isScope := position.(*scope); isScope {
-		// Version 0.4.0 reads only the first value, and requires it to be empty for a collection.
+		// Stored checkpoints of a collection start with an empty position.
 		data.WriteString("{}")
 	}
 	e := json.NewEncoder(&data)

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/http/internal/inspect"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -22,7 +21,7 @@ func (s *sink) isAnswer(o outcome, resp *response, f *fault) bool {
 		return resp.status/100 != 3 && !slices.Contains(loginRequired, resp.status) && !refusesTLS(resp)
 	case o != inDoubt, f != nil:
 		return true
-	case errors.Is(resp.doubt, inspect.ErrHTML) && !s.props.RelayPages: // probably a proxy's, so the port retries
+	case errors.Is(resp.doubt, inspect.ErrHTML): // probably a proxy's, so the port retries
 		return false
 	case resp.status/100 == 2:
 		return !resp.cut
@@ -39,22 +38,6 @@ func refusesTLS(resp *response) bool {
 
 // hasHTTPCaller reports whether the response goes to a caller that sees its status and body.
 func hasHTTPCaller(m *sdk.Message) bool { return m.SenderWaits() && m.Context["http.method"] != "" }
-
-// relaysPages reports whether an HTML page is for the caller to judge, because neither the port nor
-// the caller has asked for anything else.
-func (s *sink) relaysPages(m *sdk.Message) bool {
-	if !s.props.RelayPages || !hasHTTPCaller(m) {
-		return false
-	}
-	e := s.props.Expect
-	if s.props.SOAP != "" || e.ReadsBody() || e.ContentType != "" || len(e.Status) > 0 {
-		return false
-	}
-	accept := strings.ToLower(m.Context[headerPrefix+"accept"])
-	return accept == "" || acceptsHTML.MatchString(accept)
-}
-
-var acceptsHTML = regexp.MustCompile(`html|\*/\*|text/\*`)
 
 // accessDenied returns the outcome of a refusal that new credentials could reverse. A waiting sender
 // must be able to repeat its request with the same key.

@@ -12,7 +12,6 @@ import (
 
 func TestWaitingCallerGetsAFinalAnswer(t *testing.T) {
 	const page = "<html><body>Hello</body></html>"
-	noPages := []any{"relay_pages", false}
 	okJSON := []any{"expect", object{"json": object{"ok": true}}}
 	for name, c := range map[string]struct {
 		status               int
@@ -20,18 +19,14 @@ func TestWaitingCallerGetsAFinalAnswer(t *testing.T) {
 		settings             []any
 		want                 outcome
 	}{
-		"relayed page":         {200, page, "POST", "text/html,*/*;q=0.8", nil, delivered},
-		"page for curl":        {200, page, "POST", "*/*", nil, delivered},
-		"page without Accept":  {200, page, "POST", "", nil, delivered},
-		"page for Java":        {200, page, "POST", "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2", nil, delivered},
 		"page for JSON caller": {200, page, "POST", "application/json", nil, inDoubt},
 		"page for HL7 caller":  {200, page, "", "", nil, inDoubt},
-		"page for SOAP":        {200, page, "POST", "text/html", []any{"soap", "1.1"}, inDoubt},
+		"no SOAP envelope":     {200, page, "POST", "text/html", []any{"soap", "1.1"}, inDoubt},
 		"page for expect":      {200, page, "POST", "text/html", okJSON, inDoubt},
-		"unrelayed for curl":   {200, page, "POST", "*/*", noPages, inDoubt},
-		"unrelayed for HTML":   {200, page, "POST", "text/html", noPages, inDoubt},
-		"expected page":        {200, page, "POST", "*/*", append(noPages, "expect", object{"content_type": "text/html"}), delivered},
-		"no page":              {200, "{}", "POST", "*/*", noPages, delivered},
+		"page for curl":        {200, page, "POST", "*/*", nil, inDoubt},
+		"page for HTML":        {200, page, "POST", "text/html", nil, inDoubt},
+		"expected page":        {200, page, "POST", "*/*", []any{"expect", object{"content_type": "text/html"}}, delivered},
+		"no page":              {200, "{}", "POST", "*/*", nil, delivered},
 		"malformed":            {200, "no", "POST", "", okJSON, inDoubt},
 		"unmet":                {200, "{}", "POST", "", okJSON, inDoubt},
 		"not modified":         {304, "", "GET", "", []any{"method", "GET"}, delivered},
@@ -47,7 +42,7 @@ func TestWaitingCallerGetsAFinalAnswer(t *testing.T) {
 				ID: testID, Parts: []adaptertest.Part{{Content: []byte("x")}},
 				Context: map[string]string{"http.method": c.method, "http.header.accept": c.accept},
 			})
-			noAnswer := c.want == pause || strings.HasPrefix(name, "unrelayed")
+			noAnswer := c.want == pause || strings.HasPrefix(name, "page for")
 			if outcomeOf(err) != c.want || sdk.IsUnanswered(err) || (r == nil) != noAnswer {
 				t.Errorf("got %v and response %v, want %s", err, r, c.want)
 			}

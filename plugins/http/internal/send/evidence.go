@@ -53,8 +53,6 @@ func (s *sink) confirm(m *sdk.Message, resp *response) outcome {
 		resp.doubt = errors.New("the response is not a complete SOAP envelope, so check url and that the service is running")
 	case problem != nil:
 		resp.doubt = problem
-	case errors.Is(err, inspect.ErrHTML) && s.relaysPages(m):
-		return delivered
 	case errors.Is(err, inspect.ErrHTML), errors.Is(err, inspect.ErrMalformed), err != nil && resp.unframed && e.Text != "":
 		resp.doubt = err // the service may not have given this answer
 	case err != nil:

@@ -37,7 +37,6 @@ type properties struct {
 	Form            *formProperties `json:"form,omitempty" jsonschema_description:"Upload the message as a file in a multipart/form-data request."`
 	Compress        string          `json:"compress" jsonschema:"enum=none,enum=gzip,default=none" jsonschema_description:"gzip compresses the request body and asks for a compressed response. The server must support it."`
 	Expect          expectation     `json:"expect,omitzero" jsonschema_description:"Rules that a 2xx response must meet to confirm the delivery."`
-	RelayPages      bool            `json:"relay_pages" defaults:"0.7=false,legacy" jsonschema:"default=true" jsonschema_description:"With reply_from and without expect: an HTML page with a 2xx status confirms the delivery if the caller accepts HTML or any type. A maintenance page then passes for a success."`
 	HealthPath      string          `json:"health_path,omitempty" jsonschema:"example=/health" jsonschema_description:"Path on the same server that answers a GET with 2xx only while the service works. It is requested after a failure, to tell a bad message from an outage."`
 
 	IdempotencyHeader string      `json:"idempotency_header" jsonschema:"default=Idempotency-Key" jsonschema_description:"Header that carries the delivery ID, or none to omit it."`
@@ -48,7 +47,7 @@ type properties struct {
 
 	SOAP        soapVersion `json:"soap,omitempty" jsonschema_description:"SOAP version, 1.1 or 1.2. The message must be a complete envelope. Sets the SOAP headers and recognizes faults."`
 	SOAPAction  string      `json:"soap_action,omitempty" jsonschema:"example=urn:acme:orders/{{custom.operation}}" jsonschema_description:"SOAP action, without quotes. May contain placeholders. Default: the action of the request that the message came from, if any."`
-	RetryFaults bool        `json:"retry_faults" defaults:"0.6=false,legacy" jsonschema:"default=true" jsonschema_description:"With soap: retry a Server or Receiver fault that has a detail, instead of treating it as a refusal. Set it if the service reports temporary errors in this way."`
+	RetryFaults bool        `json:"retry_faults" jsonschema:"default=false" jsonschema_description:"With soap: retry a Server or Receiver fault that has a detail, instead of treating it as a refusal. Set it if the service reports temporary errors in this way."`
 
 	Connection
 }

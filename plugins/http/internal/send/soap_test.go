@@ -97,13 +97,10 @@ func TestSOAPFaultWithADetailIsARefusal(t *testing.T) {
 		"on_status":    {500, declared, []any{"on_status", object{"retry": []int{500}}}, retry},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSink(t, fmt.Sprintf("%s/%d", server.URL, c.status), append([]any{"soap", "1.1", "retry_faults", false}, c.settings...)...)
+			s := newSink(t, fmt.Sprintf("%s/%d", server.URL, c.status), append([]any{"soap", "1.1"}, c.settings...)...)
 			expect(t, s, message(c.body), c.want)
 		})
 	}
-	t.Run("released default", func(t *testing.T) {
-		expect(t, newSink(t, server.URL+"/500", "soap", "1.1"), message(declared), inDoubt)
-	})
 }
 
 func TestSOAPHeaders(t *testing.T) {
