@@ -45,7 +45,7 @@ func (b activeMQ) keepsAddress(t *testing.T) {
 }
 
 func (b activeMQ) readsJMSNames(t *testing.T) {
-	out := queuetest.With(b.Properties(), map[string]any{"queue": queuetest.NewID(t), "timeout": "1m", "jms_names": true})
+	out := queuetest.With(b.Properties(), map[string]any{"queue": queuetest.NewID(t), "timeout": "1m"})
 	properties := map[string]string{"custom.order_id": "7", "http.header.x-tenant": "eu"}
 	hop{out, queuetest.With(out, map[string]any{"dead_letter_queue": queuetest.NewID(t)})}.pass(t, properties, properties)
 }

@@ -60,8 +60,6 @@ type Config struct {
 	Deduplicate bool
 	// AlwaysBytes keeps ActiveMQ from presenting bytes as text.
 	AlwaysBytes bool
-	// JMSNames sends Fairlead's own properties under names that are Java identifiers.
-	JMSNames bool
 }
 
 func (c *Config) warn(subject, text string) {

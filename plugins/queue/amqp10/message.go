@@ -7,7 +7,6 @@ import (
 
 	"github.com/Azure/go-amqp"
 
-	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
@@ -99,12 +98,8 @@ func pointer(s string) *string {
 // encode converts an outgoing message.
 func (b *broker) encode(m *mq.Message, c *conn) *amqp.Message {
 	out := toAMQP(b.fit(m, c))
-	switch {
-	case c.rabbit != 0: // its consumers may use AMQP 0-9-1
-	case b.cfg.JMSNames:
+	if c.rabbit == 0 { // RabbitMQ's consumers may use AMQP 0-9-1
 		renameAll(out.ApplicationProperties, toJMSName)
-	case !m.Includes(itemcontext.KafkaKey): // the port may limit its headers because of their names
-		rename(out.ApplicationProperties, kafkaKey, jmsKafkaKey)
 	}
 	return out
 }

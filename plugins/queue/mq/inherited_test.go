@@ -61,10 +61,9 @@ func TestPartsDoNotInheritTheClass(t *testing.T) {
 		part string
 		want any
 	}{
-		"part":              {cfg: SinkConfig{UntypedParts: true}, part: "1"},
-		"split by the port": {cfg: SinkConfig{UntypedParts: true, Most: 1}},
-		"whole":             {cfg: SinkConfig{UntypedParts: true}, want: "List"},
-		"older defaults":    {part: "1", want: "List"},
+		"part":              {part: "1"},
+		"split by the port": {cfg: SinkConfig{Most: 1}},
+		"whole":             {want: "List"},
 	} {
 		context := map[string]string{"queue.header.__TypeId__": "List", "fairlead.part": c.part}
 		c.cfg.Takes = func(string) bool { return true }

@@ -21,10 +21,6 @@ type SinkConfig struct {
 	Address string
 	// Takes reports whether a context property is sent as a header.
 	Takes func(name string) bool
-	// Group returns the session ID for a message. If nil, the ID comes from the message's context.
-	//
-	// Deprecated: Use Composition.
-	Group func(m *sdk.Message) (string, error)
 	// Composition is sent regardless of Takes.
 	Composition Composition
 	// ReplyAddresses are the patterns of the reply-to addresses that replace To. Broker names their
@@ -33,8 +29,6 @@ type SinkConfig struct {
 	Broker         string
 	// Destinations is set if To is templated.
 	Destinations *Destinations
-	// UntypedParts keeps parts from inheriting the Java class of their message.
-	UntypedParts bool
 	// OmitsCredential reports whether an HTTP caller's credential is removed from a property. It may be nil.
 	OmitsCredential func(property string) bool
 	// Timeout limits each connection attempt.
@@ -119,7 +113,7 @@ func (s *Sink) withoutBody(m *sdk.Message) (*Message, error) {
 		d.answerRequest()
 	}
 	isSplit := m.Context[itemcontext.Part] != "" || s.cfg.Most > 0
-	if isSplit && s.cfg.UntypedParts {
+	if isSplit {
 		d.dropClass(s.cfg.Composition)
 	}
 	if err := d.compose(s.cfg.Composition); err != nil {
@@ -130,9 +124,6 @@ func (s *Sink) withoutBody(m *sdk.Message) (*Message, error) {
 		encoder = e.Encode
 	}
 	out, err := encoder(d.message, s.includes)
-	if err == nil && s.cfg.Group != nil {
-		out.GroupID, err = s.cfg.Group(m)
-	}
 	if err != nil {
 		return nil, sdk.Permanent(err)
 	}

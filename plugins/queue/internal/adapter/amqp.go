@@ -44,7 +44,6 @@ var amqp10Driver = &amqpDriver{connect: func(c connection, servers mq.Servers, u
 		Name: u.name, Queue: cmp.Or(c.Queue, c.Topic), Topic: c.Topic != "", AllowLoss: c.AllowLoss, Note: u.note, Warn: u.warn,
 		DeadLetters: u.deadLetters, KeepMessageID: u.keepID, Sessions: u.sessions, SessionIdle: u.idle,
 		Subscription: u.subscription, JSON: u.body == "json", AlwaysBytes: u.body == "bytes", Deduplicate: u.deduplicate,
-		JMSNames: c.JMSNames,
 	})
 }}
 

@@ -16,14 +16,12 @@ import (
 
 // composing holds the properties with which a port composes its messages.
 type composing struct {
-	Key             sdk.Template            `json:"key,omitzero" jsonschema_description:"Template for each message's key, such as {{custom.customer}}: the record key on Kafka, and the group ID (JMSXGroupID) on other brokers. Default: the key that the message came with."`
-	SetHeaders      map[string]sdk.Template `json:"set_headers,omitempty" jsonschema_description:"Headers or JMS properties to set, by name. Each value is a template."`
-	HeaderTypes     map[string]headerType   `json:"header_types,omitempty" jsonschema_description:"Types of the values in set_headers, by name: string, bool, int32, int64 or float64. Only AMQP headers have types. Default: string, or the type of the header that a lone placeholder names."`
-	Properties      *standardProperties     `json:"properties,omitempty" jsonschema_description:"Standard message properties to set. Each value is a template."`
-	Body            string                  `json:"body,omitempty" jsonschema:"enum=text,enum=bytes" jsonschema_description:"Send every body as text (a JMS TextMessage) or as bytes (a BytesMessage). With text, content that is not UTF-8 is suspended. Default: the kind that the message came with, or else bytes."`
-	UntypedParts    bool                    `json:"untyped_parts,omitempty" defaults:"0.8=true,legacy" jsonschema_description:"Send the parts of a split message without the headers in which Spring names the class of the whole message."`
-	OmitCredentials bool                    `json:"omit_credentials,omitempty" defaults:"0.8=true,legacy" jsonschema_description:"Do not send an HTTP caller's credentials, such as the query parameter api_key, unless headers lists the property by its full name."`
-	ReplyAddresses  []string                `json:"reply_addresses,omitempty" jsonschema_description:"Send each message to its request's reply-to address, which must match one of these patterns; * matches any text, and EXCHANGE/KEY allows a RabbitMQ exchange. A message without that address goes to the port's queue or topic. AMQP and Kafka only."`
+	Key            sdk.Template            `json:"key,omitzero" jsonschema_description:"Template for each message's key, such as {{custom.customer}}: the record key on Kafka, and the group ID (JMSXGroupID) on other brokers. Default: the key that the message came with."`
+	SetHeaders     map[string]sdk.Template `json:"set_headers,omitempty" jsonschema_description:"Headers or JMS properties to set, by name. Each value is a template."`
+	HeaderTypes    map[string]headerType   `json:"header_types,omitempty" jsonschema_description:"Types of the values in set_headers, by name: string, bool, int32, int64 or float64. Only AMQP headers have types. Default: string, or the type of the header that a lone placeholder names."`
+	Properties     *standardProperties     `json:"properties,omitempty" jsonschema_description:"Standard message properties to set. Each value is a template."`
+	Body           string                  `json:"body,omitempty" jsonschema:"enum=text,enum=bytes" jsonschema_description:"Send every body as text (a JMS TextMessage) or as bytes (a BytesMessage). With text, content that is not UTF-8 is suspended. Default: the kind that the message came with, or else bytes."`
+	ReplyAddresses []string                `json:"reply_addresses,omitempty" jsonschema_description:"Send each message to its request's reply-to address, which must match one of these patterns; * matches any text, and EXCHANGE/KEY allows a RabbitMQ exchange. A message without that address goes to the port's queue or topic. AMQP and Kafka only."`
 }
 
 type standardProperties struct {
@@ -80,13 +78,13 @@ func (p *sendProperties) sinkConfig(to mq.Target) mq.SinkConfig {
 	return mq.SinkConfig{
 		To: to, Address: p.address(), Takes: p.selected().includes, Timeout: p.Timeout.D(),
 		Composition: p.composition(), ReplyAddresses: p.ReplyAddresses, Broker: p.Broker,
-		Destinations: destinations, UntypedParts: p.UntypedParts, OmitsCredential: p.omitsCredential,
+		Destinations: destinations, OmitsCredential: p.omitsCredential,
 	}
 }
 
 func (p *sendProperties) omitsCredential(property string) bool {
 	selected := p.selected()
-	return p.OmitCredentials && selected.includes(property) && !slices.Contains(selected, property)
+	return selected.includes(property) && !slices.Contains(selected, property)
 }
 
 func (p *sendProperties) composition() mq.Composition {

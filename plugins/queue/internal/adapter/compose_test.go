@@ -54,12 +54,10 @@ func TestCompositionsAndTopicsAreValidated(t *testing.T) {
 	}
 }
 
-func TestOlderDefaultsAndAFullNameSendACredential(t *testing.T) {
+func TestOnlyAFullNameSendsACredential(t *testing.T) {
 	p := sendProperties{Headers: &[]string{"*", "http.query.page_token"}}
-	for _, p.OmitCredentials = range []bool{false, true} {
-		if p.omitsCredential("http.query.api_key") != p.OmitCredentials || p.omitsCredential("http.query.page_token") {
-			t.Errorf("wrong selection with omit_credentials: %v", p.OmitCredentials)
-		}
+	if !p.omitsCredential("http.query.api_key") || p.omitsCredential("http.query.page_token") {
+		t.Error("want only the credential that headers lists by its full name to be sent")
 	}
 }
 

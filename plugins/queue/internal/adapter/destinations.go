@@ -15,8 +15,7 @@ import (
 // maxDestination keeps a name well below the length at which a broker closes the connection.
 const maxDestination = 1024
 
-// declareTemplates ties the templates to destinations. Earlier adapters reject that property, so they never
-// publish to a template's literal text.
+// declareTemplates declares the properties that are templates if destinations is set.
 func declareTemplates(s *jsonschema.Schema) {
 	s.Extras[itemcontext.TemplatesKeyword] = map[string]string{"routing_key": "destinations", "subject": "destinations", "topic": "destinations"}
 }

@@ -3,7 +3,6 @@ package adapter
 import (
 	"github.com/invopop/jsonschema"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/contract/inflight"
 )
 
@@ -22,9 +21,8 @@ func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
 	inflight.Rule{Defaults: "0.7", If: singleRecords, Messages: kafkaInFlight, Widens: true}.Declare(s)
 }
 
-// JSONSchemaExtend declares the default of max_in_flight, the hazard of deduplicate, and the optional templates.
+// JSONSchemaExtend declares the default of max_in_flight and the optional templates.
 func (sendProperties) JSONSchemaExtend(s *jsonschema.Schema) {
 	inflight.Rule{Defaults: "0.7", If: singleRecords, Messages: kafkaInFlight, Sends: kafkaInFlight}.Declare(s)
-	defaults.DeclareHazards(s, copiedDuplicateID)
 	declareTemplates(s)
 }

@@ -27,7 +27,6 @@ func (p *receiveProperties) streamConfig() natsjs.Config {
 	cfg := p.connection.streamConfig()
 	cfg.Subject, cfg.Create, cfg.Consumer, cfg.OneAtATime = p.Subject, p.Create, p.Consumer, p.Prefetch == 1
 	cfg.AckWait, cfg.RetryDelay, cfg.DeadLetterSubject = p.AckWait.D(), p.RetryDelay.D(), p.DeadLetterSubject
-	cfg.StableIDs = p.StableIDs && cfg.Embedded
 	return cfg
 }
 

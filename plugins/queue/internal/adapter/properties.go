@@ -27,7 +27,6 @@ type connection struct {
 	TLS             string       `json:"tls,omitempty" jsonschema:"enum=auto,enum=required" jsonschema_description:"Encryption: required, or auto (TLS if the scheme in broker asks for it, or if ca_file or another TLS property is set). Default: auto."`
 	Timeout         sdk.Duration `json:"timeout" jsonschema:"default=10s" jsonschema_description:"Timeout for connecting, publishing and acknowledging."`
 	AllowLoss       bool         `json:"allow_loss,omitempty" jsonschema_description:"Accept broker configurations that can lose messages silently, such as a non-durable queue, an in-memory stream or a compacted topic. Without it, they are rejected or raise an alert."`
-	JMSNames        bool         `json:"jms_names,omitempty" defaults:"0.8=true,legacy" jsonschema_description:"Send Fairlead's own properties under names that JMS clients can copy and select by, such as Fairlead_Context_file_name. Applies to AMQP 1.0 brokers other than RabbitMQ."`
 	netconf.Client
 	kafkaLogin
 }
@@ -54,7 +53,7 @@ type sendProperties struct {
 	Destinations    []string     `json:"destinations,omitempty" jsonschema:"minItems=1" jsonschema_description:"Makes routing_key, subject or topic a template, whose result must match one of these patterns; * matches any text. A message with any other result, or one that the broker cannot route, is suspended."`
 	GroupID         sdk.Template `json:"group_id,omitzero" jsonschema_description:"Template for the session ID of each message, such as {{fairlead.location}}, for queues that use sessions. If unset, the message's queue.group_id property is used. AMQP 1.0 only."`
 	KeepMessageID   bool         `json:"keep_message_id,omitempty" jsonschema_description:"Send a message that came from a broker with its original message ID instead of Fairlead's, for example for request and reply. A broker that detects duplicates drops messages that share an ID. AMQP only."`
-	Deduplicate     bool         `json:"deduplicate" defaults:"0.7=true,0.8=false" jsonschema:"default=false" jsonschema_description:"Send the delivery ID as _AMQ_DUPL_ID, so that ActiveMQ Artemis drops a message that is sent again after a failure. Consumers must not copy that property to the messages that they send, or Artemis drops those as repeats too. It has no effect on other brokers."`
+	Deduplicate     bool         `json:"deduplicate" jsonschema:"default=false" jsonschema_description:"Send the delivery ID as _AMQ_DUPL_ID, so that ActiveMQ Artemis drops a message that is sent again after a failure. Consumers must not copy that property to the messages that they send, or Artemis drops those as repeats too. It has no effect on other brokers."`
 	Create          bool         `json:"create" jsonschema:"default=false" jsonschema_description:"Create the stream if it does not exist, with file storage and subject as its only subject. An existing stream is never modified. JetStream only."`
 	DuplicateWindow sdk.Duration `json:"duplicate_window" jsonschema:"default=2m" jsonschema_description:"How long the stream remembers message IDs in order to drop duplicates. Applies only to a stream created by create: true. JetStream only."`
 	Split           *split       `json:"split,omitempty" jsonschema_description:"Split each message into several records, which are sent in one transaction. Use {} for one record per line. Kafka only."`
@@ -81,7 +80,6 @@ type receiveProperties struct {
 	Sessions          int          `json:"sessions,omitempty" jsonschema:"minimum=1,maximum=1024" jsonschema_description:"Number of sessions to receive from concurrently. Order is preserved within each session. Required for Azure Service Bus queues that use sessions, and rejected for other queues. AMQP 1.0 only."`
 	SessionIdle       sdk.Duration `json:"session_idle" jsonschema:"default=10s" jsonschema_description:"How long to hold a session that has no messages before moving on to the next one. AMQP 1.0 only."`
 	Body              string       `json:"body,omitempty" jsonschema:"enum=json" jsonschema_description:"With json, a map or list, such as a JMS MapMessage or StreamMessage, is received as JSON. Text and bytes are unchanged. AMQP 1.0 only. Default: AMQP's encoding, which an AMQP 1.0 port restores."`
-	StableIDs         bool         `json:"stable_ids" defaults:"0.6=true,legacy" jsonschema:"default=false" jsonschema_description:"Derive each message ID from the queued message, so that it is the same after a restore. The time in the ID, and fairlead.received_at, is then when the message entered the queue. Applies only to embedded queues."`
 	MessageIDHeader   string       `json:"message_id_header,omitempty" jsonschema_description:"Header that uniquely identifies a message, for senders that do not set a message ID. AMQP only."`
 }
 

@@ -49,7 +49,6 @@ type Config struct {
 	AckWait, RetryDelay         time.Duration
 	// OneAtATime creates a consumer that allows one message in flight across all nodes.
 	OneAtATime bool
-	StableIDs  bool
 }
 
 // Broker serves one endpoint over one connection.

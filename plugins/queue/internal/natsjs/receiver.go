@@ -124,7 +124,7 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 			m.Raw = d
 			m.Arrived = d.stored
 			m.Rewound = r.ses.rewound
-			m.StableID = r.ses.cfg.StableIDs
+			m.StableID = r.ses.cfg.Embedded
 			m.Restored = d.seq <= r.ses.lastRestored
 			return m, nil
 		}
