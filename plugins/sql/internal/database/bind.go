@@ -22,7 +22,8 @@ func (s *Statement) findPlaceholders() {
 	}
 }
 
-// castPairs guesses that :a + :b are numbers, because PostgreSQL cannot deduce their types.
+// castPairs casts :a + :b to numbers, because PostgreSQL cannot deduce their types, and a receive
+// location cannot declare them.
 func (s *Statement) castPairs() {
 	if s.driver != Postgres {
 		return
@@ -81,8 +82,6 @@ type binding struct {
 	args         []any
 	casts        map[int]string
 	declarations string
-	// previous is the value of the preceding placeholder.
-	previous Value
 }
 
 func (b *binding) add(i int, v Value) (err error) {
@@ -95,12 +94,11 @@ func (b *binding) add(i int, v Value) (err error) {
 		b.castPostgres(i, v)
 	case v.Kind == Null && b.driver == SQLServer:
 		b.null(i)
-	case v.Kind == Instant && b.driver == MySQL && b.strict:
+	case v.Kind == Instant && b.driver == MySQL:
 		b.casts[i] = "CAST(? AS datetime(6))"
 	case v.Kind.isNumber():
 		err = b.number(i, v)
 	}
-	b.previous = v
 	return err
 }
 
@@ -138,7 +136,7 @@ func (b *binding) number(i int, v Value) error {
 // A column of unknown type still gets text, which it converts exactly or rejects.
 func (b *binding) isKnownNumber(i int) bool {
 	t := b.target(i)
-	if !b.strict || b.driver == SQLite || t.mayBeText() {
+	if b.driver == SQLite || t.mayBeText() {
 		return false
 	}
 	return t.isNumber() || b.declaredKind(i).isNumber() && !b.placeholders[i].IsDirect()

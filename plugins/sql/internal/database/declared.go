@@ -9,14 +9,11 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/outline"
 )
 
-// Declare sets the types that the user has given to parameters. With strict, a number of doubtful type
-// is refused instead of reported. Call it before [DB.Describe].
-func (s *Statement) Declare(kinds map[string]Kind, strict bool) {
-	s.declared, s.strict = kinds, strict
-	if strict {
-		s.SQL = s.uncast
-		s.findPlaceholders()
-	}
+// Declare sets the types that the user has given to a port's parameters, in place of the casts of
+// castPairs. Call it before [DB.Describe].
+func (s *Statement) Declare(kinds map[string]Kind) {
+	s.declared, s.SQL = kinds, s.uncast
+	s.findPlaceholders()
 	// These stay numbers in a test for equality. MySQL would compare a decimal with text in floating point.
 	for i, p := range s.placeholders {
 		kind := s.declaredKind(i)
@@ -43,42 +40,29 @@ var (
 	errUntyped    = errors.New("the server does not know its type, so it may confuse this number with text; declare it under types")
 	errRejected   = errors.New("the server does not accept its declared type here; change that type to text, or CAST the parameter in the statement")
 	errRounded    = fmt.Errorf("%w by rounding it to an integer; correct the message, or use ROUND in the statement", ErrAltered)
-	errNotInteger = fmt.Errorf("%w, because it expects an integer here; correct the message, CAST the parameter to a decimal, or declare it as decimal under types with the defaults of 0.8", ErrAltered)
+	errNotInteger = fmt.Errorf("%w, because it expects an integer here; correct the message, CAST the parameter to a decimal, or declare it as decimal under types", ErrAltered)
 )
 
 // checkNumber compares a number with the type that PostgreSQL or SQL Server has deduced.
 func (s *Statement) checkNumber(i int, v Value) error {
-	t, place := s.target(i), s.placeholders[i]
+	t := s.target(i)
 	if !v.Kind.isNumber() && (v.Kind != Text || s.driver != Postgres || !t.mayRound) {
 		return nil
 	}
 	d, _ := parseDecimal(v.Text)
 	isWhole := strings.Trim(d.fraction, "0") == ""
-	var doubt error
-	likelyWrong := false // older defaults leave other doubts to validation
 	switch {
 	case t.rounds && !isWhole:
 		return errRounded
 	case t.mayRound && s.driver == Postgres && d.fraction != "": // it rejects even 2.0, but names no parameter
 		return errNotInteger
 	case t.mayRound && !isWhole:
-		doubt = errNotInteger
-		alternatives, _, _ := strings.Cut(strings.ToUpper(s.SQL[place.End:]), ")")
-		likelyWrong = place.Destination != "" && strings.Contains(alternatives, place.Destination) // qty = COALESCE(:n, qty)
-	case t.inIntegerMath:
-		likelyWrong = s.declaredKind(i) == Decimal
+		return errNotInteger
+	case t.inIntegerMath: // validation reports it
+	case t.untyped && s.declaredKind(i) != Null:
+		return errRejected
 	case t.untyped:
-		doubt = errUntyped
-		if s.declaredKind(i) != Null {
-			doubt = errRejected
-		}
-		likelyWrong = s.driver == Postgres && place.Operand == ":?" && !place.IsEquality() // 9 >= 10 as text
-	}
-	if likelyWrong && !s.strict {
-		s.described.Load().reportDoubt(s.Names[i])
-	}
-	if s.strict {
-		return doubt
+		return errUntyped
 	}
 	return nil
 }

@@ -85,7 +85,7 @@ func (db *DB) postgresTargets(ctx context.Context, s *Statement) ([]target, erro
 		if t.deduced[i] == pgtype.ByteaOID && kind != Binary { // it would interpret backslashes, and not decode base64
 			return nil, fmt.Errorf("parameter :%s is bytea; set types: {%[1]s: binary} on the port", name)
 		}
-		if s.strict && kind == Null && t.deduced[i] == pgtype.Float8OID { // ROUND and ABS prefer it to numeric
+		if kind == Null && t.deduced[i] == pgtype.Float8OID { // ROUND and ABS prefer it to numeric
 			if exact := p.with(ctx, t, i, pgtype.NumericOID); exact.err == nil {
 				t, kind = exact, Decimal
 			}
@@ -95,7 +95,7 @@ func (db *DB) postgresTargets(ctx context.Context, s *Statement) ([]target, erro
 			case uncast.err != nil:
 			case uncast.deduced[i] == pgtype.Float4OID && !s.placeholders[i].Verbatim: // the real 19.99 differs from the numeric
 				t = uncast
-			case !s.strict || s.placeholders[i].IsDirect(): // the cast must not hide a lost fraction
+			case s.placeholders[i].IsDirect(): // the cast must not hide a lost fraction
 				targets[i].rounds = isIntegerOID(uncast.deduced[i])
 			}
 		}
@@ -129,8 +129,9 @@ func (p *typeProbe) applyDeclared(ctx context.Context) typing {
 	t := p.compile(ctx, make([]uint32, len(p.Names)))
 	wanted := make([]uint32, len(p.Names))
 	for i := range wanted {
-		if p.wantsCast(t, i) {
-			wanted[i] = postgresTypes[p.declaredKind(i)].oid
+		// Like a quoted literal, text and binary take the column's type, such as citext.
+		if kind := p.declaredKind(i); kind != Text && kind != Binary {
+			wanted[i] = postgresTypes[kind].oid
 		}
 	}
 	if all := p.compile(ctx, wanted); all.err == nil {
@@ -166,29 +167,11 @@ func (t typing) improves(before typing) bool {
 	return isSameErrorElsewhere || t.lacksType() && *now != *old
 }
 
-// wantsCast reports whether placeholder i gets its declared type even if it compiles without it.
-func (p *typeProbe) wantsCast(own typing, i int) bool {
-	kind, place := p.declaredKind(i), p.placeholders[i]
-	switch {
-	case kind == Text, kind == Binary: // like a quoted literal, these take the column's type, such as citext
-		return false
-	case p.strict, own.err != nil:
-		return true
-	case !kind.isNumber(), place.Usage != outline.Computed, place.Destination != "":
-		return false
-	}
-	// Older defaults correct only comparisons as text. An integer division may be intended.
-	return own.deduced[i] == pgtype.TextOID
-}
-
 // defaultsToText reports whether placeholder i may get a number, and is text only for lack of a type.
 func (p *typeProbe) defaultsToText(ctx context.Context, t typing, i int) bool {
 	kind, place := p.declaredKind(i), p.placeholders[i]
-	isPaired := place.PairedBy != "" || i > 0 && p.placeholders[i-1].PairedBy != ""
 	switch {
 	case t.deduced[i] != pgtype.TextOID, kind != Null && !kind.isNumber():
-		return false
-	case isPaired && !p.strict: // see castPostgres
 		return false
 	case place.Usage == outline.Selected && place.Nested:
 		return true // a subquery's column
@@ -209,8 +192,7 @@ func (b *binding) castPostgres(i int, v Value) {
 	name := b.target(i).cast
 	_, err := strconv.ParseInt(v.Text, 10, 64)
 	exceedsBigint := name != "" && v.Kind == Integer && err != nil
-	pairsNumbers := v.Kind.isNumber() && b.previous.Kind.isNumber() && b.placeholders[i-1].PairedBy != ""
-	if exceedsBigint || pairsNumbers && !b.strict {
+	if exceedsBigint {
 		name = "numeric"
 	}
 	if name != "" {

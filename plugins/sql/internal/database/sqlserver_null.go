@@ -27,8 +27,8 @@ const boundNullType = "nvarchar(4000)"
 
 const longText = "nvarchar(max)"
 
-// strictNullTypes has the declared types whose columns may be rounded as text.
-var strictNullTypes = map[Kind]string{Decimal: "decimal(38,19)", Instant: "datetimeoffset"}
+// declaredNullTypes has the declared types whose columns may be rounded as text.
+var declaredNullTypes = map[Kind]string{Decimal: "decimal(38,19)", Instant: "datetimeoffset"}
 
 // null types a NULL in an expression, where other values may be converted to its type, as in
 // ISNULL(:name, name). The driver cannot bind most types, so it declares a variable.
@@ -42,17 +42,16 @@ func (b *binding) null(i int) {
 	if p.HasSentinel && !strings.HasPrefix(name, "nvarchar") {
 		name = "" // the sentinel may not convert to that type
 	}
-	switch declared := strictNullTypes[kind]; {
+	switch declared := declaredNullTypes[kind]; {
 	case name == boundNullType:
 		return
 	case name != "":
-	case declared != "" && b.strict:
+	case declared != "":
 		name = declared
 	default:
 		name = longText
 		// Only ISNULL converts a stored value to the type of the NULL.
-		mayConvert := slices.Contains(b.Words, "ISNULL") && (b.strict || p.Usage == outline.Computed)
-		if mayConvert && (kind == Null || declared != "") {
+		if kind == Null && slices.Contains(b.Words, "ISNULL") {
 			d.reportDoubt(b.Names[i])
 		}
 	}

@@ -36,9 +36,8 @@ type Statement struct {
 	placeholders []outline.Placeholder
 	// uncast is SQL before castPairs.
 	uncast string
-	// declared and strict are set by [Statement.Declare].
+	// declared is set by [Statement.Declare].
 	declared map[string]Kind
-	strict   bool
 	// described is set by [DB.Describe].
 	described *atomic.Pointer[description]
 }

@@ -1,8 +1,8 @@
 // Package outline guesses from the words of a statement how it uses each parameter. It has no side
 // effects.
 //
-// It is not a parser, and is wrong for some statements. Older defaults depend on its results, so do not
-// teach it more syntax: ask the server instead, and use these guesses to warn or refuse.
+// It is not a parser, and is wrong for some statements. Do not teach it more syntax: ask the server
+// instead, and use these guesses to warn or refuse.
 package outline
 
 import (

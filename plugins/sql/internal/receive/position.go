@@ -23,8 +23,6 @@ type position struct {
 	// the counter eventually passes Through again.
 	Rewound bool `json:"rewound,omitempty"`
 
-	// Earlier releases ignore and drop the remaining fields.
-
 	// Absent holds the keys of rows that were picked up and have left the query unsettled, oldest first.
 	Absent []key `json:"absent,omitempty"`
 	// Early holds the hashed names of settled rows after Through; see findHot.

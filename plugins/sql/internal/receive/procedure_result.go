@@ -28,7 +28,7 @@ func (s *procedure) deliverResult(running context.Context, sets []database.Set, 
 			ids = append(ids, uint64(s.p.digest(set.Columns, row, s.volatile))&(1<<48-1))
 		}
 	}
-	if len(ids) == 0 || s.p.isNullDocument(sets) {
+	if len(ids) == 0 || isNullDocument(sets) {
 		return false, nil
 	}
 	var owners map[int]string
@@ -65,10 +65,7 @@ func (s *procedure) deliverResult(running context.Context, sets []database.Set, 
 }
 
 // isNullDocument reports whether a result is a single NULL that stands for no rows, as from json_agg.
-func (p Properties) isNullDocument(sets []database.Set) bool {
-	if p.Column == "" && !p.SkipNullResult {
-		return false
-	}
+func isNullDocument(sets []database.Set) bool {
 	var rows [][]database.Value
 	for _, set := range sets {
 		rows = append(rows, set.Rows...)

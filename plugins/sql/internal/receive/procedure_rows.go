@@ -36,20 +36,12 @@ func (s *procedure) deliverRows(ctx context.Context, sets []database.Set, tx con
 	if err != nil {
 		return false, false, err
 	}
-	logged := s.log.stored
-	if !logged { // an earlier release knows rows only by their plain keys
-		if logged, err = s.env.ClusterUpgraded(ctx); err != nil {
-			return false, false, err
-		}
+	onlyRepeats = s.markUnconsumed(rows, tx)
+	s.logRows(rows, tx.id)
+	if err := s.log.save(ctx); err != nil {
+		return false, false, err
 	}
-	if logged {
-		onlyRepeats = s.markUnconsumed(rows, tx)
-		s.logRows(rows, tx.id)
-		if err := s.log.save(ctx); err != nil {
-			return false, false, err
-		}
-	}
-	s.noteSightings(rows, logged)
+	s.noteSightings(rows)
 	return len(rows) > 0, onlyRepeats, s.submit(ctx, rows)
 }
 
@@ -124,7 +116,7 @@ func (s *procedure) logRows(rows []rowRequest, transaction string) {
 }
 
 // noteSightings also reports a procedure whose rows are queued again after every run.
-func (s *procedure) noteSightings(rows []rowRequest, logged bool) {
+func (s *procedure) noteSightings(rows []rowRequest) {
 	sightings, warning := make(map[string]sighting, len(rows)), ""
 	for _, r := range rows {
 		seen := s.sightings[r.name]
@@ -133,7 +125,7 @@ func (s *procedure) noteSightings(rows []rowRequest, logged bool) {
 		} else if s.lastCommitted {
 			seen.commits++
 		}
-		if sightings[r.name] = seen; logged && !r.unconsumed && seen.commits >= repeatAlertAfter && warning == "" {
+		if sightings[r.name] = seen; !r.unconsumed && seen.commits >= repeatAlertAfter && warning == "" {
 			warning = fmt.Sprintf("every run of procedure returns row %s, which is delivered each time; make the procedure consume its rows, or use query", r.name)
 		}
 	}

@@ -202,8 +202,7 @@ func TestLocationsReconnectAfterASwitchover(t *testing.T) {
 func TestSingleNullIsAnEmptyPoll(t *testing.T) {
 	for want, more := range map[string]props{
 		"third":             {"column": "doc"},
-		`[{"doc":"third"}]`: {"skip_null_result": true},
-		`[{"doc":null}]`:    {},
+		`[{"doc":"third"}]`: {},
 	} {
 		t.Run(want, func(t *testing.T) {
 			db := sqltest.New(t, database.SQLite)

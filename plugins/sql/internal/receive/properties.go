@@ -38,12 +38,10 @@ type Properties struct {
 	Properties []string        `json:"properties,omitempty" jsonschema_description:"Columns that become the properties sql.column.NAME, in addition to the key columns. Routes and order_by can use them."`
 	Version    []string        `json:"version,omitempty" jsonschema_description:"Selected columns that show an edit. A row that changes in one of them during delivery is delivered again, and other changes are ignored. List the key if rows are never edited."`
 	Volatile   []string        `json:"volatile,omitempty" jsonschema_description:"Instead of version: columns whose changes are ignored. A change in any other column of the message is an edit."`
-	OnChange   string          `json:"on_change" jsonschema:"enum=alert,enum=suspend,enum=send,default=alert" defaults:"0.4=send,0.6=suspend" jsonschema_description:"Without version or volatile, what happens to a row of query that changes during delivery. alert runs after unless that would destroy the change, suspend keeps the row pending for an operator, and send delivers it again."`
+	OnChange   string          `json:"on_change" jsonschema:"enum=alert,enum=suspend,enum=send,default=suspend" jsonschema_description:"Without version or volatile, what happens to a row of query that changes during delivery. alert runs after unless that would destroy the change, suspend keeps the row pending for an operator, and send delivers it again."`
 
 	Channel string `json:"channel,omitempty" jsonschema_description:"PostgreSQL channel to LISTEN on. Each NOTIFY triggers a poll."`
 	Repeat  bool   `json:"repeat" jsonschema:"default=false" jsonschema_description:"Run procedure again immediately for as long as it returns rows."`
-
-	SkipNullResult bool `json:"skip_null_result,omitempty" defaults:"0.8=true,legacy" jsonschema_description:"With message: result, treat a result that is a single NULL as an empty poll, even if column is not set."`
 
 	MaxRows int `json:"max_rows" jsonschema:"minimum=1,maximum=1000000,default=100000" jsonschema_description:"Maximum number of pending rows that one poll of query lists. A larger backlog is delivered in several polls, and raises an alert."`
 }

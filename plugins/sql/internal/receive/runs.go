@@ -34,8 +34,8 @@ type runLog struct {
 	Unconsumed *string `json:"unconsumed,omitempty"`
 
 	env sdk.Env
-	// stored means that the ledger has a checkpoint, and unsaved that it is outdated.
-	loaded, stored, unsaved bool
+	// unsaved means that the checkpoint in the ledger is outdated.
+	loaded, unsaved bool
 }
 
 // run is a group of rows that were submitted together.
@@ -61,7 +61,7 @@ type run struct {
 // begin loads the log, and removes the runs that have committed after all.
 func (l *runLog) begin(ctx context.Context, db *database.DB) (err error) {
 	if !l.loaded {
-		if l.stored, err = loadCheckpoint(ctx, l.env, l); err != nil {
+		if _, err = loadCheckpoint(ctx, l.env, l); err != nil {
 			return fmt.Errorf("load the procedure's unconfirmed rows: %w", err)
 		}
 		l.loaded = true
@@ -161,6 +161,6 @@ func (l *runLog) save(ctx context.Context) error {
 	if err := saveCheckpoint(ctx, l.env, saved, ""); err != nil {
 		return fmt.Errorf("save the procedure's unconfirmed rows: %w", err)
 	}
-	l.stored, l.unsaved = true, false
+	l.unsaved = false
 	return nil
 }

@@ -73,7 +73,7 @@ func (t trail) with(recent []passedRow, limit int) *trail {
 	}
 	t.recent, t.Recent = recent, make([]byte, 0, 8*len(recent))
 	for _, row := range recent {
-		t.Recent = binary.BigEndian.AppendUint64(t.Recent, row.id<<16) // 0.4.0 uses the low bits
+		t.Recent = binary.BigEndian.AppendUint64(t.Recent, row.id<<16) // stored trails may use the low bits
 	}
 	return &t
 }

@@ -42,7 +42,7 @@ func TestChangeWithoutVersionIsReportedAndNeverDestroyed(t *testing.T) {
 		t.Run(after, func(t *testing.T) {
 			db := sqltest.New(t, database.SQLite)
 			createOrders(t, db, 1, 2)
-			p := db.Properties(with(pending, props{"query": "SELECT * FROM orders WHERE done = 0", "after": after + " WHERE id = :id"}))
+			p := db.Properties(with(pending, props{"query": "SELECT * FROM orders WHERE done = 0", "after": after + " WHERE id = :id", "on_change": "alert"}))
 			src := openMarked(t, p)
 			items := readAll(t, src, list(t, src))
 			db.Run(t, "UPDATE orders SET note = 'changed' WHERE id = 2")
@@ -68,11 +68,15 @@ func TestChangeWithoutVersionIsReportedAndNeverDestroyed(t *testing.T) {
 }
 
 func TestOnChangeKeepsAChangedRowPending(t *testing.T) {
-	for onChange, deliveries := range map[string]int{"suspend": 1, "send": maxEdits} {
+	for onChange, deliveries := range map[string]int{"default": 1, "send": maxEdits} {
 		t.Run(onChange, func(t *testing.T) {
 			db := sqltest.New(t, database.SQLite)
 			createOrders(t, db, 1)
-			src := openMarked(t, db.Properties(with(pending, props{"query": "SELECT * FROM orders WHERE done = 0", "on_change": onChange})))
+			p := with(pending, props{"query": "SELECT * FROM orders WHERE done = 0"})
+			if onChange != "default" {
+				p["on_change"] = onChange
+			}
+			src := openMarked(t, db.Properties(p))
 			for edit := range deliveries {
 				items := readAll(t, src, list(t, src))
 				db.Run(t, fmt.Sprintf("UPDATE orders SET note = 'edit %d'", edit))
@@ -88,7 +92,7 @@ func TestOnChangeKeepsAChangedRowPending(t *testing.T) {
 func TestNewOwnerCannotTellWhichColumnsChanged(t *testing.T) {
 	db := sqltest.New(t, database.SQLite)
 	createOrders(t, db, 1)
-	p := db.Properties(with(pending, props{"query": "SELECT * FROM orders WHERE done = 0"}))
+	p := db.Properties(with(pending, props{"query": "SELECT * FROM orders WHERE done = 0", "on_change": "alert"}))
 	src := openMarked(t, p)
 	items := readAll(t, src, list(t, src))
 	db.Run(t, "UPDATE orders SET note = 'changed'")

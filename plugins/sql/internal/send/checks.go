@@ -76,7 +76,7 @@ func (s *sink) checkServer(ctx context.Context) (*serverLimits, error) {
 	if s.db.Connection.Driver == database.MySQL {
 		return limits, s.db.QueryRowContext(ctx, "SELECT @@max_allowed_packet").Scan(&limits.packet)
 	}
-	return limits, s.checkSingleStatement(ctx, s.warn)
+	return limits, s.checkSingleStatement(ctx)
 }
 
 // typesChanged reports whether a column or procedure was altered since the port looked up its types.
@@ -144,7 +144,7 @@ func (s *sink) examineStatement(ctx context.Context, x *sdk.Examination) error {
 	if names := s.plan.statement.Untyped(); len(names) > 0 {
 		x.Warn("the server has no reliable type for :%s, so it may drop fractions or confuse numbers with text; declare each under types, or CAST it if it is already declared", strings.Join(names, ", :"))
 	}
-	return s.checkSingleStatement(ctx, func(_, text string) { x.Warn("%s", text) })
+	return s.checkSingleStatement(ctx)
 }
 
 // describe lists the source of each parameter.

@@ -68,7 +68,7 @@ func (c literalCase) literal(d database.Driver, i int) string {
 }
 
 // compare runs the case through a port, and fails if it silently differs from the server's client.
-func (c literalCase) compare(t *testing.T, db *sqltest.Database, strict bool) (outcome string) {
+func (c literalCase) compare(t *testing.T, db *sqltest.Database) (outcome string) {
 	t.Helper()
 	statement, types := "UPDATE t SET "+c.clauses, settings{}
 	for _, name := range []string{"a", "b"} {
@@ -79,7 +79,7 @@ func (c literalCase) compare(t *testing.T, db *sqltest.Database, strict bool) (o
 	const reset = "UPDATE t SET amount = 12345678901234567.89, qty = 10, note = 'n', flag = NULL, at = NULL"
 	db.Run(t, reset)
 	body := fmt.Sprintf(`{"a": %s, "b": %s}`, c.values[0], c.values[1])
-	outcome = sendOnce(t, db.Properties(settings{"statement": statement, "types": types}), strict, body)
+	outcome = sendOnce(t, db.Properties(settings{"statement": statement, "types": types}), body)
 	if outcome != passes {
 		return outcome
 	}
@@ -119,7 +119,7 @@ func TestNumbersGiveTheResultsOfLiterals(t *testing.T) {
 					// MariaDB's boolean is an integer, and the port takes :a for the value that it stores.
 					seemsRounded := db.Driver == database.MySQL && strings.HasPrefix(clauses, "flag = :a") && values[0] == "2.5"
 					mayRefuse := losesFraction || mayLackType || seemsRounded
-					outcome := c.compare(t, db, true)
+					outcome := c.compare(t, db)
 					outcomes[outcome]++
 					if outcome == alerts || losesFraction && outcome == passes || outcome == refuses && !mayRefuse {
 						t.Errorf("%+v: the port %s", c, outcome)
@@ -143,22 +143,7 @@ func TestOtherTypesGiveTheResultsOfLiterals(t *testing.T) {
 			{"note = :a WHERE (qty = :a OR :a IS NULL) AND (:b IS NULL OR qty = :b)", "text", [2]string{`"10"`, "null"}},
 			{"flag = COALESCE(:a, :b)", "boolean", [2]string{"null", "true"}},
 		} {
-			if outcome := c.compare(t, db, true); outcome != passes {
-				t.Errorf("%+v: the port %s", c, outcome)
-			}
-		}
-	})
-}
-
-func TestOlderDefaultsHonorADeclaredDecimal(t *testing.T) {
-	eachWithClient(t, func(t *testing.T, db *sqltest.Database) {
-		for _, clauses := range numberClauses {
-			c := literalCase{clauses, "decimal", numberPairs[0]}
-			if db.Driver == database.Postgres && strings.Contains(clauses, "SELECT") {
-				continue // only validation reports a subquery's column
-			}
-			outcome := c.compare(t, db, false)
-			if outcome == refuses || outcome == alerts && !strings.Contains(clauses, "/") {
+			if outcome := c.compare(t, db); outcome != passes {
 				t.Errorf("%+v: the port %s", c, outcome)
 			}
 		}
@@ -170,7 +155,7 @@ func TestDeclaredTypeYieldsWhereTheServerRejectsIt(t *testing.T) {
 	db.Run(t, "CREATE TABLE t (n int, doc jsonb, amount numeric(30,2))")
 	db.Run(t, "CREATE PROCEDURE put(n int, doc jsonb, amount numeric) LANGUAGE sql AS 'INSERT INTO t VALUES (n, doc, amount)'")
 	startPort(t, db, "out", settings{
-		"statement": "CALL put(:n, :doc, :cents / 100 + :huge)", "id_table": noIDTable, "strict_sql": true,
+		"statement": "CALL put(:n, :doc, :cents / 100 + :huge)", "id_table": noIDTable,
 		"types": settings{"n": "integer", "doc": "json", "cents": "decimal", "huge": "integer"},
 	}).send(message(`{"n": 1, "doc": [], "cents": 1999, "huge": 10000000000000000000}`))
 	wantColumn(t, db, "SELECT concat_ws(' ', n, doc, amount) FROM t", "1 [] 10000000000000000019.99")
@@ -180,7 +165,7 @@ func TestDeclaredDecimalIsNotRoundedIntoAnIntegerColumn(t *testing.T) {
 	db := sqltest.New(t, database.Postgres)
 	createTables(t, db)
 	for _, statement := range []string{insertPayment, "WITH added AS (" + insertPayment + ") SELECT 1"} {
-		p := startPort(t, db, "out", settings{"statement": statement, "strict_sql": true, "types": settings{"amount": "decimal"}})
+		p := startPort(t, db, "out", settings{"statement": statement, "types": settings{"amount": "decimal"}})
 		p.fails(message(`{"id": 1, "amount": 2.5}`), sdk.IsPermanent, "rounding")
 		p.send(message(`{"id": 1, "amount": 2.0}`))
 	}

@@ -51,20 +51,16 @@ func looksLikeBatch(words []string) bool {
 
 var errBatch = errors.New("the SQL has several statements, but if_no_rows checks only one; remove if_no_rows, and add IF @@ROWCOUNT = 0 THROW after the statement that must match")
 
-// checkSingleStatement refuses a T-SQL batch under if_no_rows: fail. Older defaults only warn, because
-// the counted statement may be the intended one.
-func (s *sink) checkSingleStatement(ctx context.Context, warn func(code, text string)) error {
+// checkSingleStatement refuses a T-SQL batch under if_no_rows: fail.
+func (s *sink) checkSingleStatement(ctx context.Context) error {
 	if !s.plan.needsRows || s.db.Connection.Driver != database.SQLServer {
 		return nil
 	}
-	switch isBatch, err := s.db.IsBatch(ctx, s.plan.statement); {
-	case err != nil, !isBatch && !looksLikeBatch(outerWords(s.plan.statement)):
-		return err
-	case s.plan.strict:
+	isBatch, err := s.db.IsBatch(ctx, s.plan.statement)
+	if err == nil && isBatch {
 		return errBatch
 	}
-	warn("batch", errBatch.Error())
-	return nil
+	return err
 }
 
 // changeRows runs the statement once, and fails unless it matches a row.

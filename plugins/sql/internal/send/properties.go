@@ -24,7 +24,6 @@ type Properties struct {
 	Rows       string            `json:"rows,omitempty" jsonschema_description:"JSON path of an array, such as $ or $.lines. The statement runs once for each element, all in one transaction, and the parameters' paths start at the element."`
 	MaxRowSize int64             `json:"max_row_size" jsonschema:"minimum=1024,maximum=1073741824,default=16777216" jsonschema_description:"Maximum size in bytes of one element of rows, or of a body that parameters use."`
 	IfNoRows   string            `json:"if_no_rows,omitempty" jsonschema:"enum=ignore,enum=fail" jsonschema_description:"What to do if the statement matches no row: ignore (the message counts as delivered) or fail (the whole message is rolled back and suspended). Default: fail for an empty query result on a port with response_steps, otherwise ignore."`
-	StrictSQL  bool              `json:"strict_sql,omitempty" defaults:"0.8=true,legacy" jsonschema_description:"Send declared types to the server, and suspend a message with a number of doubtful type. With if_no_rows: fail, refuse a T-SQL batch. If false, types are guessed from the statement's text, and these cases raise alerts or validation warnings."`
 
 	IDTable string          `json:"id_table" jsonschema:"minLength=1,default=fairlead_sent" jsonschema_description:"Table that records message IDs, so that each message is written exactly once. It may include a schema. With none, a message in doubt can be written twice."`
 	Format  database.Format `json:"format" jsonschema:"enum=json,enum=xml,enum=csv,enum=sets,default=json" jsonschema_description:"Format of the statement's result when it is used as a response."`
@@ -52,8 +51,6 @@ type plan struct {
 	allowsNoRows bool
 	// needsRows is if_no_rows: fail. returning means that the statement returns the rows it matches.
 	needsRows, returning bool
-	// strict is the strict_sql property.
-	strict bool
 }
 
 // tableName excludes the characters that would need escaping in a catalog lookup.
@@ -67,13 +64,13 @@ func (p Properties) compile() (*plan, error) {
 	if err != nil {
 		return nil, sdk.PropertyErrorf("statement", "%v", err)
 	}
-	c := &plan{statement: statement, parameters: map[string]parameter{}, maxRowSize: p.MaxRowSize, strict: p.StrictSQL}
+	c := &plan{statement: statement, parameters: map[string]parameter{}, maxRowSize: p.MaxRowSize}
 	errs := p.unusedNames(statement.Names)
 	words := outerWords(statement)
 	c.needsRows = p.IfNoRows == "fail"
 	c.allowsNoRows = p.IfNoRows == "ignore"
 	c.returning = slices.Contains(words, "RETURNING") || isQuery(words)
-	isBatch := p.StrictSQL && p.Driver == database.SQLServer && looksLikeBatch(words)
+	isBatch := p.Driver == database.SQLServer && looksLikeBatch(words)
 	if c.needsRows && (isBatch || !countable(words) && !isQuery(words)) {
 		errs = append(errs, sdk.PropertyErrorf("if_no_rows", "requires a single SELECT, INSERT, UPDATE, DELETE or MERGE; make a procedure raise an error instead"))
 	}
@@ -93,7 +90,7 @@ func (p Properties) compile() (*plan, error) {
 		c.parameters[name] = param
 		c.readsBody, c.readsFields = c.readsBody || param.body, c.readsFields || param.path != nil
 	}
-	statement.Declare(declared, p.StrictSQL)
+	statement.Declare(declared)
 	if c.readsBody && p.Rows != "" {
 		errs = append(errs, sdk.PropertyErrorf("parameters", "cannot use body together with rows; use $ for the whole element"))
 	}

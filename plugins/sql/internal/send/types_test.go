@@ -23,9 +23,9 @@ const (
 )
 
 // sendOnce sends a message through a new port without an ID table.
-func sendOnce(t *testing.T, properties settings, strict bool, body string) string {
+func sendOnce(t *testing.T, properties settings, body string) string {
 	t.Helper()
-	properties["id_table"], properties["strict_sql"] = noIDTable, strict
+	properties["id_table"] = noIDTable
 	var alerted atomic.Bool
 	a := adapter
 	a.Send = sdk.Sends(func(ctx context.Context, p Properties, env sdk.Env) (sdk.Sink, error) {
@@ -53,31 +53,29 @@ func sendOnce(t *testing.T, properties settings, strict bool, body string) strin
 func TestSQLServerNumberOfDoubtfulType(t *testing.T) {
 	t.Parallel()
 	const merge = "MERGE pay USING (SELECT :v AS a) s ON pay.a = s.a WHEN MATCHED THEN DELETE"
-	for _, c := range []struct{ statement, deduced, declared, value, older, strict string }{
-		{"UPDATE pay SET a = a - :v", "int", "", "2.5", refuses, refuses},
-		{"UPDATE pay SET a = a - :v", "int", "decimal", "1998.9999999999998", refuses, refuses},
-		{"UPDATE pay SET a = a - :v", "int", "", "2.0", passes, passes},
-		{"UPDATE pay SET a = a - :v", "numeric(38,19)", "", "2.5", passes, passes},
-		{"EXEC dbo.pay :v", "int", "decimal", "2.5", refuses, refuses},
-		{"UPDATE pay SET a = COALESCE(:v, a)", "int", "", "2.5", alerts, refuses},
-		{"UPDATE pay SET b = a * :v", "int", "decimal", "2.5", passes, passes},
-		{"UPDATE pay SET b = a * :v", "int", "", "2.5", passes, refuses},
-		{"UPDATE pay SET b = COALESCE(:v, 0)", "int", "", "2.5", passes, refuses},
-		{"INSERT #pay VALUES (:v)", "", "", "2.5", passes, passes},
-		{merge, "", "", "42", passes, refuses},
-		{merge, "", "text", "42", passes, passes},
-		{merge, "", "integer", "2.5", refuses, refuses},
-		{merge, "", "integer", "null", passes, passes},
-		{merge, "", "decimal", "null", passes, passes},
+	for _, c := range []struct{ statement, deduced, declared, value, want string }{
+		{"UPDATE pay SET a = a - :v", "int", "", "2.5", refuses},
+		{"UPDATE pay SET a = a - :v", "int", "decimal", "1998.9999999999998", refuses},
+		{"UPDATE pay SET a = a - :v", "int", "", "2.0", passes},
+		{"UPDATE pay SET a = a - :v", "numeric(38,19)", "", "2.5", passes},
+		{"EXEC dbo.pay :v", "int", "decimal", "2.5", refuses},
+		{"UPDATE pay SET a = COALESCE(:v, a)", "int", "", "2.5", refuses},
+		{"UPDATE pay SET b = a * :v", "int", "decimal", "2.5", passes},
+		{"UPDATE pay SET b = a * :v", "int", "", "2.5", refuses},
+		{"UPDATE pay SET b = COALESCE(:v, 0)", "int", "", "2.5", refuses},
+		{"INSERT #pay VALUES (:v)", "", "", "2.5", passes},
+		{merge, "", "", "42", refuses},
+		{merge, "", "text", "42", passes},
+		{merge, "", "integer", "2.5", refuses},
+		{merge, "", "integer", "null", passes},
+		{merge, "", "decimal", "null", passes},
 	} {
 		properties := britishPeer(t, c.deduced).Properties(settings{"statement": c.statement})
 		if c.declared != "" {
 			properties["types"] = settings{"v": c.declared}
 		}
-		for strict, want := range map[bool]string{false: c.older, true: c.strict} {
-			if got := sendOnce(t, properties, strict, `{"v": `+c.value+`}`); got != want {
-				t.Errorf("%+v: with strict_sql: %v, the port %s", c, strict, got)
-			}
+		if got := sendOnce(t, properties, `{"v": `+c.value+`}`); got != c.want {
+			t.Errorf("%+v: the port %s", c, got)
 		}
 	}
 }
@@ -90,21 +88,19 @@ func TestSQLServerBatchCannotHideAMissingRow(t *testing.T) {
 		}
 		return []tds.Token{tds.Rows("", "1")}
 	})
-	for _, c := range []struct{ statement, older, strict string }{
-		{"UPDATE pay SET a = 1 INSERT audit VALUES (1)", alerts, "is invalid"},
-		{"UPDATE pay SET a = 1 IF 1 = 1 SELECT 2", alerts, "is invalid"},
-		{"UPDATE pay SET a = 1 SELECT 1", alerts, refuses},
-		{"MERGE pay USING s ON 1 = 1 WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (1)", passes, passes},
+	for _, c := range []struct{ statement, want string }{
+		{"UPDATE pay SET a = 1 INSERT audit VALUES (1)", "is invalid"},
+		{"UPDATE pay SET a = 1 IF 1 = 1 SELECT 2", "is invalid"},
+		{"UPDATE pay SET a = 1 SELECT 1", refuses},
+		{"MERGE pay USING s ON 1 = 1 WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (1)", passes},
 	} {
-		for strict, want := range map[bool]string{false: c.older, true: c.strict} {
-			properties := peer.Properties(settings{"statement": c.statement, "if_no_rows": "fail"})
-			p, got := sqltest.Decode[Properties](t, properties), "is invalid"
-			if p.StrictSQL = strict; p.Validate() == nil {
-				got = sendOnce(t, properties, strict, "")
-			}
-			if got != want {
-				t.Errorf("%s: with strict_sql: %v, the port %s", c.statement, strict, got)
-			}
+		properties := peer.Properties(settings{"statement": c.statement, "if_no_rows": "fail"})
+		p, got := sqltest.Decode[Properties](t, peer.Properties(settings{"statement": c.statement})), "is invalid"
+		if p.IfNoRows = "fail"; p.Validate() == nil {
+			got = sendOnce(t, properties, "")
+		}
+		if got != c.want {
+			t.Errorf("%s: the port %s", c.statement, got)
 		}
 	}
 }
@@ -113,7 +109,7 @@ func TestValidationAsksForUnknownTypes(t *testing.T) {
 	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
 		createTables(t, db)
 		examine := func(statement string, types settings) string {
-			return fmt.Sprint(adaptertest.Examine(t, adapter, false, db.Properties(settings{"statement": statement, "types": types, "strict_sql": true})))
+			return fmt.Sprint(adaptertest.Examine(t, adapter, false, db.Properties(settings{"statement": statement, "types": types})))
 		}
 		for _, statement := range []string{"DELETE FROM payments WHERE :id > :amount", "UPDATE payments SET amount = :id + :amount",
 			"UPDATE payments SET id = :id / 2, amount = :amount / 100"} {
@@ -132,40 +128,30 @@ func TestValidationAsksForUnknownTypes(t *testing.T) {
 	}, database.Postgres, database.MySQL)
 }
 
-func TestOlderDefaultsKeepTheirResultsOnPostgreSQL(t *testing.T) {
-	db := sqltest.New(t, database.Postgres)
-	db.Run(t, "CREATE TABLE kept (code text, ratio numeric(4,1), at timestamp)")
-	startPort(t, db, "out", settings{
-		"statement": "INSERT INTO kept (code, ratio, at) VALUES (COALESCE(:code, :code), :a / :b, :at)", "id_table": noIDTable,
-		"types": settings{"code": "integer", "a": "integer", "b": "integer", "at": "instant"},
-	}).send(message(`{"code": "007", "a": 7, "b": 2, "at": "2026-03-01T10:00:00+05:00"}`))
-	wantColumn(t, db, "SELECT concat_ws(' ', code, ratio, at) FROM kept", "007 3.5 2026-03-01 10:00:00")
-}
-
-func TestPostgreSQLResultsAndAlerts(t *testing.T) {
+func TestPostgreSQLResults(t *testing.T) {
 	db := sqltest.New(t, database.Postgres)
 	db.Run(t, "CREATE TABLE t AS SELECT 1 AS qty, real '19.99' AS r, varchar '7' AS s, current_date AS d")
 	for _, c := range []struct {
 		clauses, declared, value string
-		strict                   bool
 		outcome, qty             string
 	}{
-		{"qty = :v / 12", "decimal", "1999", false, alerts, "166"},
-		{"qty = 2 WHERE qty = :v / 1000", "decimal", "1999", false, alerts, "2"},
-		{"qty = :v / 12", "", "1999", false, passes, "166"},
-		{"qty = 2 WHERE r = :v AND r >= :v AND r BETWEEN :v AND :v", "decimal", "19.99", true, passes, "2"},
-		{"qty = 2 FROM (SELECT :v AS s) x WHERE t.s = x.s", "", "7", false, passes, "2"},
-		{"s = CASE WHEN qty = 1 THEN :v ELSE :v END", "", "7", false, passes, "1"},
-		{"qty = (d + :v) - d", "integer", "3", true, passes, "3"},
-		{"qty = 2 WHERE d > d - :v AND d > d - :v AND d < d + :v", "integer", "3", false, passes, "2"},
-		{"s = :v >= :v", "", "7", false, alerts, "1"},
+		{"qty = :v / 12", "decimal", "1999", passes, "167"},
+		{"qty = 2 WHERE qty = :v / 1000", "decimal", "1999", passes, "1"},
+		{"qty = :v / 12", "", "1999", passes, "166"},
+		{"qty = 2 WHERE r = :v AND r >= :v AND r BETWEEN :v AND :v", "decimal", "19.99", passes, "2"},
+		{"qty = 2 FROM (SELECT :v AS s) x WHERE t.s = x.s", "", "7", refuses, "1"},
+		{"qty = 2 FROM (SELECT :v AS s) x WHERE t.s = x.s", "text", "7", passes, "2"},
+		{"s = CASE WHEN qty = 1 THEN :v ELSE :v END", "", "7", passes, "1"},
+		{"qty = (d + :v) - d", "integer", "3", passes, "3"},
+		{"qty = 2 WHERE d > d - :v AND d > d - :v AND d < d + :v", "integer", "3", passes, "2"},
+		{"s = :v >= :v", "", "7", refuses, "1"},
 	} {
 		db.Run(t, "UPDATE t SET qty = 1")
 		properties := db.Properties(settings{"statement": "UPDATE t SET " + c.clauses})
 		if c.declared != "" {
 			properties["types"] = settings{"v": c.declared}
 		}
-		if got := sendOnce(t, properties, c.strict, `{"v": `+c.value+`}`); got != c.outcome {
+		if got := sendOnce(t, properties, `{"v": `+c.value+`}`); got != c.outcome {
 			t.Errorf("%+v: the port %s", c, got)
 		}
 		wantColumn(t, db, "SELECT qty FROM t", c.qty)
@@ -182,6 +168,6 @@ func TestPostgreSQLTypeErrorsHaveARemedy(t *testing.T) {
 	}
 	startPort(t, db, "out", settings{
 		"statement": "DELETE FROM t USING (SELECT :zip AS s) x WHERE t.s = x.s", "id_table": noIDTable,
-		"types": settings{"zip": "integer"}, "strict_sql": true,
+		"types": settings{"zip": "integer"},
 	}).fails(message(`{"zip": 7}`), sdk.IsPermanent, "change that type to text")
 }
