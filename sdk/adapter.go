@@ -59,8 +59,6 @@ type Env struct {
 	// Ordered asks a source to keep its items in order: a polled source lists them in order, and a
 	// pushed source delivers the next item only after the verdict on the previous one.
 	Ordered bool
-	// SupportsRecords means that the node supports [Item].Record, which 0.5.0 and earlier ignore.
-	SupportsRecords bool
 	// MaxInFlight is the maximum number of items or sends in flight.
 	MaxInFlight int
 	// Examining means that the endpoint is opened only for its [Examiner], and will not run.

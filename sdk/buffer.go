@@ -60,7 +60,7 @@ func (b *Buffer) Write(p []byte) (int, error) {
 // spill appends the content in memory, and then p, to the file.
 func (b *Buffer) spill(p []byte) (err error) {
 	if b.file == nil {
-		dir := cmp.Or(os.Getenv(spooldir.Env), os.TempDir()) // nodes before 0.7.0 name no spool
+		dir := cmp.Or(os.Getenv(spooldir.Env), os.TempDir()) // a test has no spool
 		if b.file, err = os.CreateTemp(dir, "fairlead-buffer-"); err != nil {
 			return err
 		}

@@ -30,18 +30,6 @@ func (e Env) LoadCheckpoint(ctx context.Context) ([]byte, error) {
 	return answer.GetData(), err
 }
 
-// ClusterUpgraded reports whether every node has been upgraded to 0.4.0 or later. Until
-// then, a node with an earlier release of a bundled adapter may take over the receive location.
-//
-// Deprecated: For Fairlead's own use.
-func (e Env) ClusterUpgraded(ctx context.Context) (bool, error) {
-	if e.checkpoints == nil {
-		return false, nil
-	}
-	answer, err := e.checkpoints.askCheckpoint(ctx, &adapterpb.Checkpoint{})
-	return answer.GetUpgraded(), err
-}
-
 // SaveCheckpoint stores a receive location's position in the ledger, for a source that cannot mark
 // or remove its items. It returns nil once the ledger has committed the data, which it does only
 // for the current owner. After an error, the data may or may not be stored.
@@ -89,7 +77,7 @@ func (e *endpoint) askCheckpoint(ctx context.Context, m *adapterpb.Checkpoint) (
 	defer calls.waiting.Delete(m.GetId())
 	e.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Checkpoint{Checkpoint: m}})
 	ctx, cancel := context.WithTimeoutCause(ctx, checkpointTimeout,
-		errors.New("the node did not answer the checkpoint request; check that the ledger has a quorum and that the node is as new as the adapter"))
+		errors.New("the node did not answer the checkpoint request; check that the ledger has a quorum"))
 	defer cancel()
 	select {
 	case answer := <-answerCh:

@@ -10,7 +10,7 @@ type DeployedListener struct{ Listen, Path string }
 
 // DeployedListeners returns the host's locations of this adapter, including those that are disabled
 // or not open. Their requests must not go to another location on the same address. The result
-// follows the current deployment, is empty with an older runtime, and must not be modified.
+// follows the current deployment, and must not be modified.
 //
 // Deprecated: For Fairlead's own use.
 func (e Env) DeployedListeners() []DeployedListener {

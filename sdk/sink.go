@@ -179,7 +179,7 @@ func (m *Message) DeliveryID() string { return cmp.Or(m.deliveryID, m.ID) }
 
 // Refusals returns, during Send, how many attempts have ended with [Refused]. The count is durable, and
 // stops once an attempt may have arrived. An identity that is derived from it and the delivery ID is
-// therefore new only if that cannot cause a duplicate. Runtimes before 0.8.0 do not count.
+// therefore new only if that cannot cause a duplicate.
 //
 // Deprecated: For Fairlead's own use.
 func (m *Message) Refusals() int { return m.refusals }

@@ -121,8 +121,8 @@ func decodeStepProperties[P any](properties []byte, files map[string][]byte) (P,
 // StepInput is the message that a step processes. It is read-only, and valid until Process
 // returns. Steps see only a message's body.
 type StepInput struct {
-	// ID is the ID of the received message. All of its parts have the same ID here. With the
-	// defaults of 0.8 or later, Context["fairlead.id"] has a part's own ID.
+	// ID is the ID of the received message. All of its parts have the same ID here, and
+	// Context["fairlead.id"] has a part's own ID.
 	ID string
 	// Name is the message's file name, or "" if it has none. It may come from a partner.
 	Name        string

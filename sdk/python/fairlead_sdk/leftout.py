@@ -27,7 +27,6 @@ class Omissions:
 
     def next(self, held: list[Item], source: object) -> Optional[pb.LeftOut]:
         """Processes one listing. Returns the report for the runtime, or None if nothing has changed."""
-        # Nodes up to 0.5.0 recognize this reason by the prefix "not the same for ".
         left = [
             Omission(common_name(i), f"not the same for the required {i.stable_for:g}s yet: still being written, "
                      "or its time or size changes on every poll", code="unstable")
