@@ -137,7 +137,7 @@ edited-parts:
 
 # test-server: the tests of ADAPTER on the server that the YAML file ENDPOINT describes; see docs/reference/tested.md
 SERVER_TESTS_sql       := ./plugins/sql/internal/receive ./plugins/sql/internal/send ./plugins/sql/internal/database
-SERVER_TESTS_queue     := -run '^TestUserServer' ./plugins/queue ./plugins/queue/kafka
+SERVER_TESTS_queue     := -run '^TestUserServer' ./plugins/queue ./plugins/queue/internal/kafka
 SERVER_TESTS_s3        := -run '^TestUserServer' ./plugins/s3
 SERVER_TESTS_azureblob := -run '^TestUserServer' ./plugins/azureblob
 test-server:

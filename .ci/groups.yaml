@@ -73,9 +73,9 @@ short:
     tests:
       - plugins/ftp TestConformance
       - plugins/ftp TestSinkConformanceWithOtherPlacements
-      - plugins/queue/kafka TestAllConsumersFormSameMessages
-      - plugins/queue/kafka TestKafkaSinkConformance
-      - plugins/queue/kafka TestKafkaSourceConformance
+      - plugins/queue/internal/kafka TestAllConsumersFormSameMessages
+      - plugins/queue/internal/kafka TestKafkaSinkConformance
+      - plugins/queue/internal/kafka TestKafkaSourceConformance
 
   - name: other
     in: [gate]
@@ -389,6 +389,6 @@ start_first: [
   integration/netns, integration/crash, integration/upgrade, integration/regression, integration/adapters, integration/cluster,
   plugins/queue, plugins/ftp, runtime/exchange, runtime/ledger, runtime/simulation, plugins/smb, plugins/s3,
   integration/combinations, integration/queues, integration/brokers, plugins/azureblob,
-  plugins/queue/kafka, plugins/queue/internal/natsjs, runtime/ownership, runtime/handler, sdk/files, sdk/adaptertest,
+  plugins/queue/internal/kafka, plugins/queue/internal/natsjs, runtime/ownership, runtime/handler, sdk/files, sdk/adaptertest,
   cmd/fairlead, integration/windows, runtime/node, runtime/web, plugins/sftp, plugins/pop3, sdk, runtime/membership,
 ]

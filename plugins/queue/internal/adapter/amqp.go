@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/plugins/queue/amqp091"
-	"github.com/fairlead-io/fairlead/plugins/queue/amqp10"
-	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/amqp091"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/amqp10"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

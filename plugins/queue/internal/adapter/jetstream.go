@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
 	"github.com/fairlead-io/fairlead/plugins/queue/internal/natsjs"
-	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )

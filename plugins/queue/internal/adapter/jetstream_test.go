@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

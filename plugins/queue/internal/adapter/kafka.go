@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/plugins/queue/kafka"
-	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/kafka"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

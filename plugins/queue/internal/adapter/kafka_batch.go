@@ -5,7 +5,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/fairlead-io/fairlead/plugins/queue/kafka"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/kafka"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

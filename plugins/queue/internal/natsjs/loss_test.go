@@ -7,7 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
 )
 
 // alertsOf returns the texts to which a broker sets its alert.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/natsd"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
 	"github.com/fairlead-io/fairlead/plugins/queue/internal/natsjs"
 	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
-	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
-	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
 )
 
 func TestOnlyARecreatedConsumerCountsAsRewound(t *testing.T) {

@@ -1,0 +1,153 @@
+package kafka
+
+import (
+	"bytes"
+	"fmt"
+	"hash/fnv"
+	"iter"
+	"slices"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// MaxSplit is the maximum size of a message that can be split, in bytes.
+const MaxSplit = 64 << 20
+
+// maxRecords limits the records per message, so that a transaction finishes within its timeout.
+const maxRecords = 1_000_000
+
+// splitMessage is a message to be sent as several records. The records are built lazily, because
+// there can be a million of them.
+type splitMessage struct {
+	// whole holds the key and headers that all records share.
+	whole     *kgo.Record
+	id        string
+	body      []byte
+	separator []byte
+	count     int
+	// numbered has the indexes of the headers to which each record appends its number.
+	numbered []int
+}
+
+func split(m *mq.Message, topic, separator string) *splitMessage {
+	p := &splitMessage{whole: toRecord(m, topic, recordFeatures), id: m.ID, separator: []byte(separator)}
+	p.whole.Partition = partitionSeed(m.ID)
+	p.body = bytes.TrimSuffix(p.whole.Value, p.separator)
+	p.count = bytes.Count(p.body, p.separator) + 1
+	p.whole.Headers = slices.DeleteFunc(p.whole.Headers, func(h kgo.RecordHeader) bool {
+		if !mq.MeasuresBody(h.Key) {
+			return false
+		}
+		m.Drop("header "+h.Key, "it describes the whole message, which is split into records")
+		return true
+	})
+	for i, h := range p.whole.Headers {
+		if h.Key == headerID || mq.IdentifiesMessage(h.Key) {
+			p.numbered = append(p.numbered, i)
+		}
+	}
+	return p
+}
+
+// values returns the values of the records.
+func (p *splitMessage) values() iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		rest, more := p.body, true
+		for more {
+			var value []byte
+			value, rest, more = bytes.Cut(rest, p.separator)
+			if !yield(value) {
+				return
+			}
+		}
+	}
+}
+
+// allocChunk is the number of records allocated at a time.
+const allocChunk = 1024
+
+// records yields the records, each with its own ID.
+func (p *splitMessage) records() iter.Seq[*kgo.Record] {
+	return func(yield func(*kgo.Record) bool) {
+		var records []kgo.Record
+		var headers []kgo.RecordHeader
+		var ids []byte
+		number := 0
+		for value := range p.values() {
+			if len(records) == cap(records) {
+				n := min(allocChunk, p.count-number)
+				records = make([]kgo.Record, 0, n)
+				headers = make([]kgo.RecordHeader, 0, n*len(p.whole.Headers))
+				ids = make([]byte, 0, n*(len(p.id)+9))
+			}
+			number++
+			from := len(headers)
+			headers = append(headers, p.whole.Headers...)
+			own := headers[from:len(headers):len(headers)]
+			for _, n := range p.numbered {
+				from := len(ids)
+				ids = strconv.AppendInt(append(append(ids, own[n].Value...), '/'), int64(number), 10)
+				own[n].Value = ids[from:len(ids):len(ids)]
+			}
+			records = append(records, kgo.Record{Topic: p.whole.Topic, Key: p.whole.Key, Value: value, Headers: own, Partition: p.whole.Partition})
+			if !yield(&records[len(records)-1]) {
+				return
+			}
+		}
+	}
+}
+
+// check returns an error if there are too many records or one exceeds the topic's size limit.
+func (p *splitMessage) check(limit int64) error {
+	if p.count > maxRecords {
+		return sdk.Permanent(fmt.Errorf("the message has %d records, but the limit is %d; nothing was sent", p.count, maxRecords))
+	}
+	if limit <= 0 {
+		return nil
+	}
+	shared := int64(len(p.whole.Key) + len(p.numbered)*(len("/")+len(strconv.Itoa(p.count))))
+	for _, h := range p.whole.Headers {
+		shared += int64(len(h.Key) + len(h.Value) + 4)
+	}
+	number := 0
+	for value := range p.values() {
+		number++
+		if size := shared + int64(len(value)); size > limit {
+			return sdk.Permanent(fmt.Errorf("record %d of %d is %d bytes, but the topic allows %d (max.message.bytes); nothing was sent", number, p.count, size, limit))
+		}
+	}
+	return nil
+}
+
+// partitionSeed chooses a partition for a message.
+func partitionSeed(id string) int32 {
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(id))
+	return int32(h.Sum32() >> 1)
+}
+
+// messagePartitioner sends all records of a keyless message to one partition, which preserves
+// their order. Records with a key use the standard partitioner.
+type messagePartitioner struct{ byKey kgo.Partitioner }
+
+// ForTopic implements kgo.Partitioner.
+func (p messagePartitioner) ForTopic(topic string) kgo.TopicPartitioner {
+	return messageTopicPartitioner{p.byKey.ForTopic(topic)}
+}
+
+type messageTopicPartitioner struct{ byKey kgo.TopicPartitioner }
+
+// RequiresConsistency implements kgo.TopicPartitioner.
+func (messageTopicPartitioner) RequiresConsistency(*kgo.Record) bool { return true }
+
+// Partition implements kgo.TopicPartitioner. Record.Partition holds the message's partitionSeed.
+func (p messageTopicPartitioner) Partition(r *kgo.Record, n int) int {
+	if len(r.Key) > 0 {
+		return p.byKey.Partition(r, n)
+	}
+	return int(r.Partition) % n
+}
