@@ -54,12 +54,7 @@ const (
 // recoveryPlan is survivorPlan for a node that still has its ledger.
 func recoveryPlan(node string, found queueserver.Survivors, mode string, state ledger.OfflineState) queuePlan {
 	found.Importing = found.Importing || state.PartialQueues // possibly on another node
-	p := survivorPlan(node, found, mode)
-	mayKeep := p.record != nil && p.record.GetGeneration() == found.Generation
-	if mayKeep && state.Version < ledger.VersionOfQueueBackups { // an older node would block the decision
-		return queuePlan{queues: p.queues, notes: []string{keepNote}}
-	}
-	return p
+	return survivorPlan(node, found, mode)
 }
 
 // survivorPlan continues with the queues on a node's disk.

@@ -36,11 +36,7 @@ func withSurvivingQueue(t *testing.T) map[string]string {
 
 func TestRecoveryWaitsOnlyIfTheFormerServersCanContinue(t *testing.T) {
 	found := queueserver.Survivors{Streams: []string{"orders"}, Generation: "g", Servers: []string{"a", "b", "c"}}
-	state := ledger.OfflineState{Version: ledger.VersionOfQueueBackups - 1}
-	if r := recoveryPlan("a", found, queuesAuto, state).record; r != nil {
-		t.Errorf("older ledger: got %v, want no record", r)
-	}
-	state.Version++
+	var state ledger.OfflineState
 	if r := recoveryPlan("a", found, queuesAuto, state).record; len(r.GetAwaited()) != 3 || r.GetGeneration() != "g" {
 		t.Errorf("got %v, want a wait in the same generation", r)
 	}

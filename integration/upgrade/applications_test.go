@@ -1,50 +1,19 @@
 package upgrade
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
-	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/released"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
-// A node before 0.4.0 would treat a named application as the whole deployment.
-func TestApplicationsWaitForTheRollingUpgrade(t *testing.T) {
-	eachRelease(t, only(released.Third), []string{"file"}, func(t *testing.T, before, now testcluster.Build) {
-		f := startFleet(t, 3, before)
-		kept, copies := t.TempDir(), t.TempDir()
-		source, items := application(t.TempDir(), t.TempDir(), kept, copies, ""), putAll(t, kept, 3)
-		f.MustDeploy(t, source, "edi")
-		arrived(t, copies, items)
-		for _, n := range f.Nodes[:2] {
-			f.replace(t, n, now)
-		}
-		await.Success(t, testcluster.Timeout, func() error {
-			if _, err := deploy(t, f.Nodes[0], "application: hr\nhosts: {}\n"); !isConflict(err, "application", f.Nodes[2].Name) {
-				return errors.Join(errors.New("want a refusal that names the released node"), err)
-			}
-			return nil
-		})
-		refuseLimitedTokens(t, f.Nodes[0], f.Nodes[2])
-		f.MustDeploy(t, strings.Replace(source, "200ms", "300ms", 1), "edi")
-		f.replace(t, f.Nodes[2], now)
-		f.finishUpgrade(t)
-
-		f.CLI(t, f.Nodes[0]).AwaitSuccess("application", "remove", "default")
-		f.MustDeploy(t, "application: hr\n"+source, "hr.edi")
-		must(t, put(kept, order(3)))
-		arrived(t, copies, append(items, order(3)))
-	})
-}
-
 // The unfinished work of two applications passes from the release to the current version, and back
-// in a failover. A node can return to the release until the last one is upgraded.
+// in a failover. A node can return to the release.
 func TestRollingUpgradeWithApplicationsAndBatches(t *testing.T) {
 	adapters := append([]string{"fairlead-batch"}, workloadAdapters...)
-	eachRelease(t, since(released.Fourth), adapters, func(t *testing.T, before, now testcluster.Build) {
+	eachRelease(t, since(released.Eighth), adapters, func(t *testing.T, before, now testcluster.Build) {
 		f := startFleet(t, 3, before, testcluster.QueueServers)
 		a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 		w := startWorkload(t, f)
@@ -83,7 +52,6 @@ func TestRollingUpgradeWithApplicationsAndBatches(t *testing.T) {
 			f.replace(t, b, withAdapters(now, before)) // adapters may be upgraded later
 			f.replace(t, c, now)
 			f.replace(t, a, now)
-			f.finishUpgrade(t)
 			moveBoth(b)
 		})
 		billing.wantTokenLimited(t, c)

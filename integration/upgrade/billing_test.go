@@ -37,7 +37,7 @@ send_ports:
   bank:
     host: edi
     adapter: ftp
-    endpoint: {address: "BANK", user: tester, password: secret, connections: 6, directory: /bank, temporary_directory: /staging, name: "{{file.name}}", if_exists: rename}
+    endpoint: {address: "BANK", user: tester, password: secret, tls: none, connections: 6, directory: /bank, temporary_directory: /staging, name: "{{file.name}}", if_exists: rename}
     retry: {attempts: 1000, interval: 2s}
   daily:
     host: edi

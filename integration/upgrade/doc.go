@@ -1,4 +1,5 @@
-// Package upgrade tests rolling upgrades and downgrades between released versions and the
-// current one, under traffic. It builds the released versions from the repository's history.
-// TestStoredDataOfEveryReleaseOpensIntact builds none, and reads the archives in testdata/stored.
+// Package upgrade tests upgrades from released versions to the current one: node by node and back from
+// the supported releases, and all at once from the older ones. It builds the released versions from the
+// repository's history. TestStoredDataOfEveryReleaseOpensIntact builds none, and reads the archives in
+// testdata/stored.
 package upgrade

@@ -1,21 +1,17 @@
 package upgrade
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/released"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
-	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 // builds returns the programs of a release and of this checkout, with only the named adapters.
@@ -103,6 +99,21 @@ func (f *fleet) replace(t *testing.T, n *cluster.Node, b testcluster.Build) {
 	f.recoverAdapters(t, n, slowBefore)
 }
 
+// replaceAll stops the nodes, and then starts them with another build.
+func (f *fleet) replaceAll(t *testing.T, b testcluster.Build, nodes ...*cluster.Node) {
+	t.Helper()
+	for _, n := range nodes {
+		f.Stop(t, n)
+	}
+	for _, n := range nodes {
+		f.SetBuild(t, n, b)
+		must(t, n.Start())
+	}
+	for _, n := range nodes {
+		f.AwaitReady(t, n)
+	}
+}
+
 // moveTo moves host edi to a node and waits until it runs there.
 func (f *fleet) moveTo(t *testing.T, node string) {
 	t.Helper()
@@ -118,22 +129,6 @@ func (f *fleet) moveHost(t *testing.T, host, node string) {
 		}
 		_, err := f.Move(t.Context(), host, node)
 		return errors.Join(fmt.Errorf("%s is on %s, want %s", host, owner, node), err)
-	})
-}
-
-// finishUpgrade finishes the upgrade as soon as every node has registered.
-func (f *fleet) finishUpgrade(t *testing.T) {
-	t.Helper()
-	await.Success(t, testcluster.Timeout, func() error {
-		_, err := ask(t, f.Nodes[0], func(ctx context.Context, c *api.Client) (any, error) { return c.FinishUpgrade(ctx) })
-		if err != nil {
-			return err
-		}
-		text, err := ledgerVersion(t, f.Nodes[0])
-		if err == nil && !strings.Contains(text, fmt.Sprintf("version %d", ledger.MachineVersion)) {
-			err = fmt.Errorf("the ledger is not at the newest version: %q", text)
-		}
-		return err
 	})
 }
 

@@ -177,36 +177,20 @@ func (f *queuedFleet) wantStoredMessages(t *testing.T) {
 	f.awaitQueueServers(t)
 }
 
-// For later releases, TestRollingUpgradeWithApplicationsAndBatches mixes the queue servers.
-func TestRollingUpgradeWithSecretsTokensAndQueues(t *testing.T) {
-	eachRelease(t, only(released.Second, released.Third), []string{"file", "queue"}, testRollingUpgradeWithSecretsTokensAndQueues)
-}
-
-func testRollingUpgradeWithSecretsTokensAndQueues(t *testing.T, before, now testcluster.Build) {
-	f := startQueuedFleet(t, 3, before)
-	a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
-	orders := startStream(t, f.path("orders"), f.path("partner"))
-	for _, step := range []struct {
-		node *cluster.Node
-		to   testcluster.Build
-	}{
-		{a, withAdapters(now, before)}, // adapters may be replaced later
-		{b, now},                       // a new queue server beside two old ones
-		{c, now},
-		{a, now},
-	} {
-		f.replace(t, step.node, step.to)
+func TestStoppedClusterKeepsSecretsTokensAndQueues(t *testing.T) {
+	eachRelease(t, only(released.Second, released.Seventh), []string{"file", "queue"}, func(t *testing.T, before, now testcluster.Build) {
+		f := startQueuedFleet(t, 3, before)
+		orders := startStream(t, f.path("orders"), f.path("partner"))
+		f.deliverThrough(t, f.Nodes[0].Name, f.path("partner"))
+		f.replaceAll(t, now, f.Nodes...)
 		f.awaitQueueServers(t)
-		f.wantTokenAccepted(t, step.node)
-		if step.node == b {
-			if _, err := setProfile(t, b, "fast"); !isConflict(err, "the fast profile", c.Name) {
-				t.Errorf("set a profile that %s does not know: got %v, want an error that names it", c.Name, err)
-			}
+		for _, n := range f.Nodes {
+			f.wantTokenAccepted(t, n)
+			f.deliverThrough(t, n.Name, f.path("partner"))
 		}
-		f.deliverThrough(t, step.node.Name, f.path("partner"))
-	}
-	arrived(t, f.path("partner"), orders.finish(t))
-	f.wantStoredMessages(t)
+		arrived(t, f.path("partner"), orders.finish(t))
+		f.wantStoredMessages(t)
+	})
 }
 
 func TestReleasedDataAndBackupOpenIntact(t *testing.T) {

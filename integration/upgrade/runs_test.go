@@ -23,7 +23,7 @@ send_ports:
 `
 
 func TestRollingUpgradeWithRunsInFlight(t *testing.T) {
-	eachRelease(t, since(released.Fourth), []string{"file", "queue"}, func(t *testing.T, before, now testcluster.Build) {
+	eachRelease(t, since(released.Eighth), []string{"file", "queue"}, func(t *testing.T, before, now testcluster.Build) {
 		in, out := t.TempDir(), t.TempDir()
 		f := &queuedFleet{fleet: startFleet(t, 3, before, testcluster.QueueServers, testcluster.TLS)}
 		a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
@@ -43,11 +43,10 @@ func TestRollingUpgradeWithRunsInFlight(t *testing.T) {
 		f.awaitQueueServers(t)
 		f.deliverThrough(t, a.Name, out)
 
-		// The owner keeps running while the ledger changes its version.
+		// The owner keeps running while the others are upgraded.
 		f.replace(t, b, now)
 		f.awaitQueueServers(t)
 		f.replace(t, c, now)
-		f.finishUpgrade(t)
 		f.awaitQueueServers(t)
 		f.deliverThrough(t, a.Name, out)
 		arrived(t, out, orders.finish(t))

@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 // order returns the nth test file.
@@ -155,14 +156,18 @@ func deploy(t *testing.T, n *cluster.Node, source string) (*api.DeployReply, err
 	})
 }
 
-// ledgerVersion returns the text of the most recent ledger upgrade event.
-func ledgerVersion(t *testing.T, n *cluster.Node) (text string, err error) {
+// wantCurrentLedger checks the most recent upgrade event.
+func wantCurrentLedger(t *testing.T, n *cluster.Node) {
 	t.Helper()
 	events, err := ask(t, n, func(ctx context.Context, c *api.Client) ([]api.Event, error) { return c.Events(ctx, 0) })
+	must(t, err)
+	text := ""
 	for _, e := range events {
 		if e.Kind == "upgraded" {
 			text = e.Text
 		}
 	}
-	return text, err
+	if want := fmt.Sprint("version ", ledger.MachineVersion); !strings.Contains(text, want) {
+		t.Errorf("the last upgrade of the ledger: got %q, want %s", text, want)
+	}
 }

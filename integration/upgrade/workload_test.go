@@ -147,7 +147,7 @@ func (w *workload) addPort(t *testing.T, location, side string) string {
 	if p.gated {
 		p.dir = w.path("gated", p.name)
 		adapter = "ftp"
-		place = fmt.Sprintf("address: %q, user: tester, password: secret, directory: /gated/%s, temporary_directory: /staging/%[2]s", w.ftp.Addr(), p.name)
+		place = fmt.Sprintf("address: %q, user: tester, password: secret, tls: none, directory: /gated/%s, temporary_directory: /staging/%[2]s", w.ftp.Addr(), p.name)
 		must(t, os.MkdirAll(w.path("staging", p.name), 0o700))
 	}
 	must(t, os.MkdirAll(p.dir, 0o700))

@@ -32,6 +32,22 @@ import (
 //	   results of calls; reason codes
 const MachineVersion = 8
 
+// MinVersion is the lowest version with which a node runs hosts and accepts commands. It raises an older
+// ledger first. The state machine keeps the lower versions to replay old logs.
+const MinVersion = 8
+
+// MinRelease is the oldest release that may run in a cluster with this one.
+const MinRelease = "0.8.0"
+
+// unsupportedVersions lists what the releases before MinRelease report although they have MinVersion. The
+// match is exact, because embedded nodes have version numbers of their own.
+var unsupportedVersions = []string{"0.5.0-dev", "0.6.0-dev", "0.7.0-dev"}
+
+// IsSupported reports whether a session's node runs MinRelease or a later one.
+func IsSupported(s *pb.Session) bool {
+	return s.GetMachine() >= MinVersion && !slices.Contains(unsupportedVersions, s.GetVersion())
+}
+
 // VersionOfProgress is the first version in which the ledger records a message's progress at each
 // port, which staged sends depend on.
 const VersionOfProgress = 5
@@ -82,8 +98,7 @@ func (l *Ledger) PendingUpgrade() (version uint32, due time.Time) {
 }
 
 func upgradeDue(s *pb.State) time.Time {
-	blocksQueues := IsImportingQueues(s) && s.GetVersion() < VersionOfQueueBackups
-	if isNewCluster(s) || blocksQueues {
+	if isNewCluster(s) {
 		return time.Time{}
 	}
 	var last int64

@@ -15,7 +15,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/distribution"
@@ -68,7 +67,7 @@ func startStores(t *testing.T, dir string, accepts ...bool) *trays {
 	}, slices.Repeat([]string{longLease}, len(accepts))...)
 	until(t, "the cluster is ready", func() bool {
 		return !slices.ContainsFunc(c.nodes, func(n *Node) bool {
-			return !n.leaseHolder.Lease().Valid() || n.peers.Version() < ledger.VersionOfAdapterStores
+			return !n.leaseHolder.Lease().Valid() || !n.peers.Upgraded()
 		})
 	})
 	// The reply to a push omits a node whose platform is not known yet.

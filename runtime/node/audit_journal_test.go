@@ -24,7 +24,7 @@ func TestJournalAndLogNameEachActorOnce(t *testing.T) {
 	}
 	t.Cleanup(func() { logFile.Close() })
 	a := startPrepared(t, func(n *Node) { n.log = slog.New(slog.NewTextHandler(logFile, nil)) }, longLease)[0]
-	until(t, "the ledger supports every command", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.MachineVersion, "a secret") == nil })
+	until(t, "the ledger is upgraded", a.peers.Upgraded)
 	c, err := api.Dial("unix:" + a.cfg.File.Listen.Socket)
 	if err != nil {
 		t.Fatal(err)

@@ -114,7 +114,7 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 	dir := withAdapter(t, "desk")
 	nodes := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, longLease, longLease)
 	a := nodes[0]
-	until(t, "the ledger supports every command", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.MachineVersion, "a secret") == nil })
+	until(t, "the ledger is upgraded", a.peers.Upgraded)
 	c, err := api.Dial("unix:" + a.cfg.File.Listen.Socket)
 	if err != nil {
 		t.Fatal(err)

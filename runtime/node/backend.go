@@ -127,7 +127,7 @@ func (n *Node) openBackend(context.Context) error {
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Deployed: n.deployed, History: n.history,
 		Members: n.membership.Members, Quorum: n.cluster.Quorum, Peer: n.peers.Client, Report: n.report, Placement: n.succession.Cluster,
 		Findings: b.Findings, FindingOwners: b.FindingOwners,
-		Dial: n.connTo, Stored: b.stored, MissingAdapters: n.distributor.Missing, Rehearsal: n.rehearsal,
+		Dial: n.connTo, Stored: b.stored, MissingAdapters: n.distributor.Missing, Rehearsal: n.rehearsal, UpgradeBlocker: n.peers.UpgradeBlocker,
 		Replaces: func(p config.SendPort) bool { return n.adaptersOf(p.Host).Replaces(p) },
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
 			return n.adaptersOf(l.Host).SuspendedAt(l.Adapter, l.Endpoint, key)

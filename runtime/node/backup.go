@@ -182,7 +182,7 @@ func (b *backend) beginBackup(ctx context.Context) (current bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, backupStepTimeout)
 	defer cancel()
 	n := b.node
-	if err := n.peers.AwaitVersion(ctx, ledger.VersionOfRecords, "a backup"); err != nil {
+	if err := n.peers.AwaitUpgrade(ctx); err != nil {
 		return false, err
 	}
 	if n.credentials.Founds() { // a new cluster stores its CA a moment after its first election

@@ -46,10 +46,8 @@ func (b *backend) TestDraft(ctx context.Context, r api.DraftTestRequest) (*api.D
 		return nil, err
 	}
 	// A test presents the cluster's secrets to whatever address the draft names, so record it first.
-	if b.node.peers.Version() >= ledger.VersionOfDrafts {
-		if err := b.node.peers.Note(ctx, ledger.NoteTested, fmt.Sprintf("%s endpoint %.200s of a draft, from node %s", e.Adapter, e.Name, node)); err != nil {
-			return nil, api.Unavailable("cannot record the test of %s: %v", e.Name, err)
-		}
+	if err := b.node.peers.Note(ctx, ledger.NoteTested, fmt.Sprintf("%s endpoint %.200s of a draft, from node %s", e.Adapter, e.Name, node)); err != nil {
+		return nil, api.Unavailable("cannot record the test of %s: %v", e.Name, err)
 	}
 	reply, err := b.node.testDraftOn(ctx, node, &peerpb.TestDraftRequest{Endpoint: data})
 	switch {

@@ -12,7 +12,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 func alertsMention(t *testing.T, n *Node, text string) bool {
@@ -23,7 +22,7 @@ func alertsMention(t *testing.T, n *Node, text string) bool {
 func TestExpiredTokenAlertsWhileItIsPresented(t *testing.T) {
 	t.Parallel()
 	n := startNodes(t, longLease)[0]
-	until(t, "the ledger supports tokens", func() bool { return n.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a token") == nil })
+	until(t, "the ledger is upgraded", n.peers.Upgraded)
 	made, err := n.backend.MakeToken(t.Context(), "shop", api.TokenRequest{Role: api.RoleViewer, ValidForMS: 2000})
 	if err != nil {
 		t.Fatal(err)

@@ -75,7 +75,7 @@ func startWithHTTP(t *testing.T, adapter string, prepare func(*Node), profiles .
 		port++
 		prepare(n)
 	}, profiles...)[0]
-	until(t, "the node is ready", func() bool { return n.peers.Version() >= ledger.VersionOfRights && n.Ready(t.Context()) == nil })
+	until(t, "the node is ready", func() bool { return n.peers.Upgraded() && n.Ready(t.Context()) == nil })
 	return &teams{t: t, node: n, admin: clientOf(t, n)}
 }
 

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/telemetry"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -18,7 +17,7 @@ func deployOnDesks(t *testing.T, source string, profiles ...string) ([]*Node, *a
 	t.Helper()
 	dir := withAdapter(t, "desk")
 	nodes := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, profiles...)
-	until(t, "the ledger is upgraded", func() bool { return nodes[0].peers.Version() >= ledger.VersionOfProgress })
+	until(t, "the ledger is upgraded", nodes[0].peers.Upgraded)
 	c := clientOf(t, nodes[0])
 	if _, err := c.Deploy(t.Context(), api.DeployRequest{Source: source}); err != nil {
 		t.Fatal(err)

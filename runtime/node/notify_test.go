@@ -50,7 +50,7 @@ func TestNotifiesOnceAcrossLeaderChange(t *testing.T) {
 	}, longLease, longLease, longLease)
 	leader := func() (leads *Node) {
 		until(t, "there is a leader and the ledger supports alerts", func() bool {
-			i := slices.IndexFunc(nodes, func(n *Node) bool { return n.ledger.Leading() && n.alertLog.Known() != nil })
+			i := slices.IndexFunc(nodes, func(n *Node) bool { return n.ledger.Leading() && n.peers.Upgraded() })
 			if i >= 0 {
 				leads = nodes[i]
 			}

@@ -232,6 +232,10 @@ func (n *Node) openOwnership(context.Context) error {
 	})
 	n.peers = peers.New(peers.Config{
 		Node: n.name, Ledger: n.ledger, Coordinator: n.coordinator, Address: n.targetOf, Dial: n.transport.Client,
+		Runs: func(node, version string) bool {
+			m, known := n.membership.Member(node)
+			return known && m.State == membership.Alive && m.Version == version
+		},
 	})
 	n.vault = vault.New(vault.Config{
 		File: n.cfg.File, Node: n.name, Identity: n.identity, Nodes: nodeDialer{n}, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Log: n.log,

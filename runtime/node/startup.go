@@ -2,16 +2,13 @@ package node
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
-	"github.com/fairlead-io/fairlead/runtime/membership"
 )
 
 // A node loads the adapters of the cluster's deployment before it registers, because placement reads
@@ -37,9 +34,6 @@ func (n *Node) prepareToRegister(ctx context.Context) bool {
 		return false
 	}
 	wanted := n.deployedAdapters()
-	if n.hasOtherReleases() {
-		wanted = adapterinfo.All
-	}
 	if names := n.adapters.Pending(wanted); len(names) > 0 {
 		n.log.Info("loading adapters before starting hosts", "adapters", strings.Join(names, ", "))
 	}
@@ -73,15 +67,6 @@ func (n *Node) catchUp(ctx context.Context) bool {
 	}
 }
 
-// hasOtherReleases reports whether another node may expect a session to list all adapters. Releases up
-// to 0.5.0 do not ask a node to load one, and the oldest cannot update a session.
-func (n *Node) hasOtherReleases() bool {
-	upgrading := n.deployment() != nil && n.ledger.Version() < ledger.VersionOfAdapterStores
-	return upgrading || slices.ContainsFunc(n.membership.Members(), func(m membership.Member) bool {
-		return m.Version != n.cfg.Version
-	})
-}
-
 // deployment returns the replica's current deployment, or nil.
 func (n *Node) deployment() (now *deployed.Version) {
 	n.deployed.View(func(s *pb.State) { now = n.deployed.Now(s) })
@@ -92,10 +77,13 @@ func (n *Node) deployedAdapters() adapterinfo.Selector {
 	return adapterinfo.UsedBy(n.deployment().Applications()...)
 }
 
-// startupWait returns the adapters that keep the node from registering as a sentence, or "".
+// startupWait returns what keeps the node from registering as a sentence, or "".
 func (n *Node) startupWait() string {
 	wanted := n.awaitedAdapters.Load()
 	if wanted == nil {
+		if n.leaseHolder.Lease().Deadline() == 0 && n.peers.UpgradeBlocker() != nil {
+			return "starting: the upgrade is blocked"
+		}
 		return ""
 	}
 	names := n.adapters.Pending(*wanted)

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -60,7 +59,7 @@ func startStamps(t *testing.T, nodes int) *trays {
 	slices.Reverse(c.nodes) // deployments go to the first node, which must know the step
 	until(t, "the cluster is ready", func() bool {
 		return !slices.ContainsFunc(c.nodes, func(n *Node) bool {
-			return !n.leaseHolder.Lease().Valid() || n.peers.Version() < ledger.VersionOfProgress
+			return !n.leaseHolder.Lease().Valid() || !n.peers.Upgraded()
 		})
 	})
 	return c

@@ -19,7 +19,7 @@ func TestTokensAreValidOnEveryNode(t *testing.T) {
 	t.Parallel()
 	nodes := startNodes(t, longLease, longLease, longLease)
 	a, b := nodes[0], nodes[1]
-	until(t, "the ledger supports tokens", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
+	until(t, "the ledger is upgraded", a.peers.Upgraded)
 	make := func(name string, r api.TokenRequest) string {
 		t.Helper()
 		made, err := a.backend.MakeToken(t.Context(), name, r)

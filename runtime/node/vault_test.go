@@ -22,7 +22,7 @@ func TestEveryMemberDecryptsSecrets(t *testing.T) {
 	t.Parallel()
 	nodes := startNodes(t, longLease, longLease, longLease)
 	a, b, c := nodes[0], nodes[1], nodes[2]
-	until(t, "the ledger supports secrets", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
+	until(t, "the ledger is upgraded", a.peers.Upgraded)
 	set := func(n *Node, name, value string) {
 		t.Helper()
 		if err := n.backend.SetSecret(t.Context(), name, value); err != nil {
@@ -52,7 +52,7 @@ func TestKeyIsSharedWithNewNodes(t *testing.T) {
 	nodes := startNodes(t, longLease, longLease, longLease)
 	a := nodes[0]
 	until(t, "all nodes have registered", func() bool {
-		ready := a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil
+		ready := a.peers.Upgraded()
 		a.ledger.View(func(s *pb.State) { ready = ready && len(ledger.Recipients(s)) == len(nodes) })
 		return ready
 	})

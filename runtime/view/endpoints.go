@@ -70,7 +70,7 @@ func locationStatuses(state *pb.State, plan *deployed.Version, reports map[strin
 			st.Window = windowText(w, now)
 		}
 		countBacklog(&st, u.Of(record), now)
-		markOverdueItems(&st, l, d.SendPorts, state.GetVersion() < ledger.VersionOfAttention || state.GetRecords()[record].GetTakenMs() != 0, now)
+		markOverdueItems(&st, l, d.SendPorts, state.GetRecords()[record].GetTakenMs() != 0, now)
 		clearRecentListing(&st, l, now)
 		if l.Enabled && !st.Stopped {
 			st.Expected = checkExpectations(plan.Expected()[name], state.GetExpecting()[name], now)

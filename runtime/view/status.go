@@ -59,7 +59,7 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 		return nil, err
 	}
 	s.Cluster.Voters = voters
-	if pending, due := v.cfg.Ledger.PendingUpgrade(); pending != 0 {
+	if pending, due := v.cfg.Ledger.PendingUpgrade(); pending > ledger.MinVersion {
 		s.Cluster.UpgradeFinishes = api.Time(due)
 	}
 	undecided := v.cfg.Ledger.Undecided()
@@ -70,6 +70,9 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 	facts := v.alertFacts(ctx, undecided)
 	facts.Recorded = v.recordedAlerts()
 	facts.Recording = recording
+	if v.cfg.UpgradeBlocker != nil {
+		facts.UpgradeBlocker = v.cfg.UpgradeBlocker()
+	}
 	addCertificates(&s.Cluster, &facts, v.cfg.Node, reports)
 	for _, report := range reports {
 		facts.Duplicates = append(facts.Duplicates, report.Duplicates...)

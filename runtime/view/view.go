@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/control/journal"
 	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -32,6 +33,8 @@ type Config struct {
 	Deployed      *deployed.Cache
 	// Rehearsal is as in api.ClusterStatus.
 	Rehearsal bool
+	// UpgradeBlocker, if not nil, returns what keeps an upgrade from completing, or nil.
+	UpgradeBlocker func() *alerts.UpgradeBlocker
 	// History is this node's message history.
 	History *tracking.Store
 	// Journal, if not nil, is this node's copy of the cluster's journal. It requires CatchUp, which returns

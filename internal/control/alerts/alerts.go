@@ -51,6 +51,8 @@ type Facts struct {
 	DueCertificates map[string][]nodecerts.Expiry
 	// ExpiredCertificate is set if this node has no quorum and its certificate has expired.
 	ExpiredCertificate *nodecerts.Expiry
+	// UpgradeBlocker is set while an upgrade waits for an operator.
+	UpgradeBlocker *UpgradeBlocker
 	// Removed is the set of nodes that an operator has removed.
 	Removed map[string]bool
 	// Overloaded is the set of nodes that are quarantined only because of their load.
@@ -75,6 +77,13 @@ type Facts struct {
 	PortsInDoubt func(location string) []string
 	// SuspendedCalls counts, by node, a location's suspended messages that need the node only for a stored response.
 	SuspendedCalls func(location string) map[string]int
+}
+
+// UpgradeBlocker says why an upgrade cannot complete, and what an operator must do.
+type UpgradeBlocker struct {
+	Cause, Action string
+	// HoldsHosts is set if this node starts no hosts meanwhile.
+	HoldsHosts bool
 }
 
 // With returns the alerts for a status and the node's facts.
@@ -145,6 +154,14 @@ func (l *list) collect() {
 	l.duplicateClusters()
 	l.clones()
 	l.expiringCertificates()
+	if b := l.facts.UpgradeBlocker; b != nil {
+		l.add(l.clusterSubject(), alert{
+			typ: typeUpgradeBlocked, id: "upgrade", applications: everyone, title: "the upgrade is blocked", cause: b.Cause, action: b.Action,
+		})
+		if b.HoldsHosts {
+			return // all other alerts would be symptoms
+		}
+	}
 	for i := range s.Nodes {
 		l.node(&s.Nodes[i])
 	}

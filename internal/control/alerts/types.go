@@ -57,6 +57,7 @@ var (
 	typeCertificateRejected = define("certificate-rejected", Critical, Type{})
 	typeClusterDuplicated   = define("cluster-duplicated", Critical, Type{})
 	typeNoQuorum            = define("no-quorum", Critical, Type{})
+	typeUpgradeBlocked      = define("upgrade-blocked", Critical, Type{})
 	typeNodeCloned          = define("node-cloned", Critical, Type{Label: "cloned"})
 	typeDiskUnwritable      = define("disk-unwritable", Critical, Type{})
 	typeNodeDead            = define("node-dead", Critical, Type{Label: "dead"})

@@ -95,7 +95,6 @@ func (a *Admission) admitNode(ctx context.Context, q authority.JoinRequest) (*au
 	if err != nil {
 		return nil, err
 	}
-	a.cfg.Peers.AwaitUpgrade(ctx) // a new cluster starts at a version that keeps no record of the node
 	use := &pb.SetToken{Name: name, Admits: request.Node}
 	err = a.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_SetToken{SetToken: use}, By: request.Node})
 	if errors.Is(err, ledger.ErrUnknown) || errors.Is(err, ledger.ErrIllegal) {

@@ -1,15 +1,12 @@
 package admission
 
 import (
-	"context"
-
 	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 // checkQueues rejects an application token that would be unusable.
-func (a *Admission) checkQueues(ctx context.Context, grants []string) error {
+func (a *Admission) checkQueues(grants []string) error {
 	if len(grants) == 0 {
 		return nil
 	}
@@ -19,5 +16,5 @@ func (a *Admission) checkQueues(ctx context.Context, grants []string) error {
 	if a.cfg.Credentials.TLS() == nil {
 		return api.Conflict("applications connect with TLS, but this node has no certificate: add a tls section to the node files and restart the nodes")
 	}
-	return a.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfQueues, "a token for queues")
+	return nil
 }

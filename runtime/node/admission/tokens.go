@@ -78,21 +78,13 @@ func tokenOf(name string, t *pb.Token) *api.Token {
 
 // MakeToken implements api.TokenStore.
 func (a *Admission) MakeToken(ctx context.Context, name string, r api.TokenRequest) (*api.NewToken, error) {
-	if err := a.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfSecrets, "a token"); err != nil {
-		return nil, err
-	}
 	if r.CertificateRequest != "" && !a.cfg.File.Listen.HTTPTLS {
 		return nil, api.Conflict("client certificates require https: set listen.http_tls: true in the node files, add a tls section if there is none, and restart the nodes")
-	}
-	if len(r.Applications) > 0 {
-		if err := a.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfRights, "a token for applications"); err != nil {
-			return nil, err
-		}
 	}
 	if err := a.checkScope(r); err != nil {
 		return nil, err
 	}
-	if err := a.checkQueues(ctx, r.Queues); err != nil {
+	if err := a.checkQueues(r.Queues); err != nil {
 		return nil, err
 	}
 	now := time.Now().Truncate(time.Second) // certificate times have one-second resolution

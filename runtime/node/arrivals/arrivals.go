@@ -173,9 +173,8 @@ func (a *Arrivals) report(ctx context.Context) bool {
 	batch := a.waiting
 	a.waiting = map[[2]string]*pb.Arrival{}
 	a.mu.Unlock()
-	c, knows := &pb.Arrived{}, false
+	c := &pb.Arrived{}
 	a.cfg.Ledger.View(func(s *pb.State) {
-		knows = s.GetVersion() >= ledger.VersionOfAttention
 		for at, x := range batch {
 			if at[1] == "" {
 				x = &pb.Arrival{Record: ledger.RecordOf(s, at[0])}
@@ -183,7 +182,7 @@ func (a *Arrivals) report(ctx context.Context) bool {
 			c.Arrivals = append(c.Arrivals, x)
 		}
 	})
-	if !knows || len(c.Arrivals) == 0 {
+	if len(c.Arrivals) == 0 {
 		return true
 	}
 	slices.SortFunc(c.Arrivals, func(a, b *pb.Arrival) int {

@@ -34,9 +34,6 @@ type candidate struct {
 
 // PreviewResend implements api.ResendPreviewer.
 func (f *Finder) PreviewResend(ctx context.Context, r apitypes.ResendPreviewRequest) (*apitypes.ResendPreview, error) {
-	if err := f.awaitConditionalResend(ctx); err != nil {
-		return nil, err
-	}
 	r.Filter.History = true
 	selected := selection{byItem: map[string]string{}}
 	if err := f.cfg.View.EachMessage(ctx, r.Filter, selected.add); err != nil {

@@ -17,7 +17,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
@@ -35,9 +34,6 @@ func (f *Finder) ReplaceMessage(ctx context.Context, id string, r apitypes.Repla
 	}
 	if r.Part < 0 || r.Part > maxParts {
 		return nil, api.BadRequest("invalid part %d: must be a number, starting at 0", r.Part)
-	}
-	if err := f.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfReplace, "replacing a message"); err != nil {
-		return nil, err
 	}
 	request := &peerpb.ReplaceRequest{
 		Message: f.cfg.NewID(), Part: int32(r.Part), DryRun: r.DryRun,
@@ -92,9 +88,6 @@ func (f *Finder) CheckReplace(ctx context.Context, id string) (refusal string, _
 	m, err := f.messageToReplace(ctx, id)
 	if err != nil {
 		return "", err
-	}
-	if f.cfg.Peers.Version() < ledger.VersionOfReplace {
-		return "every node must run version 0.5.0 or later", nil
 	}
 	if m.State == api.MessageSuspended && m.ReasonCode == reasons.Unreadable {
 		return "its location could not read it; fix the cause and resume it, or discard it", nil

@@ -47,14 +47,6 @@ func (f *Finder) ResendMessage(ctx context.Context, id string, r api.ResendReque
 	if err != nil {
 		return nil, err
 	}
-	if err := f.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfResend, "resending a message"); err != nil {
-		return nil, err
-	}
-	if r.IfResends != nil {
-		if err := f.awaitConditionalResend(ctx); err != nil {
-			return nil, err
-		}
-	}
 	request := &peerpb.ResendRequest{Original: m.ID, Message: f.cfg.NewID(), Location: m.Location, Port: r.Port, IfResends: r.IfResends}
 	reply, err := f.resendOn(ctx, owner, request)
 	switch {
@@ -196,11 +188,6 @@ func (f *Finder) copyOpener(ctx context.Context, message string) func(part int) 
 		}
 		return found.Body, nil
 	}
-}
-
-// awaitConditionalResend fails while a location's owner might ignore IfResends.
-func (f *Finder) awaitConditionalResend(ctx context.Context) error {
-	return f.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfConditionalResend, "resending several messages")
 }
 
 // startResend checks a resend's condition, and records the resend before its copy exists, so that

@@ -113,7 +113,9 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 	if dp.cfg.Ledger.Leader() == "" {
 		return nil, api.Unavailable("%v", dp.cfg.NoLeader())
 	}
-	dp.cfg.Peers.AwaitUpgrade(ctx)
+	if err := dp.cfg.Peers.AwaitUpgrade(ctx); err != nil {
+		return nil, err
+	}
 	dp.awaitSecrets(ctx, r.Name, r.Source)
 	dp.awaitBase(ctx, r.Base)
 	d, err := dp.admit(ctx, r, from)

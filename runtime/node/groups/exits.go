@@ -83,9 +83,6 @@ func (l *exitLog) reported(id handlerID, count int) {
 func (gs *Groups) reportExits(ctx context.Context) {
 	pause.Every(ctx, exitFlushEvery, func() {
 		gs.exits.flush(gs.cfg.Node, time.Now(), func(host, text string) error {
-			if gs.cfg.Peers.Version() < ledger.VersionOfExits {
-				return nil // older nodes cannot apply the note, so only the log has the exit
-			}
 			return gs.cfg.Peers.NoteAbout(ctx, ledger.NoteExited, &pb.Subject{Kind: "host", Name: host}, text)
 		})
 	})

@@ -74,6 +74,9 @@ func (g *group) run() {
 			return
 		}
 	}
+	if g.cfg.Peers.Await(g.planning, g.cfg.Peers.Upgraded) != nil {
+		return
+	}
 	if g.tenure.Group != ownership.Local { // unclustered hosts cannot fail over
 		g.watching.Go(g.watchStalls)
 	}

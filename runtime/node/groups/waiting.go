@@ -9,7 +9,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -55,9 +54,6 @@ func (gs *Groups) waiting() (news []*pb.Waiting) {
 		}
 	}
 	gs.cfg.Ledger.View(func(s *pb.State) {
-		if s.GetVersion() < ledger.VersionOfAttention {
-			return
-		}
 		for _, record := range slices.Sorted(maps.Keys(found)) {
 			r := s.GetRecords()[record]
 			same := slices.EqualFunc(r.GetWaiting(), found[record], func(a, b *pb.WaitingItem) bool {

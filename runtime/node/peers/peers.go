@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -34,10 +35,16 @@ type Config struct {
 	Address func(node string) string
 	// Dial returns the connection to a cluster address.
 	Dial func(address string) (peerpb.PeerClient, error)
+	// Runs reports whether gossip shows a node as alive with the given version of Fairlead.
+	Runs func(node, version string) bool
 }
 
 // Peers holds a node's connections to other nodes. Safe for concurrent use.
-type Peers struct{ cfg Config }
+type Peers struct {
+	cfg          Config
+	registeredAt atomic.Uint64         // the index of this node's first registration, or 0
+	raiseError   atomic.Pointer[error] // why RaiseVersion has failed
+}
 
 // New returns a Peers.
 func New(cfg Config) *Peers { return &Peers{cfg: cfg} }
@@ -86,7 +93,7 @@ func (p *Peers) ProposeAndApply(ctx context.Context, c *pb.Command) error {
 // Without any, it only confirms that this node has every entry that was committed before.
 func (p *Peers) Journal(ctx context.Context, records ...*journalpb.Record) error {
 	index, err := p.propose(ctx, &pb.Command{Journal: journal.Encode(records...)})
-	// An earlier release rejects a command without a kind, but only after it was committed.
+	// The ledger rejects an empty command, but only after it was committed.
 	if err != nil && (index == 0 || !errors.Is(err, ledger.ErrUnknown)) {
 		return err
 	}
@@ -96,23 +103,33 @@ func (p *Peers) Journal(ctx context.Context, records ...*journalpb.Record) error
 // noteWithin is the timeout for recording an audit event.
 const noteWithin = 5 * time.Second
 
-// Note records an audit event for a command that does not change the ledger. It does nothing
-// until all nodes support such events.
+// Note records an audit event for a command that does not change the ledger.
 func (p *Peers) Note(ctx context.Context, kind, text string) error {
 	return p.NoteAbout(ctx, kind, nil, text)
 }
 
 // NoteAbout is like Note for an event about an object, whose application may then see it.
 func (p *Peers) NoteAbout(ctx context.Context, kind string, subject *pb.Subject, text string) error {
-	if p.Version() < ledger.VersionOfSecrets {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, noteWithin)
 	defer cancel()
 	return p.Propose(ctx, &pb.Command{Kind: &pb.Command_Note{Note: &pb.Note{Kind: kind, Subject: subject, Text: text}}})
 }
 
 func (p *Peers) propose(ctx context.Context, c *pb.Command) (index uint64, err error) {
+	if p.cfg.Ledger.Leader() == "" {
+		return 0, ErrNoLeader
+	}
+	if err := p.admit(ctx, c); err != nil {
+		return 0, err
+	}
+	index, err = p.forward(ctx, c)
+	if err == nil && c.GetRegister() != nil {
+		p.registeredAt.CompareAndSwap(0, index)
+	}
+	return index, err
+}
+
+func (p *Peers) forward(ctx context.Context, c *pb.Command) (index uint64, err error) {
 	if c.AtMs == 0 {
 		c.AtMs = time.Now().UnixMilli()
 	}

@@ -28,6 +28,12 @@ type Server struct {
 
 // Renew implements peerpb.PeerServer.
 func (s *Server) Renew(ctx context.Context, r *peerpb.RenewRequest) (*peerpb.RenewReply, error) {
+	// The node keeps its hosts until its last lease has expired. It then registers again, and is refused.
+	var refusal error
+	s.Peers.cfg.Ledger.View(func(state *pb.State) { refusal = refuseRelease(state.GetSessions()[r.GetIncarnation()]) })
+	if refusal != nil {
+		return nil, status.Error(codes.PermissionDenied, refusal.Error())
+	}
 	grant, err := s.Peers.cfg.Coordinator.Grant(ctx, ownership.LeaseRequest{
 		Incarnation: r.GetIncarnation(), TTL: time.Duration(r.GetLeaseNs()), Profile: r.GetProfile(),
 		Digest: ledger.Digest{Index: r.GetDigestIndex(), Sum: r.GetDigest()}, Recheck: r.GetRecheck(),
@@ -51,6 +57,10 @@ func (s *Server) Propose(ctx context.Context, r *peerpb.ProposeRequest) (*peerpb
 	var c pb.Command
 	if err := proto.Unmarshal(r.GetCommand(), &c); err != nil {
 		return nil, status.Errorf(codes.InvalidArgument, "command: %v", err)
+	}
+	if err := refuseRelease(c.GetRegister().GetSession()); err != nil {
+		s.Log.Warn("refused a node", "error", err)
+		return ledger.Refusal(0, err), nil
 	}
 	index, err := s.Peers.cfg.Ledger.Apply(ctx, &c)
 	return ledger.Refusal(index, err), nil

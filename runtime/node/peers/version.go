@@ -20,7 +20,7 @@ const upgradeWithin = 5 * time.Second
 func (p *Peers) Version() uint32 { return p.cfg.Ledger.Version() }
 
 // AwaitVersion waits until the ledger has reached the version, or returns the reason why it
-// cannot. what names the operation that needs the version.
+// cannot. what names the operation that needs the version. It is for versions above [ledger.MinVersion].
 func (p *Peers) AwaitVersion(ctx context.Context, version uint32, what string) error {
 	if err := p.awaitSupport(ctx, version, what); err != nil || p.Version() >= version {
 		return err
@@ -76,21 +76,6 @@ func (p *Peers) awaitSupport(ctx context.Context, version uint32, what string) e
 		return api.Unavailable("%s needs ledger version %d, which is not active yet: try again in a moment", what, version)
 	}
 	return nil
-}
-
-// AwaitUpgrade waits briefly for the ledger of a new cluster to reach the nodes' version.
-// Items received before that have no recorded source, which matters if their location
-// later points to another server.
-func (p *Peers) AwaitUpgrade(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, upgradeWithin)
-	defer cancel()
-	_ = p.Await(ctx, func() bool {
-		if _, due := p.cfg.Ledger.PendingUpgrade(); !due.IsZero() {
-			return true
-		}
-		older, _, err := p.behind(ledger.MachineVersion)
-		return err != nil || len(older) > 0
-	}) // on timeout, the deployment uses the ledger's current version
 }
 
 // behind returns the nodes that block a ledger upgrade: outdated nodes, and offline nodes whose

@@ -14,7 +14,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/internal/queue/queuedump"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
@@ -115,12 +114,8 @@ func (q *Queues) cut(ctx context.Context, exporter *queuedump.Exporter, snapshot
 	return manifest, current && !changed(), nil
 }
 
-// pauseFates reports whether this replica has applied the request and all earlier entries. An older
-// cluster cannot pause, so its cut is exact only while no message moves.
+// pauseFates reports whether this replica has applied the request and all earlier entries.
 func (q *Queues) pauseFates(ctx context.Context, request *pb.PauseFates) bool {
-	if q.cfg.Ledger.Version() < ledger.VersionOfQueueBackups {
-		return true
-	}
 	ctx, cancel := context.WithTimeout(ctx, manageTimeout)
 	defer cancel()
 	return q.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_PauseFates{PauseFates: request}}) == nil

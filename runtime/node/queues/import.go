@@ -89,7 +89,7 @@ func (q *Queues) mayFinish(i queueserver.Import) bool {
 		return false
 	}
 	hasImporter := slices.ContainsFunc(servers, func(s ledger.Server) bool { return s.Node == i.Node })
-	return q.cfg.Ledger.Version() >= ledger.VersionOfQueueBackups && (i.Local || !hasImporter)
+	return i.Local || !hasImporter
 }
 
 // expectedStreams returns the streams from before the restore or recovery.

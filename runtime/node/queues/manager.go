@@ -43,11 +43,7 @@ func (m *Manager) record(ctx context.Context, kind, format string, args ...any) 
 }
 
 func (m *Manager) recordAbout(ctx context.Context, kind string, subject *pb.Subject, text string) error {
-	p := m.queues.cfg.Peers
-	if err := p.AwaitVersion(ctx, ledger.VersionOfQueues, "this command"); err != nil {
-		return err
-	}
-	if err := p.NoteAbout(ctx, kind, subject, text); err != nil {
+	if err := m.queues.cfg.Peers.NoteAbout(ctx, kind, subject, text); err != nil {
 		return api.Unavailable("nothing was changed, because the cluster cannot record the command: %v", err)
 	}
 	return nil

@@ -20,14 +20,8 @@ var _ api.SettingsEditor = (*Settings)(nil)
 // editAttempts limits the retries of an edit that races with others.
 const editAttempts = 5
 
-// versionOfSignInConnections is the first ledger version whose nodes all know sign_in.ca_file and sign_in.proxy.
-const versionOfSignInConnections = 8
-
 // EditSettings implements api.SettingsEditor.
 func (s *Settings) EditSettings(ctx context.Context, e api.SettingsEdit) (*api.ClusterSettings, error) {
-	if err := s.peers.AwaitVersion(ctx, ledger.VersionOfSettingValues, "a cluster-wide setting"); err != nil {
-		return nil, err
-	}
 	edit := config.ClusterEdit{Unset: e.Unset, Set: e.Set, FileName: e.FileName}
 	if e.File != "" || e.FileName != "" {
 		edit.File = []byte(e.File)
@@ -40,11 +34,6 @@ func (s *Settings) EditSettings(ctx context.Context, e api.SettingsEdit) (*api.C
 		}
 		if err := s.checkEdit(ctx, before, after); err != nil {
 			return nil, err
-		}
-		if after["sign_in.ca_file"]+after["sign_in.proxy"] != "" {
-			if err := s.peers.AwaitVersion(ctx, versionOfSignInConnections, "a CA file or proxy for sign_in"); err != nil {
-				return nil, err
-			}
 		}
 		err = s.peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_SetSettings{
 			SetSettings: &pb.SetSettings{Values: after, Revision: before.revision},

@@ -35,9 +35,6 @@ var profiles = map[string]Profile{
 	"wan": {Name: "wan", Lease: 8 * time.Second, Raft: raftTiming(1500*time.Millisecond, 50*time.Millisecond)},
 }
 
-// versionOfFast is the first ledger version whose nodes all know the fast profile.
-const versionOfFast = 6
-
 func raftTiming(heartbeat, commit time.Duration) ledger.Timing {
 	// A leader that steps down because its machine is busy costs an election, while one that
 	// stays costs nothing. So make the leader lease as long as possible.

@@ -183,13 +183,6 @@ func (s *Settings) SetCluster(ctx context.Context, c api.ClusterChange) (*api.Cl
 	if _, err := ProfileOf(c.Profile); err != nil {
 		return nil, api.BadRequest("%v", err)
 	}
-	version, what := uint32(ledger.VersionOfSettings), "changing the cluster's profile"
-	if c.Profile == "fast" {
-		version, what = versionOfFast, "the fast profile"
-	}
-	if err := s.peers.AwaitVersion(ctx, version, what); err != nil {
-		return nil, err
-	}
 	waiting, cancel := context.WithTimeout(ctx, settledWithin)
 	defer cancel()
 	for {

@@ -104,9 +104,6 @@ func (v *Vault) SetSecret(ctx context.Context, name, value string) error {
 
 // SetSecretFor sets a secret under an application's grant, or as an admin if application is empty.
 func (v *Vault) SetSecretFor(ctx context.Context, application, name, value string) error {
-	if err := v.awaitSupport(ctx); err != nil {
-		return err
-	}
 	for range keyRaces {
 		recipient, err := v.clusterKey(ctx)
 		if err != nil {
@@ -160,11 +157,6 @@ func (v *Vault) proposeSecret(ctx context.Context, c *pb.SetSecret) error {
 	return v.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_SetSecret{SetSecret: c}})
 }
 
-// awaitSupport waits until every node supports secrets.
-func (v *Vault) awaitSupport(ctx context.Context) error {
-	return v.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfSecrets, "a cluster secret")
-}
-
 // clusterKey returns the cluster's public key. It generates the key for the first secret.
 func (v *Vault) clusterKey(ctx context.Context) (string, error) {
 	for range keyRaces {
@@ -182,9 +174,6 @@ func (v *Vault) clusterKey(ctx context.Context) (string, error) {
 
 // RotateKey implements api.SecretStore.
 func (v *Vault) RotateKey(ctx context.Context) error {
-	if err := v.awaitSupport(ctx); err != nil {
-		return err
-	}
 	for range keyRaces {
 		if err := v.changeKey(ctx); !errors.Is(err, ledger.ErrStale) {
 			return keyError(err)

@@ -15,15 +15,8 @@ import (
 // same time cannot overwrite a key that is in use.
 const storageKeyPrefix = ".storage-"
 
-// versionOfStorageKeys is the first ledger version whose nodes decrypt stored credentials.
-const versionOfStorageKeys = 7
-
-// CurrentStorageKey returns the name of a key to encrypt with, and creates the first one. It returns ""
-// while the cluster has nodes that could not decrypt.
+// CurrentStorageKey returns the name of a key to encrypt with, and creates the first one.
 func (v *Vault) CurrentStorageKey(ctx context.Context) (current string, _ error) {
-	if v.cfg.Ledger.Version() < versionOfStorageKeys {
-		return "", nil
-	}
 	v.storageMu.Lock()
 	defer v.storageMu.Unlock()
 	v.cfg.Ledger.View(func(s *pb.State) {

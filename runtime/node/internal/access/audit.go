@@ -13,7 +13,6 @@ import (
 
 // Recorder adds events to the ledger.
 type Recorder interface {
-	Version() uint32
 	NoteAbout(ctx context.Context, kind string, subject *pb.Subject, text string) error
 }
 
@@ -36,7 +35,7 @@ type auditor struct {
 // node's socket keeps working without a quorum, and leaves only the log line then.
 func (a *auditor) read(ctx context.Context, subject *pb.Subject, object string) error {
 	key := [2]string{api.Caller(ctx), object}
-	if a.recorder.Version() >= ledger.VersionOfRights && !a.isRecent(key) {
+	if !a.isRecent(key) {
 		if err := a.recorder.NoteAbout(ctx, ledger.NoteContentRead, subject, object); err == nil {
 			a.remember(key)
 		} else if api.PrincipalFrom(ctx) != nil {

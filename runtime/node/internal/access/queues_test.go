@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/grants"
 )
@@ -40,8 +39,6 @@ func (*queueSource) PeekQueue(context.Context, string, uint64, int) ([]api.Queue
 func (*queueSource) QueueMessage(context.Context, string, uint64) (*api.QueueMessage, error) {
 	return &api.QueueMessage{}, nil
 }
-
-func (*queueSource) Version() uint32 { return ledger.VersionOfRights }
 
 func (s *queueSource) NoteAbout(_ context.Context, _ string, _ *pb.Subject, text string) error {
 	s.notes = append(s.notes, text)

@@ -98,7 +98,6 @@ func (w *Watch) record(ctx context.Context) {
 		if err != nil || !s.Cluster.Quorum {
 			return
 		}
-		seen.updates = w.cfg.Peers.Version() >= ledger.VersionOfAlertUpdates
 		if change := seen.changes(s.Attention, w.Known(), time.Now()); change != nil {
 			if err := w.commit(ctx, change); err != nil {
 				w.cfg.Log.Debug("cannot record alerts; retrying", "error", err)
@@ -118,13 +117,9 @@ func (w *Watch) commit(ctx context.Context, change *pb.Attend) error {
 	return w.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_Attend{Attend: change}})
 }
 
-// Known returns the alerts recorded in the ledger, or nil if the ledger's version does not
-// support them.
+// Known returns the alerts recorded in the ledger.
 func (w *Watch) Known() (all map[string]*pb.Concern) {
 	w.cfg.Ledger.View(func(s *pb.State) {
-		if s.GetVersion() < ledger.VersionOfAttention {
-			return
-		}
 		all = map[string]*pb.Concern{}
 		for key, c := range s.GetConcerns() {
 			all[key] = proto.CloneOf(c)

@@ -41,11 +41,11 @@ type site struct {
 	reports []notify.Report // for the cluster
 }
 
-func simulate(t *testing.T, version uint32, scenario func(*site)) {
+func simulate(t *testing.T, scenario func(*site)) {
 	race.Synctest(t, func(t *testing.T) {
 		s := &site{t: t, machine: ledger.NewMachine(), got: map[string][]string{}, ids: map[string]bool{}}
-		s.machine.State().Version = version
-		s.seen = debouncer{lasts: DefaultThresholds.Lasts, updates: version >= ledger.VersionOfAlertUpdates}
+		s.machine.State().Version = ledger.MachineVersion
+		s.seen = debouncer{lasts: DefaultThresholds.Lasts}
 		for _, name := range []string{"billing", "hr"} {
 			s.applications = append(s.applications, &config.Deployment{Application: name, Notify: config.ApplicationNotify{URL: "hook"}})
 		}
@@ -168,7 +168,7 @@ func (s *site) failAgain(text string) {
 }
 
 func TestApplicationsGetOnlyTheirOwnAlerts(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		s.raise("queue", "billing", "hr")
 		s.raise("bank", "billing")
 		s.raise("disk")
@@ -193,7 +193,7 @@ func TestApplicationsGetOnlyTheirOwnAlerts(t *testing.T) {
 }
 
 func TestRecoveryResolvesTheAlertThatATeamGot(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		s.raise("dead", "hr")
 		s.advance(time.Minute)
 		s.alerts[0].Text = "suspect"
@@ -206,7 +206,7 @@ func TestRecoveryResolvesTheAlertThatATeamGot(t *testing.T) {
 }
 
 func TestSymptomsAreRecordedButNotSent(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		s.raise("late", "hr")
 		phase := func(typ string, d time.Duration, want ...string) {
 			s.t.Helper()
@@ -228,7 +228,7 @@ func TestSymptomsAreRecordedButNotSent(t *testing.T) {
 }
 
 func TestLaterFailuresAreSentAtALimitedRate(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		s.raise("first", "billing")
 		s.advance(time.Minute)
 		for i := range 180 {
@@ -244,25 +244,8 @@ func TestLaterFailuresAreSentAtALimitedRate(t *testing.T) {
 	})
 }
 
-func TestOlderLedgerGetsNoUpdates(t *testing.T) {
-	simulate(t, ledger.VersionOfAlertUpdates-1, func(s *site) {
-		s.applications = nil
-		s.raise("first", "billing")
-		s.advance(time.Minute)
-		index := s.machine.State().GetIndex()
-		s.failAgain("second")
-		s.advance(time.Hour)
-		s.expect("http", "first")
-		got := s.Known()["first"]
-		want := &pb.Concern{Key: "first", Kind: "cluster", Name: "first", Text: "first", SinceMs: got.GetSinceMs(), Told: map[string]*pb.Told{"http": {Begun: true}}}
-		if !proto.Equal(got, want) || s.machine.State().GetIndex() != index {
-			s.t.Errorf("got %v, want %v and no further commands", got, want)
-		}
-	})
-}
-
 func TestMutedAlertIsSentWhenTheMuteEnds(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		s.raise("before")
 		s.advance(time.Minute)
 		s.expect("http", "before")
@@ -292,7 +275,7 @@ func TestMutedAlertIsSentWhenTheMuteEnds(t *testing.T) {
 }
 
 func TestHangingWebhookDelaysNoOtherDestination(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		s.hang("a billing/http", "b billing/http")
 		s.raise("queue", "billing", "hr")
 		s.advance(40 * time.Second)
@@ -315,7 +298,7 @@ func TestHangingWebhookDelaysNoOtherDestination(t *testing.T) {
 }
 
 func TestRecipientsWithoutMailServerAreReported(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		s.applications[1].Notify.To = []string{"hr@example.com"}
 		s.advance(10 * time.Second)
 		if got := s.nodes[0].ApplicationFailures(); len(got) != 1 || !got[0].NoMailServer {
@@ -325,7 +308,7 @@ func TestRecipientsWithoutMailServerAreReported(t *testing.T) {
 }
 
 func TestLostQuorumReachesEveryDestinationOnce(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		lost := []notify.Line{{Text: "quorum"}}
 		s.quorum = quorumState{lostAt: time.Now(), forCluster: lost, forApplications: lost}
 		s.advance(time.Minute)
@@ -338,7 +321,7 @@ func TestLostQuorumReachesEveryDestinationOnce(t *testing.T) {
 }
 
 func TestRejectedAddressIsReportedButNotRetried(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		leader := s.nodes[0]
 		leader.cfg.Notify.SMTP = "mail:25"
 		s.applications[1].Notify = config.ApplicationNotify{To: []string{"hr@example.com", "gone@example.com"}}
@@ -358,7 +341,7 @@ func TestRejectedAddressIsReportedButNotRetried(t *testing.T) {
 }
 
 func TestOutageOfManyApplicationsIsSentInBatches(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		var names []string
 		for i := range 100 {
 			name := fmt.Sprintf("app%02d", i)
@@ -397,7 +380,7 @@ func TestWaitingForAMailSessionDoesNotShortenIt(t *testing.T) {
 }
 
 func TestOpenAlertIsRepeatedDaily(t *testing.T) {
-	simulate(t, ledger.VersionOfAlertUpdates, func(s *site) {
+	simulate(t, func(s *site) {
 		s.alerts = []api.Attention{
 			{Key: "a", Text: "1 waiting", Title: "down"}, {Key: "b", Text: "muted"}, {Key: "c", Text: "past", Type: "possible-duplicate"},
 		}
@@ -417,7 +400,7 @@ func TestOpenAlertIsRepeatedDaily(t *testing.T) {
 }
 
 func TestAlertIsSentAgainWhenItBecomesCritical(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		for _, typ := range []string{"node-suspect", "node-dead", "node-suspect"} {
 			s.alerts = []api.Attention{{Key: "b", Type: typ, Text: typ}}
 			s.advance(5 * time.Minute)
@@ -431,7 +414,7 @@ func TestSubjectNamesTheMostUrgentAlert(t *testing.T) {
 		"":               {"erp is failing (2 things", "over: port erp is no longer failing (2 things"},
 		"{{.Alert.Key}}": {"erp is failing (1 thing", "a bad file (1 thing", "over: port erp is no longer failing", "no longer has suspended messages"},
 	} {
-		simulate(t, ledger.MachineVersion, func(s *site) {
+		simulate(t, func(s *site) {
 			s.nodes[0].cfg.Notify.Template = template
 			s.alerts = []api.Attention{
 				{Key: "a", Name: "in", Type: "messages-suspended", Title: "a bad file"},

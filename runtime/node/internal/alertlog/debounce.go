@@ -13,15 +13,10 @@ import (
 type debouncer struct {
 	lasts      time.Duration
 	news, over map[string]time.Time
-	// updates is true if the ledger can record changes to open alerts.
-	updates bool
 }
 
 // changes returns the changes to record in the ledger, or nil if there are none.
 func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, at time.Time) *pb.Attend {
-	if known == nil {
-		return nil
-	}
 	news, over, there := map[string]time.Time{}, map[string]time.Time{}, map[string]bool{}
 	change := &pb.Attend{}
 	for _, a := range now {
@@ -34,7 +29,7 @@ func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, a
 			if hasEscalated(c, current) { // counts as a new failure, so that it is sent
 				current.LastFailureMs = at.UnixMilli()
 			}
-			if g.updates && hasChanged(c, current) {
+			if hasChanged(c, current) {
 				change.Begin = append(change.Begin, current)
 			}
 			continue

@@ -45,7 +45,7 @@ func TestDeadNodeDoesNotResolveAsSuspect(t *testing.T) {
 	start := time.Now()
 	known := map[string]*pb.Concern{"node/a/dead": {Key: "node/a/dead", Type: "node-dead"}}
 	starting := []api.Attention{{Key: "node/a/dead", Type: "node-suspect"}}
-	seen := debouncer{lasts: 30 * time.Second, updates: true}
+	seen := debouncer{lasts: 30 * time.Second}
 	if change := seen.changes(starting, known, start); change != nil {
 		t.Errorf("while the node starts: %v", change)
 	}

@@ -5,12 +5,11 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/config"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	"github.com/fairlead-io/fairlead/runtime/notify"
 )
 
 func TestRejectedAddressIsReportedForADay(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		leader := s.nodes[0]
 		leader.cfg.Notify.SMTP = "mail:25"
 		s.applications[1].Notify = config.ApplicationNotify{To: []string{"hr@example.com", "gone@example.com"}}
@@ -31,7 +30,7 @@ func TestRejectedAddressIsReportedForADay(t *testing.T) {
 }
 
 func TestLostQuorumIsRepeatedDaily(t *testing.T) {
-	simulate(t, ledger.MachineVersion, func(s *site) {
+	simulate(t, func(s *site) {
 		lost := []notify.Line{{Text: "quorum"}}
 		s.quorum = quorumState{lostAt: time.Now(), forCluster: lost, forApplications: lost}
 		s.advance(time.Minute)

@@ -31,9 +31,6 @@ func (rn *Runner) Acknowledge(ctx context.Context, r apitypes.AcknowledgeRequest
 	if !s.Cluster.Quorum { // the status then omits most alerts
 		return nil, api.Unavailable("cannot acknowledge alerts: this node has no quorum")
 	}
-	if err := rn.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfMutes, "acknowledging alerts"); err != nil {
-		return nil, err
-	}
 	ended := []api.Attention{}
 	for _, a := range s.Attention {
 		if a.EventAt == nil || a.Kind != r.Kind || a.Name != r.Name && r.Kind != "cluster" {

@@ -82,15 +82,6 @@ func (rn *Runner) commit(ctx context.Context, c *pb.Command) error {
 	return nil
 }
 
-// commandVersion is the first ledger version that supports commands for items and endpoints.
-const commandVersion = 2
-
-// awaitSupport returns an error unless every node supports commands for messages and endpoints.
-// In a new or just upgraded cluster, it waits briefly for the ledger to reach that version.
-func (rn *Runner) awaitSupport(ctx context.Context) error {
-	return rn.cfg.Peers.AwaitVersion(ctx, commandVersion, "this command")
-}
-
 // deployment returns the running deployment.
 func (rn *Runner) deployment() (d *config.Deployment, err error) {
 	rn.cfg.Deployed.View(func(s *pb.State) { d = rn.cfg.Deployed.Of(s) })

@@ -205,9 +205,6 @@ func summarize(d *api.Drill) {
 func (rn *Runner) recordDrill(ctx context.Context, d *api.Drill, group string) (recorded bool, err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
 	defer cancel()
-	if rn.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfDrills, "recording a drill") != nil {
-		return false, nil //nolint:nilerr // the caller still gets the result during an upgrade
-	}
 	summary := strings.ToValidUTF8(d.Summary[:min(len(d.Summary), ledger.MaxDrillSummary)], "")
 	err = rn.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_RecordDrill{RecordDrill: &pb.RecordDrill{
 		Host: d.Host, Group: group, Passed: d.Passed, Summary: summary,

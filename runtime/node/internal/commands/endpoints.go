@@ -102,9 +102,6 @@ func (rn *Runner) setPort(ctx context.Context, name string, stopped bool) error 
 
 // acknowledge clears a port's alerts about notices and other past events, and returns when this node has applied that.
 func (rn *Runner) acknowledge(ctx context.Context, port string) error {
-	if err := rn.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfProgress, "this command"); err != nil {
-		return err
-	}
 	note := &pb.Note{Kind: ledger.NoteAcknowledged, Text: port}
 	if err := rn.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_Note{Note: note}}); err != nil {
 		return api.Unavailable("cannot acknowledge the notices of port %s: %v", port, err)
@@ -115,9 +112,6 @@ func (rn *Runner) acknowledge(ctx context.Context, port string) error {
 
 // setEndpoint stops or starts an endpoint, and returns when this node has applied that.
 func (rn *Runner) setEndpoint(ctx context.Context, name string, receive, stopped bool) error {
-	if err := rn.awaitSupport(ctx); err != nil {
-		return err
-	}
 	err := rn.commit(ctx, &pb.Command{Kind: &pb.Command_SetEndpoint{SetEndpoint: &pb.SetEndpoint{Name: name, Receive: receive, Stopped: stopped}}})
 	if err != nil {
 		return err

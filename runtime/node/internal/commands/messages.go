@@ -44,9 +44,6 @@ func (rn *Runner) DiscardMessages(ctx context.Context, command api.MessageComman
 const itemsPerEntry = 500
 
 func (rn *Runner) messages(ctx context.Context, command api.MessageCommand, kind pb.OrderItems_Order) (*api.CommandReply, error) {
-	if err := rn.awaitSupport(ctx); err != nil {
-		return nil, err
-	}
 	chosen, skipped, err := rn.cfg.View.Selected(ctx, command)
 	if err != nil {
 		return nil, err

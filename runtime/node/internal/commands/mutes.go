@@ -38,9 +38,6 @@ func (rn *Runner) Mute(ctx context.Context, r apitypes.MuteRequest) (*apitypes.M
 	if !exists {
 		return nil, api.NotFound("there is no %s %q; see `fairlead %s list`", r.Kind, r.Name, r.Kind)
 	}
-	if err := rn.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfMutes, "muting alerts"); err != nil {
-		return nil, err
-	}
 	m.By = cmp.Or(api.Caller(ctx), "an operator")
 	stored := &pb.Mute{
 		Kind: m.Kind, Name: m.Name, Application: target.Application(),

@@ -42,9 +42,6 @@ func (rn *Runner) SetPosition(ctx context.Context, name, position string) (*api.
 	case l.Node == "":
 		return nil, api.Conflict("location %s is not running on any node; see `fairlead host show %s`", name, l.Host)
 	}
-	if err := rn.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfPositions, "this command"); err != nil {
-		return nil, err
-	}
 	// A caller that disconnects must not leave the change unrecorded.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), positionWithin+2*pollTimeout)
 	defer cancel()

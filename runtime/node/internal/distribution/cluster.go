@@ -44,7 +44,7 @@ func (d *Distributor) cluster() (c cluster) {
 		for _, name := range slices.Sorted(maps.Keys(sessions)) {
 			from := sessions[name] // these fields are replaced, never modified
 			c.nodes = append(c.nodes, node{&pb.Session{
-				Node: name, Role: from.GetRole(), Machine: from.GetMachine(), Adapters: from.GetAdapters(), AdapterStore: from.GetAdapterStore(),
+				Node: name, Role: from.GetRole(), Adapters: from.GetAdapters(), AdapterStore: from.GetAdapterStore(),
 			}})
 		}
 	})
@@ -87,9 +87,6 @@ func fits(a *pb.PushedAdapter, platform string) bool {
 // Describe adds the node's adapters to its session.
 func (d *Distributor) Describe(s *pb.Session) {
 	s.Adapters = infosOf(d.cfg.Adapters.List())
-	if d.cfg.Peers.Version() < ledger.VersionOfAdapterStores {
-		return
-	}
 	s.AdapterStore = &pb.AdapterStore{
 		Platform: d.platform, AcceptsPushes: d.cfg.Node.AdapterPush, Binaries: infosOf(d.cfg.Adapters.Stored()), Problems: map[string]string{},
 	}
@@ -115,20 +112,6 @@ func infosOf(binaries []handler.Binary) (all []*pb.AdapterInfo) {
 	return all
 }
 
-// canUpdateSessions reports whether every replica applies the update of a session. A new cluster's
-// ledger has an early version until all its nodes have registered.
-func canUpdateSessions(s *pb.State) bool {
-	if s.GetVersion() >= ledger.VersionOfSettings {
-		return true
-	}
-	for _, session := range s.GetSessions() {
-		if session.GetMachine() < ledger.VersionOfSettings {
-			return false
-		}
-	}
-	return true
-}
-
 // publish updates the node's adapters in the ledger, where placement and the status read them.
 func (d *Distributor) publish(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, publishWithin)
@@ -144,7 +127,7 @@ func (d *Distributor) publish(ctx context.Context) error {
 	d.Describe(now)
 	var recorded *pb.Session
 	d.cfg.Ledger.View(func(s *pb.State) {
-		if session := s.GetSessions()[incarnation]; session != nil && !session.GetExpired() && canUpdateSessions(s) {
+		if session := s.GetSessions()[incarnation]; session != nil && !session.GetExpired() {
 			recorded = &pb.Session{Adapters: session.GetAdapters(), AdapterStore: session.GetAdapterStore()}
 		}
 	})

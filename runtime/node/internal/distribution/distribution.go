@@ -122,7 +122,7 @@ func (d *Distributor) Run(ctx context.Context) {
 // review removes unneeded binaries, and tries to obtain the most urgent missing one. It returns
 // false if there was none to try.
 func (d *Distributor) review(ctx context.Context, now time.Time) bool {
-	if !d.cfg.HasLease() || d.cfg.Peers.Version() < ledger.VersionOfAdapterStores {
+	if !d.cfg.HasLease() || !d.cfg.Peers.Upgraded() {
 		return false
 	}
 	d.unloadChanged()

@@ -98,10 +98,7 @@ func (d *Distributor) fetch(ctx context.Context, k key) error {
 // Otherwise an owner that is a moment slower than another node would lose its hosts. Validation
 // reports what is still missing. A pin without checksums stands for the installed binary.
 func (d *Distributor) Prepare(ctx context.Context, pins config.Pins) {
-	var keys []key
-	if d.cfg.Peers.Version() >= ledger.VersionOfAdapterStores {
-		keys = keysOf(pins)
-	}
+	keys := keysOf(pins)
 	for adapter, pin := range pins {
 		if len(pin.SHA256) == 0 {
 			keys = append(keys, key{name: adapter})
@@ -133,7 +130,7 @@ func (d *Distributor) obtainEverywhere(ctx context.Context, keys []key, lacks fu
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	for _, n := range c.nodes {
-		waiting := !n.isWitness() && n.GetMachine() >= ledger.VersionOfAdapterStores && lacks(n)
+		waiting := !n.isWitness() && lacks(n)
 		if !waiting && n.GetNode() != d.cfg.Node.Name {
 			continue
 		}

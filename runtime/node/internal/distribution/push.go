@@ -35,9 +35,6 @@ func (d *Distributor) PushAdapter(ctx context.Context, upload api.AdapterUpload)
 	if !validSum.MatchString(upload.SHA256) {
 		return nil, api.BadRequest("sha256 must be the file's checksum, as 64 hexadecimal digits")
 	}
-	if err := d.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfAdapterStores, "pushing an adapter"); err != nil {
-		return nil, err
-	}
 	push, err := d.admit(ctx, upload)
 	if err != nil {
 		return nil, err

@@ -135,14 +135,6 @@ func (st *Store) EditGrants(ctx context.Context, application string, e apitypes.
 	if err := st.checkEdit(application, e); err != nil {
 		return nil, err
 	}
-	if err := st.Peers.AwaitVersion(ctx, ledger.VersionOfRights, "a grant"); err != nil {
-		return nil, err
-	}
-	if len(Set(e.Add).SecretsToSet()) > 0 {
-		if err := st.Peers.AwaitVersion(ctx, ledger.VersionOfTeamSecrets, "a set-secret grant"); err != nil {
-			return nil, err
-		}
-	}
 	edit := &pb.EditGrants{Application: application, Add: e.Add, Remove: e.Remove}
 	switch err := st.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_EditGrants{EditGrants: edit}}); {
 	case errors.Is(err, ledger.ErrIllegal):

@@ -28,7 +28,7 @@ const property = "fairlead.sealed"
 
 // Keys provides the keys that all members share.
 type Keys interface {
-	// CurrentStorageKey returns the name of the key to encrypt with, or "" if nothing may be encrypted yet.
+	// CurrentStorageKey returns the name of the key to encrypt with.
 	CurrentStorageKey(ctx context.Context) (string, error)
 	// StorageKey returns [fs.ErrNotExist] if waiting will not help.
 	StorageKey(name string) (string, error)
@@ -105,7 +105,7 @@ func (s *Sealer) sealCopy(ctx context.Context, c kept.Copy) (_ kept.Copy, err er
 		return c, nil
 	}
 	key, err := s.Keys.CurrentStorageKey(ctx)
-	if err != nil || key == "" {
+	if err != nil {
 		return c, err
 	}
 	c.Item = proto.CloneOf(c.Item)

@@ -40,7 +40,7 @@ func TestCredentialsAreStoredEncrypted(t *testing.T) {
 		t.Error("an item that its sender can repeat was stored without a key")
 	}
 	c.Only = true
-	for _, k := range []keys{away, {}, {current: "one"}} {
+	for _, k := range []keys{away, {current: "one"}} {
 		if err := with(k).Put(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
