@@ -8,15 +8,3 @@ import "embed"
 //
 //go:embed docs/recipes configs/recipes
 var Recipes embed.FS
-
-// UpgradeSteps is the upgrade guide. Its layout may change.
-//
-// Deprecated: The steps for each release are in [BehaviorChanges].
-//
-//go:embed docs/how-to/upgrade.md
-var UpgradeSteps string
-
-// BehaviorChanges has each release's steps and changes, for fairlead upgrade preview. Its layout may change.
-//
-//go:embed docs/reference/compatibility.md
-var BehaviorChanges string

@@ -197,7 +197,6 @@ long:
       - integration/develop TestTheReadmesFirstFlow
       - integration/manual TestCommandLinesUseRealCommandsAndFlags
       - integration/manual TestExampleDeploymentsValidate
-      - integration/manual TestExamplesHaveTheLatestDefaults
       - integration/manual TestRelativeLinksResolve
       - integration/manual TestDocsPathsInSourceExist
       - integration/manual TestIndexListsEveryPage

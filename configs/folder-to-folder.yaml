@@ -2,7 +2,6 @@
 #
 # The smallest deployment: it moves files from one folder to another. Use it with the three
 # nodes in configs/cluster, which run on one machine and can all reach both folders.
-defaults: "0.8"
 hosts:
   mover:
     clustered: true                # one node at a time runs it; another takes over if that node fails

@@ -6,8 +6,6 @@
 #   fairlead validate configs/ftp-to-queue.yaml
 #   FTP_PASSWORD=... fairlead run -c configs/node-a.yaml --deploy configs/ftp-to-queue.yaml
 
-defaults: "0.8"
-
 # Deploying replaces only the application with this name. Default: default
 # application: orders
 

@@ -2,7 +2,6 @@
 #
 # Saves each email in a POP3 mailbox as a file, exactly once.
 # ftp-to-queue.yaml explains the other keys.
-defaults: "0.8"
 hosts:
   mail:
     # Both ends run in one host, so that they move together. The directory must

@@ -3,7 +3,6 @@
 #   fairlead validate configs/routes.yaml
 #   fairlead test route -f configs/routes.yaml --location partners --context ftp.name=a.edi --context ftp.directory=/acme
 #
-defaults: "0.8"
 hosts:
   intake: {clustered: true}
   outbound: {clustered: true}

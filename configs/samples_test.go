@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -130,12 +129,12 @@ func TestFullSamplesShowEveryKey(t *testing.T) {
 	}
 }
 
-// keysOf collects the names of all properties of a schema, except the switches that keep an old result.
+// keysOf collects the names of all properties of a schema, except those that no file needs.
 func keysOf(schema map[string]any) []string {
 	var keys []string
 	properties, _ := schema["properties"].(map[string]any)
 	for name, sub := range properties {
-		if sub, _ := sub.(map[string]any); sub[defaults.LegacyKeyword] != true {
+		if sub, _ := sub.(map[string]any); sub["doNotSuggest"] != true {
 			keys = append(keys, name)
 			keys = append(keys, keysOf(sub)...)
 		}

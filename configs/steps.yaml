@@ -4,7 +4,6 @@
 #   fairlead validate configs/steps.yaml
 #   fairlead test step -f configs/steps.yaml --location partner --secret pgp-key=key.asc batch.xml
 #
-defaults: "0.8"
 hosts:
   intake: {clustered: true}
 

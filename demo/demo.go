@@ -19,7 +19,6 @@ import (
 	"github.com/fairlead-io/fairlead/demo/natsd"
 	"github.com/fairlead-io/fairlead/demo/options"
 	"github.com/fairlead-io/fairlead/demo/popd"
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 )
 
 // Options holds the demo's flags and environment.
@@ -187,8 +186,7 @@ func (s *stage) say(format string, args ...any) {
 
 // deployment returns the demo's deployment file.
 func (s *stage) deployment() string {
-	return fmt.Sprintf(defaults.Line+`
-hosts:
+	return fmt.Sprintf(`hosts:
   %s: {clustered: true, group: %s}
   mail: {clustered: true, group: %s}
   outbound: {clustered: false}

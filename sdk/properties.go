@@ -38,10 +38,8 @@ import (
 // stays nil unless the deployment sets it. A bool field with the tags json:"-" and unset:"NAME" is
 // true if the deployment omits the top-level property NAME.
 //
-// Changing a default would change existing flows. Instead, the tag defaults:"0.6=true" on a top-level
-// property gives it another value in deployments that have the line defaults: "0.6", or a later
-// version. The runtime passes that value as if the file had set it, so it must be valid beside any
-// other property.
+// The tag defaults:"0.6=true" on a top-level property has defaults by version, of which the latest applies.
+// A new adapter needs only the jsonschema tag.
 //
 // # Server addresses
 //

@@ -2,13 +2,11 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/control/overlap"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -82,7 +80,6 @@ type schema struct {
 	Type        string          `json:"type"`
 	Description string          `json:"description"`
 	Default     any             `json:"default"`
-	Versions    defaults.Row    `json:"x-fairlead-defaults"`
 	Legacy      bool            `json:"doNotSuggest"`
 	Enum        []any           `json:"enum"`
 	Examples    []any           `json:"examples"`
@@ -141,7 +138,7 @@ func properties(prefix string, raw json.RawMessage) ([]property, error) {
 			kind:        inner.kind(),
 			required:    slices.Contains(s.Required, named.name),
 			value:       literal(inner.Default),
-			description: inner.description() + describeVersions(inner.Versions),
+			description: inner.description(),
 		})
 		below, raw := prefix+named.name+".", named.raw
 		if item, err := parseSchema(inner.Items); err == nil && len(item.Properties) > 0 {
@@ -236,14 +233,4 @@ func literal(v any) string {
 		}
 		return string(data)
 	}
-}
-
-// describeVersions returns a sentence for each version of the defaults that changes a property.
-func describeVersions(row defaults.Row) (text string) {
-	for _, version := range defaults.Versions {
-		if value, ok := row[version]; ok {
-			text += fmt.Sprintf(" With defaults: %q, the default is %v.", version, cmp.Or[any](value, "not set"))
-		}
-	}
-	return text
 }

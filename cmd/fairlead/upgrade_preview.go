@@ -11,18 +11,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	manual "github.com/fairlead-io/fairlead"
-	"github.com/fairlead-io/fairlead/internal/authoring/preview"
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // upgradePreview is the output of `upgrade preview`.
 type upgradePreview struct {
-	From         preview.Release      `json:"from"`
+	From         string               `json:"from"`
 	To           string               `json:"to"`
 	Applications []applicationPreview `json:"applications"`
 }
@@ -32,10 +30,22 @@ type applicationPreview struct {
 	// Errors would make the new release refuse the application's file.
 	Errors config.Findings `json:"errors,omitempty"`
 	// Steps may be required before the upgrade, and Changes need none.
-	Steps   []preview.Change `json:"steps,omitempty"`
-	Changes []preview.Change `json:"changes,omitempty"`
-	// KeptDefaults are the settings with which the application keeps its release's behavior.
-	KeptDefaults []preview.Setting `json:"kept_defaults,omitempty"`
+	Steps   []previewedChange `json:"steps,omitempty"`
+	Changes []previewedChange `json:"changes,omitempty"`
+	// KeptDefaults are the settings with which locations keep their release's behavior.
+	KeptDefaults []keptDefault `json:"kept_defaults,omitempty"`
+}
+
+type previewedChange struct {
+	Subject   string   `json:"subject"`
+	Text      string   `json:"text"`
+	Endpoints []string `json:"endpoints"`
+}
+
+type keptDefault struct {
+	Key       string   `json:"key"`
+	Value     any      `json:"value"`
+	Endpoints []string `json:"endpoints"`
 }
 
 func newUpgradePreviewCommand(c *cli) *cobra.Command {
@@ -46,8 +56,9 @@ func newUpgradePreviewCommand(c *cli) *cobra.Command {
 		Long: `Run this command with the new release's binary, before you install it. It reads the applications
 from the cluster, which needs the admin role, and changes nothing.
 
-It validates each application with the new adapters, and lists the required steps and behavior
-changes that can affect its endpoints. The exit status is 2 if an application is no longer valid.`,
+It validates each application with the new adapters. For one with earlier defaults, it also lists the
+endpoints that can stop or give other results, and the settings that its locations keep.
+The exit status is 2 if an application is no longer valid.`,
 		Example: "  fairlead upgrade preview -c /etc/fairlead/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -83,7 +94,8 @@ func previewUpgrade(ctx context.Context, n *api.Client, installed *installedAdap
 	if err != nil {
 		return nil, err
 	}
-	result := &upgradePreview{From: oldestRelease(status.Nodes), To: product.Version, Applications: []applicationPreview{}}
+	from := oldestRelease(status.Nodes)
+	result := &upgradePreview{From: fmt.Sprintf("0.%d", from), To: product.Version, Applications: []applicationPreview{}}
 	if status.Cluster.Deployment == 0 {
 		return result, nil
 	}
@@ -95,15 +107,19 @@ func previewUpgrade(ctx context.Context, n *api.Client, installed *installedAdap
 		applications = []api.Application{{Version: status.Cluster.Deployment}}
 	case err != nil:
 		return nil, err
-	case result.From == preview.Earliest:
-		inherited = defaults.Oldest
+	case from == earliestRelease:
+		inherited = "0.4"
 	}
 	for _, running := range applications {
 		file, err := n.DeploymentFile(ctx, running.Version)
 		if err != nil {
 			return nil, err
 		}
-		a, err := previewApplication(file, result.From, inherited, installed)
+		a := applicationPreview{Name: cmp.Or(file.Application, appname.Default)}
+		d, err := a.validate(file, installed)
+		if d != nil && from <= lastReleaseWithVersions {
+			err = a.listChanges(d, &pb.Deployment{Name: file.Name, Source: []byte(file.Source), InheritedDefaults: inherited}, installed.facts)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("application %s: %w", a.Name, err)
 		}
@@ -112,67 +128,82 @@ func previewUpgrade(ctx context.Context, n *api.Client, installed *installedAdap
 	return result, nil
 }
 
+// Releases are given by their minor version.
+const (
+	// earliestRelease stands for 0.4.0 and all releases before it, which report the same version.
+	earliestRelease = 4
+	// lastReleaseWithVersions is the last release that had several versions of the defaults.
+	lastReleaseWithVersions = 8
+)
+
 // oldestRelease takes a version that it cannot read for the earliest, so that no change is left out.
-func oldestRelease(nodes []api.NodeStatus) preview.Release {
-	oldest, _ := preview.ParseRelease(product.Version)
+func oldestRelease(nodes []api.NodeStatus) int {
+	minorOf := func(version string) (minor int) {
+		_, _ = fmt.Sscanf(strings.TrimPrefix(version, "v"), "0.%d", &minor)
+		return max(minor, earliestRelease)
+	}
+	oldest := minorOf(product.Version)
 	for _, node := range nodes {
-		if node.Version == "" {
-			continue // it has never run
-		}
-		release, err := preview.ParseRelease(node.Version)
-		if err != nil {
-			return preview.Earliest
-		}
-		if release.Before(oldest) {
-			oldest = release
+		if node.Version != "" { // otherwise it has never run
+			oldest = min(oldest, minorOf(node.Version))
 		}
 	}
 	return oldest
 }
 
-func previewApplication(file *api.DeploymentFile, from preview.Release, inherited string, installed *installedAdapters) (applicationPreview, error) {
-	a := applicationPreview{Name: cmp.Or(file.Application, appname.Default)}
+// validate sets the errors. It returns the parsed file, unless it is invalid even without its adapters.
+func (a *applicationPreview) validate(file *api.DeploymentFile, installed *installedAdapters) (*config.Deployment, error) {
 	// A release does not include the user's own adapters.
-	facts := config.Facts{Load: installed.Load, Partial: true, InheritedDefaults: inherited}
+	facts := config.Facts{Load: installed.Load, Partial: true}
 	facts.Files = config.FilesIn(file.Files.Map(), errors.New("is not stored with the deployment"))
 	d, err := config.ParseDeployment(file.Name, []byte(file.Source), facts)
-	if errors.As(err, &a.Errors) {
-		a.Errors = slices.DeleteFunc(a.Errors, func(f config.Finding) bool { return f.Severity != config.Error })
-		// Most errors come from the adapters, and the changes can be listed without them.
-		if d, _ = config.ParseDeployment(file.Name, []byte(file.Source), config.Facts{}); d == nil {
-			return a, nil
-		}
-	} else if err != nil {
-		return a, err
+	if !errors.As(err, &a.Errors) {
+		return d, err
 	}
-	changes, err := preview.Changes(manual.BehaviorChanges, d, installed.facts, from)
+	a.Errors = slices.DeleteFunc(a.Errors, func(f config.Finding) bool { return f.Severity != config.Error })
+	d, _ = config.ParseDeployment(file.Name, []byte(file.Source), config.Facts{})
+	return d, nil
+}
+
+// listChanges describes the end of an earlier version of the defaults. It completes stored with d.
+func (a *applicationPreview) listChanges(d *config.Deployment, stored *pb.Deployment, adapters map[string]config.AdapterFacts) (err error) {
+	if d.Defaults == "0.8" {
+		return nil
+	}
+	if stored.Parsed, err = d.Encode(); err != nil {
+		return err
+	}
+	migrated, err := config.DecodeStored(stored)
 	if err != nil {
-		return a, err
+		return err
 	}
-	for _, change := range changes {
-		if change.IsStep {
-			a.Steps = append(a.Steps, change)
-		} else {
-			a.Changes = append(a.Changes, change)
+	for _, k := range migrated.KeptSettings(adapters) {
+		a.KeptDefaults = append(a.KeptDefaults, keptDefault{k.Path(), k.Value, []string{k.Location}})
+	}
+	for _, change := range defaultChanges {
+		if d.Defaults >= change.since {
+			continue
+		}
+		names := change.endpointsIn(d)
+		switch found := (previewedChange{change.subject, change.text, names}); {
+		case len(names) == 0:
+		case change.isStep:
+			a.Steps = append(a.Steps, found)
+		default:
+			a.Changes = append(a.Changes, found)
 		}
 	}
-	a.KeptDefaults, err = preview.Settings(d, installed.facts, inherited)
-	return a, err
+	return nil
 }
 
 func renderUpgradePreview(p *page, u *upgradePreview) {
-	from := u.From.String()
-	if u.From == preview.Earliest {
-		from += " or earlier"
-	}
-	p.linef(bold, "Upgrade from %s to %s", from, u.To)
+	p.linef(bold, "Upgrade from %s to %s", u.From, u.To)
 	for _, a := range u.Applications {
 		p.linef(plain, "")
 		p.linef(bold, "Application %s", a.Name)
-		if len(a.Errors)+len(a.Steps)+len(a.Changes) == 0 {
-			p.linef(good, "  No listed change affects its endpoints.")
-		}
-		if len(a.Errors) > 0 {
+		if len(a.Errors) == 0 {
+			p.linef(good, "  Its file is valid.")
+		} else {
 			p.linef(bad, "  The new release refuses its file. Correct it before you upgrade:")
 		}
 		for _, f := range a.Errors {
@@ -181,20 +212,17 @@ func renderUpgradePreview(p *page, u *upgradePreview) {
 		renderRows(p, warn, "Check", a.Steps)
 		renderRows(p, plain, "Change for", a.Changes)
 		if len(a.KeptDefaults) > 0 {
-			p.linef(plain, "  It keeps these defaults of %s:", defaults.Oldest)
+			p.linef(plain, "  It keeps these earlier defaults. Its next deployment must set each of them:")
 		}
-		for _, s := range a.KeptDefaults {
-			p.linef(plain, "    %s", describeSetting(s))
+		for _, k := range a.KeptDefaults {
+			p.linef(plain, "    %s: %v (%s)", k.Key, k.Value, strings.Join(k.Endpoints, ", "))
 		}
 	}
 	p.linef(plain, "")
-	p.linef(plain, "Changes to commands, alerts and nodes are listed in docs/reference/compatibility.md.")
-	if u.From == preview.Earliest {
-		p.linef(plain, "Steps for the cluster as a whole, and for releases before 0.4.0, are on that page too.")
-	}
+	p.linef(plain, "CHANGELOG.md has the other upgrade steps, which this command cannot check.")
 }
 
-func renderRows(p *page, s style, verb string, changes []preview.Change) {
+func renderRows(p *page, s style, verb string, changes []previewedChange) {
 	for _, change := range changes {
 		p.paragraph(s, "  ", verb+" "+strings.Join(change.Endpoints, ", ")+":")
 		p.paragraph(plain, "    ", change.Subject+": "+change.Text)

@@ -35,7 +35,6 @@ type fileResult struct {
 	Live []endpointResult `json:"live,omitempty"`
 	// Notes describe behavior that is valid but may be unexpected.
 	Notes []string `json:"notes,omitempty"`
-	otherDefaults
 	// runsWithDev means that the file's only errors are relative paths without a base_directory.
 	runsWithDev bool
 }
@@ -57,8 +56,7 @@ Endpoints are validated by starting their adapters. The adapters are looked up i
 ./adapters, in the adapters directory beside the application, and then next to this binary. Without
 --adapters, a node file's node.adapter_dirs replace that list if they contain adapters.
 
-A warning lists anything that could not be checked. For a deployment without a defaults line, a note
-lists the safer settings that the line would apply.
+A warning lists anything that could not be checked.
 
 --live also connects to each endpoint of a valid deployment, logs in, and shows which items would
 be picked up and why the others would not. Run it on a machine where the host will run. Nothing is
@@ -97,7 +95,6 @@ role or the node's socket, and is recorded as an event.`,
 				}
 				verdicts = append(verdicts, found)
 				if c.output == "table" {
-					c.noteOtherDefaults(found)
 					c.printNotes(found)
 				}
 			}
@@ -229,7 +226,6 @@ func (v *validator) validate(path string) (fileResult, error) {
 			if v.live.on {
 				found.Live = v.examine(d)
 			}
-			found.otherDefaults, err = v.otherDefaults(d)
 		}
 		found.runsWithDev = lacksOnlyBaseDirectory(name, data, facts, err)
 	}

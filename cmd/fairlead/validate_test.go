@@ -168,17 +168,3 @@ func TestValidateUsesAdapterDirsOfNodeFile(t *testing.T) {
 		}
 	}
 }
-
-func TestValidateListsSaferDefaultsWithoutDisturbingScripts(t *testing.T) {
-	app := filepath.Join(t.TempDir(), "app.yaml")
-	for line, listed := range map[string]int{"": 1, `defaults: "0.5"`: 0, `defaults: "0.6"`: 0} {
-		write(t, app, goodDeployment+line)
-		r := fairlead(t, "validate", app)
-		if r.code != exitOK || strings.Contains(r.out, "keep") || strings.Count(r.err, "keep: suspended (location orders)") != listed {
-			t.Errorf("%q: exit status %d, output %q, notes %q", line, r.code, r.out, r.err)
-		}
-		if r := fairlead(t, "validate", app, "-o", "json"); r.err != "" || strings.Count(r.out, "safer_defaults") != listed {
-			t.Errorf("%q: output %q, notes %q", line, r.out, r.err)
-		}
-	}
-}

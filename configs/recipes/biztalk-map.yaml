@@ -1,5 +1,4 @@
 # Run a BizTalk map with C# functoids. README.md explains how to install Mono and allow scripts.
-defaults: "0.8"
 hosts:
   orders: {clustered: true}
 receive_locations:

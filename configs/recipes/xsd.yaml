@@ -1,5 +1,4 @@
 # Check XML against an XML Schema. README.md explains how to install xmllint.
-defaults: "0.8"
 hosts:
   orders: {clustered: true}
 receive_locations:

@@ -1,5 +1,4 @@
 # Transform XML with XSLT 1.0. README.md explains how to install xsltproc.
-defaults: "0.8"
 hosts:
   orders: {clustered: true}
 receive_locations:

@@ -34,30 +34,24 @@ func buildAdapters(ctx context.Context) error {
 	return nil
 }
 
-// adapterReferences returns a page for each adapter in plugins/, the common properties and the defaults, by file name.
+// adapterReferences returns a page for each adapter in plugins/ and for the common properties, by file name.
 func adapterReferences(ctx context.Context) (map[string][]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 	defer cancel()
 	pages := map[string][]byte{}
 	common := commonRows{}
-	versions := defaultsTable{}
 	for _, b := range handler.Scan(ctx, []string{binaries}, nil) {
 		if _, err := os.Stat(filepath.Join(repository, "plugins", b.Name)); err != nil {
 			continue // installed from elsewhere
 		}
 		page, err := adapterReference(b, common)
-		if err == nil {
-			err = versions.addBinary(b)
-		}
 		if err != nil {
 			return nil, fmt.Errorf("adapter %s: %w", b.Name, err)
 		}
 		pages[adapterPages+"/"+b.Name+".md"] = page
 	}
 	pages[adapterPages+"/"+commonPage] = common.page()
-	var err error
-	pages[defaultsPage], err = versions.page()
-	return pages, err
+	return pages, nil
 }
 
 func adapterReference(b handler.Binary, common commonRows) ([]byte, error) {

@@ -33,7 +33,7 @@ func TestAdapterReferencesAreCurrent(t *testing.T) {
 	}
 	sources, _ := filepath.Glob(repository + "/plugins/*/main.go")
 	committed, _ := filepath.Glob(adapterPages + "/*.md")
-	built := len(pages) - 2 // without commonPage and defaultsPage
+	built := len(pages) - 1 // without commonPage
 	if built != len(sources) || built != len(committed)-1 {
 		t.Errorf("%d adapters are built, but plugins/ has %d and there are %d adapter pages", built, len(sources), len(committed)-1)
 	}

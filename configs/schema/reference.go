@@ -9,7 +9,6 @@ import (
 
 	orderedmap "github.com/pb33f/ordered-map/v2"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -24,9 +23,7 @@ type described struct {
 	Required    []string        `json:"required"`
 	Type        json.RawMessage `json:"type"` // a string or a list of strings
 	Items       *described      `json:"items"`
-	// Versions has the values in other versions of the defaults.
-	Versions defaults.Row `json:"x-fairlead-defaults"`
-	// Legacy marks a switch that only the page of the defaults describes.
+	// Legacy marks a key that is accepted, but that no file needs.
 	Legacy bool `json:"doNotSuggest"`
 	// Secret marks a value that should come from a reference.
 	Secret bool `json:"writeOnly"`
@@ -112,7 +109,6 @@ func (s *described) rows(page *strings.Builder, prefix string) error {
 			continue
 		}
 		value, meaning := v.defaultValue()
-		value = withVersions(value, v.Versions)
 		if slices.Contains(s.Required, p.Key) {
 			value = "required"
 		}

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/testserver"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -37,15 +36,6 @@ func benchSetting(b *testing.B, name string, usual int) float64 {
 		b.Fatalf("%s=%q: want a positive number", name, os.Getenv(name))
 	}
 	return value
-}
-
-// deployLatest deploys a file with the latest defaults, or with those that FAIRLEAD_BENCH_DEFAULTS names.
-func deployLatest(b *testing.B, c *testcluster.Cluster, file string, hosts ...string) {
-	b.Helper()
-	if version := cmp.Or(os.Getenv("FAIRLEAD_BENCH_DEFAULTS"), defaults.Latest); version != defaults.Implied {
-		file = fmt.Sprintf("%s: %q\n%s", defaults.Key, version, file)
-	}
-	c.MustDeploy(b, file, hosts...)
 }
 
 // completeFiles turns off the wait for files that are still being written, which no peer has.

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/testserver"
@@ -63,12 +62,12 @@ func BenchmarkCamel(b *testing.B) {
 			if strings.HasSuffix(f.name, threeNodes) {
 				nodes = 3
 			}
-			all := []contender{enter("fairlead", newNodeProduct(b, nodes, defaults.Latest)), enter("camel", &camelProduct{})}
+			all := []contender{enter("fairlead", newNodeProduct(b, nodes)), enter("camel", &camelProduct{})}
 			if f.tunable {
 				all = append(all, enter("tuned", &camelProduct{tuned: true}))
 			}
 			if os.Getenv("FAIRLEAD_BASELINE") != "" {
-				all = append(all, enter("baseline", newNodeProduct(b, nodes, "0.7", testcluster.Baseline(b))))
+				all = append(all, enter("baseline", newNodeProduct(b, nodes, testcluster.Baseline(b))))
 			}
 			compareRates(b, costs{}, "msgs/s", toolRounds, all)
 		})
@@ -114,7 +113,7 @@ func BenchmarkCamelKills(b *testing.B) {
 		b.Run(f.name, func(b *testing.B) {
 			newFlow := f.start(b)
 			n := scaled(b, f.messages)
-			products := map[string]product{"fairlead": newNodeProduct(b, 1, defaults.Latest), "camel": &camelProduct{}}
+			products := map[string]product{"fairlead": newNodeProduct(b, 1), "camel": &camelProduct{}}
 			for b.Loop() {
 				for name, p := range products {
 					t := surviveKills(b, p, newFlow(n), n)
@@ -202,12 +201,11 @@ type product interface {
 
 type nodeProduct struct {
 	cluster                  *testcluster.Cluster
-	defaults                 string
 	locations, ports, routes []string
 }
 
-func newNodeProduct(b *testing.B, nodes int, version string, options ...testcluster.Option) *nodeProduct {
-	return &nodeProduct{defaults: version, cluster: testcluster.Start(b, nodes, append(options, testcluster.Failover)...)}
+func newNodeProduct(b *testing.B, nodes int, options ...testcluster.Option) *nodeProduct {
+	return &nodeProduct{cluster: testcluster.Start(b, nodes, append(options, testcluster.Failover)...)}
 }
 
 // start keeps the endpoints of earlier rounds, which may still be settling their last messages.
@@ -222,8 +220,8 @@ func (p *nodeProduct) start(b *testing.B, f flow) {
 	}
 	p.locations = append(p.locations, fmt.Sprintf("in%d: {%s%s}", round, f.receive, to))
 	p.ports = append(p.ports, fmt.Sprintf("out%d: {%s}", round, f.send))
-	file := fmt.Sprintf("defaults: %q\nreceive_locations: {%s}\nsend_ports: {%s}\nroutes: [%s]\n",
-		p.defaults, strings.Join(p.locations, ", "), strings.Join(p.ports, ", "), strings.Join(p.routes, ", "))
+	file := fmt.Sprintf("receive_locations: {%s}\nsend_ports: {%s}\nroutes: [%s]\n",
+		strings.Join(p.locations, ", "), strings.Join(p.ports, ", "), strings.Join(p.routes, ", "))
 	mustSucceed(b, p.cluster.Deploy(b.Context(), "camel.yaml", file))
 }
 

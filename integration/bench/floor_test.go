@@ -56,7 +56,7 @@ func startNodeFloor(b *testing.B, program, delivery string) floorRig {
 	c := testcluster.Start(b, 1, testcluster.WithBuild(build))
 	r := floorRig{source: testhttp.ListenAddress(b), sink: testhttp.ListenAddress(b)}
 	r.middle = strings.Trim(strings.TrimPrefix(c.Nodes[0].Console(), "http:"), "/")
-	deployLatest(b, c, fmt.Sprintf(`
+	c.MustDeploy(b, fmt.Sprintf(`
 hosts: {source: {clustered: true}, sink: {clustered: true}}
 receive_locations:
   in: {host: source, adapter: floor, endpoint: {control: %q}, max_in_flight: 256, delivery: %s, to: [out]}

@@ -134,7 +134,7 @@ func (q *queueBench) createStreams(b *testing.B, names ...string) {
 func (q *queueBench) deploy(b *testing.B, nodes int, address string, s queueSettings, options ...testcluster.Option) {
 	b.Helper()
 	q.cluster = testcluster.Start(b, nodes, append([]testcluster.Option{testcluster.Failover, testcluster.Adapters(b, "queue", "steps")}, options...)...)
-	deployLatest(b, q.cluster, fmt.Sprintf(`
+	q.cluster.MustDeploy(b, fmt.Sprintf(`
 hosts:
   carrier: {clustered: true}
 receive_locations:

@@ -69,7 +69,7 @@ func benchHTTPToQueue(b *testing.B, nodes int, deployment string) {
 	build := testcluster.Adapters(b, "http", "queue")
 	start := func(build testcluster.Option, brokerAddress string) (*testcluster.Cluster, string) {
 		c, address := testcluster.Start(b, nodes, build), testhttp.ListenAddress(b)
-		deployLatest(b, c, fmt.Sprintf(deployment, "cold", address, strings.Replace(broker.Endpoint("out.x"), broker.Address(0), brokerAddress, 1)), "intake")
+		c.MustDeploy(b, fmt.Sprintf(deployment, "cold", address, strings.Replace(broker.Endpoint("out.x"), broker.Address(0), brokerAddress, 1)), "intake")
 		return c, "http://" + address
 	}
 	c, url := start(build, broker.Address(0))
@@ -153,7 +153,7 @@ func BenchmarkHTTPTakeover(b *testing.B) {
 		b.Run(standby, func(b *testing.B) {
 			broker, address, client := testserver.StartBroker(b), testhttp.ListenAddress(b), testhttp.NewClient(b)
 			stage := &takeoverStage{b: b, c: testcluster.Start(b, 3, testcluster.Profile("lan"))}
-			deployLatest(b, stage.c, fmt.Sprintf(listenerToQueue, standby, address, broker.Endpoint("out.x")), takeoverHost)
+			stage.c.MustDeploy(b, fmt.Sprintf(listenerToQueue, standby, address, broker.Endpoint("out.x")), takeoverHost)
 			for _, leads := range []bool{false, true} {
 				b.Run(map[bool]string{false: "leader-elsewhere", true: "it-led-too"}[leads], func(b *testing.B) {
 					var gaps []float64

@@ -11,7 +11,6 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/delayproxy"
@@ -79,7 +78,7 @@ func slowDownAndKill(t *testing.T, c *testcluster.Cluster, f flow, line *delaypr
 		}
 	}
 	line.SetBandwidth(fastLine)
-	c.MustDeploy(t, defaults.Line+fmt.Sprintf(`
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {h: {clustered: true}}
 receive_locations: {in: {host: h, %s, steps: [{step: set, with: {properties: {seen: '"yes"'}}}], to: [out]}}
 send_ports: {out: {host: h, %s}}

@@ -101,7 +101,7 @@ func newOrderedStage(b *testing.B, broker orderedBroker) *orderedStage {
 	b.Cleanup(server.Close)
 	c := testcluster.Start(b, 3, testcluster.Profile("lan"), testcluster.Adapters(b, "file", "http", "queue"), testcluster.QueueServers)
 	s.cluster = &takeoverStage{b: b, c: c}
-	deployLatest(b, c, fmt.Sprintf(`
+	c.MustDeploy(b, fmt.Sprintf(`
 hosts:
   intake: {clustered: true, failover: {max: 60, within: 1m, retry_after: 1m}}
 receive_locations:

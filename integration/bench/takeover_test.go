@@ -176,7 +176,7 @@ func newTakeoverStage(b *testing.B, profile, standby string, restarts int) *take
 	})
 	s.c = testcluster.Start(b, 3, testcluster.Profile(profile))
 	// One connection, so that a new session is a new owner's.
-	deployLatest(b, s.c, fmt.Sprintf(`
+	s.c.MustDeploy(b, fmt.Sprintf(`
 hosts:
   intake:
     clustered: true

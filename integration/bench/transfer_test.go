@@ -143,7 +143,7 @@ type transfer struct{ receive, send string }
 func deployTransfer(b *testing.B, w transfer, pollEvery time.Duration, options ...testcluster.Option) *testcluster.Cluster {
 	b.Helper()
 	c := testcluster.Start(b, 1, options...)
-	deployLatest(b, c, fmt.Sprintf(`
+	c.MustDeploy(b, fmt.Sprintf(`
 hosts: {carrier: {clustered: true}}
 receive_locations:
   in: {host: carrier, %s, schedule: {every: %s}, to: [out]}

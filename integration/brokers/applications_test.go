@@ -16,7 +16,7 @@ import (
 func startCurrentFlow(t *testing.T, broker map[string]any, deployment string) flow {
 	t.Helper()
 	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "queue", "http", "steps"))
-	return deployFlow(t, c, "0.8", broker, deployment)
+	return deployFlow(t, c, broker, deployment)
 }
 
 // startResponder answers requests with the result of a lookup, through a port that sends no headers.

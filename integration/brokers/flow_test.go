@@ -33,10 +33,10 @@ hosts:
 func startFlow(t *testing.T, nodes int, broker map[string]any, deployment string) flow {
 	t.Helper()
 	c := testcluster.Start(t, nodes, testcluster.Adapters(t, "file", "queue"))
-	return deployFlow(t, c, "0.7", broker, deployment)
+	return deployFlow(t, c, broker, deployment)
 }
 
-func deployFlow(t *testing.T, c *testcluster.Cluster, defaults string, broker map[string]any, deployment string) flow {
+func deployFlow(t *testing.T, c *testcluster.Cluster, broker map[string]any, deployment string) flow {
 	t.Helper()
 	f := flow{c, t.TempDir()}
 	properties, err := json.Marshal(broker)
@@ -47,7 +47,7 @@ func deployFlow(t *testing.T, c *testcluster.Cluster, defaults string, broker ma
 		"BROKER", strings.Trim(string(properties), "{}"),
 		"FOLDER", fmt.Sprintf(`directory: %q, name: "{{fairlead.id}}"`, f.folder),
 	)
-	c.MustDeploy(t, fmt.Sprintf("defaults: %q", defaults)+preamble+placeholders.Replace(deployment), host)
+	c.MustDeploy(t, preamble+placeholders.Replace(deployment), host)
 	return f
 }
 

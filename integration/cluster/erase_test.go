@@ -22,7 +22,6 @@ import (
 )
 
 const eraseDeployment = `
-defaults: "0.7"
 hosts: {intake: {clustered: true}}
 receive_locations:
   orders:

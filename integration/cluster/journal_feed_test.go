@@ -127,7 +127,6 @@ func TestJournalRecipesSurviveFailovers(t *testing.T) {
 	defer logServer.CloseClientConnections()
 	in, out, archive := t.TempDir(), t.TempDir(), t.TempDir()
 	c.MustDeploy(t, fmt.Sprintf(`
-defaults: "0.8"
 hosts: {orders: {clustered: true}}
 receive_locations:
   in: {host: orders, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}, to: [out]}

@@ -48,7 +48,6 @@ func TestTwoPortsShareTheAlertForAPartnersCertificate(t *testing.T) {
 	defer partner.Close()
 	writeFile(t, "1", n.Dir, "in", "a.json")
 	writeFile(t, fmt.Sprintf(`application: shop
-defaults: "0.7"
 receive_locations:
   in: {adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 1s}, to: [a, b]}
 send_ports:

@@ -55,7 +55,6 @@ func worksOnAPhone(u user, n *node) {
 }
 
 const taxFile = `application: tax
-defaults: "0.7"
 send_ports:
   office:
     adapter: http

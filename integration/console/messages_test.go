@@ -24,7 +24,6 @@ const (
 )
 
 const shopFile = `application: shop
-defaults: "0.7"
 hosts: {main: {clustered: true}}
 receive_locations:
   orders:

@@ -9,8 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
-const shopsApplication = `defaults: "0.8"
-base_directory: %s
+const shopsApplication = `base_directory: %s
 tables:
   shops:
     rows:

@@ -21,7 +21,6 @@ import (
 )
 
 const shopApplication = `application: shop
-defaults: "0.7"
 counters: {invoice: {digits: 4}}
 receive_locations:
   orders:

@@ -19,7 +19,6 @@ import (
 )
 
 const as2Location = `
-defaults: "0.7"
 hosts: {edi: {clustered: true, failover: {max: 60, within: 1m, retry_after: 1m}}}
 receive_locations:
   partners:

@@ -22,7 +22,6 @@ import (
 )
 
 const changingListeners = `
-defaults: "0.7"
 hosts: {h: {clustered: true}}
 receive_locations:
   http:

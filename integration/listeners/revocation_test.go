@@ -18,7 +18,6 @@ import (
 )
 
 const revocableListener = `
-defaults: "0.7"
 hosts: {h: {clustered: true, drain_timeout: %s}}
 receive_locations:
   in: {host: h, adapter: %s, to: [out], endpoint: {listen: %q, %s}}

@@ -13,7 +13,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
@@ -159,29 +158,6 @@ func TestExampleDeploymentsValidate(t *testing.T) {
 		isStrict, isFile := strict[file]
 		if strings.Contains(strings.ToLower(line), "warning") && (isStrict || !isFile) {
 			t.Error(line)
-		}
-	}
-}
-
-// Users copy examples, so a deployment without the line would get the defaults of an old release.
-func TestExamplesHaveTheLatestDefaults(t *testing.T) {
-	t.Parallel()
-	check := func(place, code string) {
-		var fields map[string]any
-		_ = yaml.Unmarshal([]byte(code), &fields) // a mapping is all that can be a deployment
-		version, isSet := fields[defaults.Key]
-		if (isSet || example(fields).isDeployment()) && version != defaults.Latest {
-			t.Errorf("%s: start the example with %s", place, defaults.Line)
-		}
-	}
-	for _, p := range allPages(t) {
-		for _, b := range p.blocks {
-			check(fmt.Sprintf("%s:%d", p.path, b.line), b.yaml())
-		}
-	}
-	for _, path := range sourceFiles(t) {
-		if strings.HasPrefix(path, "configs/") && strings.HasSuffix(path, ".yaml") {
-			check(path, readFile(t, path))
 		}
 	}
 }

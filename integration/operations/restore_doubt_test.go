@@ -87,7 +87,7 @@ func TestRestoredQueuesAndBatchesKeepTheirIdentity(t *testing.T) {
 	t.Parallel()
 	m := startQueueMachine(t)
 	in, out, daily := m.folder("in"), m.folder("out"), m.folder("daily")
-	m.deploy(`defaults: "0.6"` + queueAndBatch)
+	m.deploy(queueAndBatch)
 	m.Run("location", "stop", "reader")
 	in.put("before")
 	in.has()

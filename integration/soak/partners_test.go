@@ -65,7 +65,6 @@ func (p *partners) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (p *partners) plan() string {
 	return strings.NewReplacer("DIR", p.dir, "URL", p.url).Replace(`
-defaults: "0.8"
 hosts:
   main: {clustered: true, failover: {max: 60}}
 receive_locations:

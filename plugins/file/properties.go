@@ -93,7 +93,7 @@ func checkMarker(name string) error {
 // JSONSchemaExtend lets the default of max_in_flight follow the rule of the location's port. It also
 // removes the default of max_write_pause, because no value has the same effect as omitting it.
 func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
-	inflight.Rule{Defaults: "0.7", Messages: 128}.Declare(s)
+	inflight.Rule{Messages: 128}.Declare(s)
 	pause := s.Properties.Value("max_write_pause")
 	pause.Default = nil
 	pause.Description = "How long a file must stay unchanged if no done file shows that it is complete, even if its writer has closed it. " +

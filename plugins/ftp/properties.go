@@ -197,5 +197,5 @@ func (c connection) hostPort() (host, port string, err error) {
 
 // JSONSchemaExtend declares the default of max_in_flight.
 func (sendProperties) JSONSchemaExtend(s *jsonschema.Schema) {
-	inflight.Rule{Defaults: "0.7", If: inflight.Unless("direct_upload", true), Messages: 128}.Declare(s)
+	inflight.Rule{If: inflight.Unless("direct_upload", true), Messages: 128}.Declare(s)
 }

@@ -62,7 +62,7 @@ func (p receiveProperties) skipsSeen() bool {
 // JSONSchemaExtend declares the default of max_in_flight, which limits how many emails are settled together.
 func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
 	withoutCopies := map[string]any{"properties": map[string]any{"copy_to": false}}
-	inflight.Rule{Defaults: "0.7", If: withoutCopies, Messages: 128}.Declare(s)
+	inflight.Rule{If: withoutCopies, Messages: 128}.Declare(s)
 }
 
 // Reads declares which emails a location reads.

@@ -12,7 +12,6 @@ import (
 	"time"
 	"unicode/utf16"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -39,9 +38,6 @@ func imported(t testing.TB, o Options, files ...File) (*Result, *config.Deployme
 	d, err := config.ParseDeployment("app.yaml", []byte(made.Deployment), config.Facts{Files: fileSource(o.Files)})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, made.Deployment)
-	}
-	if d.Defaults != defaults.Latest {
-		t.Errorf("got defaults %q, want the latest", d.Defaults)
 	}
 	return made, d
 }

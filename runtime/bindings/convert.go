@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/biztalk"
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -167,7 +166,6 @@ func (c *converter) convert() (*Result, error) {
 func (c *converter) result() (*Result, error) {
 	flows, blockers, plan := c.flows()
 	root, locations := &section{}, c.locationSections()
-	root.add(defaults.Key, defaults.Latest, "")
 	if c.isApplication() {
 		c.variables.declare(root, c.options.Name)
 	}

@@ -21,10 +21,7 @@ func TestGroupHasTheAddressesOfItsHosts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.EncodeFor(4); !errors.As(err, new(*NeedsVersionError)) {
-		t.Errorf("encoding for older nodes: got %v, want NeedsVersionError", err)
-	}
-	stored, err := d.EncodeFor(5)
+	stored, err := d.EncodeForLedger()
 	if err == nil {
 		d, err = DecodeDeployment(stored)
 	}

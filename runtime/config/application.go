@@ -139,10 +139,8 @@ func Union(all []*Deployment) *Deployment {
 		StepAdapters:     unionOf(all, func(d *Deployment) map[string]string { return d.StepAdapters }),
 		Files:            unionOf(all, func(d *Deployment) map[string][]byte { return d.Files }),
 		Adapters:         map[string]AdapterPin{},
-		unionDefaults:    make(map[string]string, len(all)),
 	}
 	for _, d := range all {
-		u.unionDefaults[d.ApplicationName()] = d.Defaults
 		u.Routes = append(u.Routes, d.Routes...)
 		for name, pin := range d.Adapters {
 			sums := u.Adapters[name].SHA256

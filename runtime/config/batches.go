@@ -20,9 +20,8 @@ import (
 // other keys have moved to the generated endpoints.
 type Batch struct {
 	batchconfig.Settings
-	OwnFormat bool     `json:"own_format,omitempty" defaults:"0.4=true,legacy" jsonschema_description:"If true, the batch does not take its delimiter, line endings and encoding from the port's steps. Default: false."`
-	Counters  []string `json:"counters,omitempty" jsonschema:"maxItems=8" jsonschema_description:"Counters that number each closed batch. The port's own counters number each message before it joins a batch."`
-	Steps     []Step   `json:"steps,omitempty" jsonschema_description:"Processing steps that run on each closed batch, such as compress or pgp. The port's own steps run on each message before it joins a batch."`
+	Counters []string `json:"counters,omitempty" jsonschema:"maxItems=8" jsonschema_description:"Counters that number each closed batch. The port's own counters number each message before it joins a batch."`
+	Steps    []Step   `json:"steps,omitempty" jsonschema_description:"Processing steps that run on each closed batch, such as compress or pgp. The port's own steps run on each message before it joins a batch."`
 }
 
 // BatchPortOf returns the port whose batch section has generated a receive location (if receive is

@@ -116,15 +116,7 @@ func hasStepNamed(steps []*tree, name string) bool {
 func (d *document) inheritFormat(name string) *tree {
 	at := keyPath{"send_ports", name}
 	port := d.root.descend(at)
-	batch := port.child("batch").without("own_format")
-	switch port.textAt("batch", "own_format") {
-	case "", "false":
-	case "true":
-		d.ownFormats = append(d.ownFormats, name)
-		return batch
-	default:
-		d.errorf(at.with("batch", "own_format"), "use true or false", "is not a boolean")
-	}
+	batch := port.child("batch").without()
 	f, certain := formatAfter(port.stepTrees(), batch.textAt("format"))
 	own := batch.stepTrees()
 	if !certain || hasStepNamed(own, "convert") { // that step determines the output
@@ -162,7 +154,7 @@ func (c *deploymentCheck) batchFormat(name, sender string) {
 	port := c.root.descend(at)
 	batch := port.child("endpoint")
 	own := c.root.descend(keyPath{"send_ports", sender}).stepTrees()
-	if hasStepNamed(own, "convert") || slices.Contains(c.ownFormats, name) {
+	if hasStepNamed(own, "convert") {
 		return
 	}
 	chains := [][]*tree{port.stepTrees()}

@@ -48,13 +48,6 @@ func TestBatchSectionExpands(t *testing.T) {
 	if want := `[1024,"",[{"step":"each"}],{"store":"daily"},{"store":"daily"},["daily-send"],"file","1/s",[{"step":"whole","with":{"key":"dummy-key","timeout":"1d"}}]]`; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	_, err = d.EncodeFor(5)
-	if needs, ok := errors.AsType[*NeedsVersionError](err); !ok || needs.Key != "send_ports.daily.batch" {
-		t.Errorf("for released nodes: %v", err)
-	}
-	if stored, err := d.EncodeFor(6); err != nil || !d.Is(stored) {
-		t.Errorf("stored as %s, error %v", stored, err)
-	}
 	if shown, err := Redacted("app.yaml", file(batchDeployment), nil); err != nil || strings.Contains(string(shown), "dummy-key") {
 		t.Errorf("redacted as %s, error %v", shown, err)
 	}
@@ -128,11 +121,8 @@ func TestBatchHasTheFormatOfThePortsSteps(t *testing.T) {
 	f.Adapters["file"] = adapter
 	head, _, _ := strings.Cut(batchDeployment, "steps:")
 	const convert = "step: convert, with: {to: csv, delimiter: semicolon, line_endings: crlf, bom: true}"
-	for _, c := range []struct{ inherited, line, location, port, batch, want string }{
-		{inherited: "0.4", port: "{" + convert + "}", batch: "csv", want: `[null,null]`},
-		{line: "defaults: 0.4", port: "{" + convert + "}", batch: "csv", want: `[null,null]`},
-		{inherited: "0.4", line: "defaults: 0.6", port: "{" + convert + "}", batch: "csv", want: `[";","crlf","charset"]`},
-		{inherited: "0.4", port: "{" + convert + "}", batch: "csv, own_format: false", want: `[";","crlf","charset"]`},
+	for _, c := range []struct{ location, port, batch, want string }{
+		{port: "{" + convert + "}", batch: "csv", want: `[";","crlf","charset"]`},
 		{port: "{" + convert + "}, {step: set}", batch: "csv, steps: [{step: whole}]", want: `[";","crlf","charset","whole"]`},
 		{port: "{" + convert + "}", batch: "csv, delimiter: tab, line_endings: lf, steps: [{step: charset}]", want: `["tab","lf","charset"]`},
 		{port: "{" + convert + "}, {step: charset, with: {to: UTF-8}}", batch: "lines", want: `[null,"crlf"]`},
@@ -143,8 +133,7 @@ func TestBatchHasTheFormatOfThePortsSteps(t *testing.T) {
 		{location: "{" + convert + "}", batch: "csv", want: `[null,null,"send_ports.daily.batch"]`},
 	} {
 		source := strings.Replace(head, "to: [daily]", "to: [daily], steps: ["+c.location+"]", 1)
-		f.InheritedDefaults = c.inherited
-		d, err := ParseDeployment("app.yaml", file(source+"steps: ["+c.port+"]\n    batch: {format: "+c.batch+"}\n"+c.line), f)
+		d, err := ParseDeployment("app.yaml", file(source+"steps: ["+c.port+"]\n    batch: {format: "+c.batch+"}\n"), f)
 		if err != nil {
 			t.Fatalf("%+v: %v", c, err)
 		}

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"errors"
 	"strings"
 	"testing"
 )
@@ -22,9 +21,6 @@ func TestCountersNumberMessagesAndBatches(t *testing.T) {
 	got := asJSON(t, []any{d.Qualified().CountersOf("pay.daily"), d.Qualified().CountersOf("pay.daily-send"), len(d.Counters)})
 	if want := `[[{"Name":"pay.entry"}],[{"Name":"pay.file","digits":3}],2]`; got != want {
 		t.Errorf("got %s, want %s", got, want)
-	}
-	if _, err := d.EncodeFor(6); !errors.As(err, new(*NeedsVersionError)) {
-		t.Errorf("for older nodes: got %v", err)
 	}
 }
 

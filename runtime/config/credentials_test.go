@@ -7,10 +7,10 @@ import (
 
 func TestLiteralCredentialsAreHiddenEverywhere(t *testing.T) {
 	facts := Facts{Adapters: map[string]AdapterFacts{"web": {SendSchema: []byte(`{"type": "object", "properties": {
-		"url": {"type": "string"}, "token_url": {"type": "string"},
+		"url": {"type": "string", "examples": ["https://example.com/{{filename}}"]}, "token_url": {"type": "string"},
 		"certificate": {"type": "string"},
 		"form": {"type": "object", "properties": {"fields": {"type": "object", "additionalProperties": {"type": "string"}}}},
-		"headers": {"type": "object", "additionalProperties": {"type": "string"}},
+		"headers": {"type": "object", "description": "Values may have placeholders, such as {{fairlead.id}}.", "additionalProperties": {"type": "string"}},
 		"options": {"type": "object", "additionalProperties": {"type": "string"}}}}`)}}}
 	source := func(endpoint string) []byte {
 		return []byte("hosts: {h: {}}\nsend_ports: {tokens: {host: h, adapter: web, endpoint: {" + endpoint + "}}}")

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -38,18 +37,5 @@ func TestDependencyDefaultsAndNames(t *testing.T) {
 	all := d.Groups()[0].Dependencies
 	if b := all[1]; b.Name != "command check (2)" || b.ID == all[0].ID || b.Every.D() != 5*time.Second || b.Timeout != b.Every || b.Threshold != 3 {
 		t.Errorf("got %+v", all)
-	}
-}
-
-func TestOlderNodesNeverIgnoreDependencies(t *testing.T) {
-	for keys, refused := range map[string]bool{`depends_on: [{mount: /a}]`: true, `start_timeout: 1m`: true, `depends_on: []`: false} {
-		d, err := parseHostKeys(keys)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, err = d.EncodeFor(5)
-		if _, needs := errors.AsType[*NeedsVersionError](err); needs != refused {
-			t.Errorf("%s: %v", keys, err)
-		}
 	}
 }

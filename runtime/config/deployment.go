@@ -16,7 +16,7 @@ import (
 // defaults set. Equal deployments have the same JSON encoding.
 type Deployment struct {
 	Application      string                     `json:"application,omitempty" jsonschema_description:"Name of the application. Deploying it replaces only its own hosts, endpoints and routes, which the cluster names APPLICATION.NAME. Default: default, whose names have no prefix."`
-	Defaults         string                     `json:"defaults,omitempty" jsonschema:"enum=0.4,enum=0.5,enum=0.6,enum=0.7,enum=0.8" jsonschema_description:"Version of the default settings. Use the latest in new files. Without this key, an application has the defaults of 0.5, or those of 0.4 if it was upgraded directly from release 0.4.0."`
+	Defaults         string                     `json:"defaults,omitempty" jsonschema_extras:"doNotSuggest=true" jsonschema:"oneof_type=string;number" jsonschema_description:"Has no effect."`
 	Hosts            map[string]Host            `json:"hosts,omitempty" jsonschema_description:"Hosts by name. A host is a set of adapter processes that run, move and restart together."`
 	ReceiveLocations map[string]ReceiveLocation `json:"receive_locations,omitempty" jsonschema_description:"Receive locations by name. Each reads items from one source."`
 	SendPorts        map[string]SendPort        `json:"send_ports,omitempty" jsonschema_description:"Send ports by name. Each sends messages to one destination."`
@@ -39,8 +39,6 @@ type Deployment struct {
 
 	// Warnings are findings that do not prevent deployment.
 	Warnings Findings `json:"-"`
-
-	unionDefaults map[string]string // in the result of [Union]: Defaults by application
 }
 
 // Host is a set of adapter handlers that run and move together.
@@ -90,24 +88,29 @@ type ReceiveLocation struct {
 	OnFailure   string         `json:"on_failure" jsonschema:"enum=suspend,enum=hold,default=suspend" jsonschema_description:"What an ordered location does when an item is suspended. With hold, later items wait until an operator resolves it. With suspend, they continue."`
 	Delivery    string         `json:"delivery" jsonschema:"enum=exactly-once,enum=at-least-once,default=exactly-once" jsonschema_description:"With at-least-once, successful deliveries are not recorded in the ledger. That is faster, but items in flight during a crash may be delivered twice."`
 	Track       string         `json:"track" jsonschema:"enum=none,enum=headers,enum=content,default=headers" jsonschema_description:"What the message history stores on the nodes, for a limited time. With headers, it stores each message's events and properties; with content, also its content."`
-	Keep        string         `json:"keep,omitempty" jsonschema:"enum=none,enum=suspended,enum=cluster" defaults:"0.6=suspended" jsonschema_description:"Extra copies of message content. With suspended, a suspended message's content is copied so that it can be read and replaced, and is retained as long as the history. With cluster, content is stored on three nodes' queue servers before it is sent, until every port has it or an operator discards it; use this for sources that offer each item only once. A broker's suspended messages are always copied, unless keep or track is none."`
+	Keep        string         `json:"keep,omitempty" jsonschema:"enum=none,enum=suspended,enum=cluster,default=suspended" jsonschema_description:"Extra copies of message content. With suspended, a suspended message's content is copied so that it can be read and replaced, and is retained as long as the history. With cluster, content is stored on three nodes' queue servers before it is sent, until every port has it or an operator discards it; use this for sources that offer each item only once. A broker's suspended messages are always copied, unless keep or track is none."`
 	Attention   sdk.Duration   `json:"attention_after" jsonschema:"default=1h" jsonschema_description:"How long an item may stay undelivered before an alert is raised, and how long the location may be stopped before that is notified. 0s disables both."`
 	Expect      []expect.Spec  `json:"expect,omitempty" jsonschema_description:"Items that are expected to arrive. An alert is raised when they are overdue. An expectation applies from the first period that starts after it is deployed."`
 	Steps       []Step         `json:"steps,omitempty" jsonschema_description:"Processing steps that run in order on every item, before routing. At most 32."`
 	OnBadPart   string         `json:"on_bad_part,omitempty" jsonschema:"enum=fail_item,enum=fail_part" jsonschema_description:"What happens when a step fails on one part of an item that was split. With fail_item, no part is sent. With fail_part, the other parts are delivered. Default: fail_item."`
 	FailedTo    string         `json:"failed_to,omitempty" jsonschema_description:"Send port that gets a message, with the error as properties, when a step or routing fails on it. Default: the message is suspended."`
 	ReplyFrom   string         `json:"reply_from,omitempty" jsonschema_description:"Send port whose response goes back to the sender of each request. Only for adapters that listen, such as http."`
-	SettleAfter string         `json:"settle_after,omitempty" jsonschema:"enum=chain,enum=call" defaults:"0.6=chain" jsonschema_description:"When an item whose port responds leaves its source, or its sender is answered. With chain, that is once all results are delivered. With call, it is once the first response is stored; the response then continues by itself. Default: \"chain\", but \"call\" for a waiting sender or a row that can change."`
+	SettleAfter string         `json:"settle_after,omitempty" jsonschema:"enum=chain,enum=call" jsonschema_description:"When an item whose port responds leaves its source, or its sender is answered. With chain, that is once all results are delivered. With call, it is once the first response is stored; the response then continues by itself. Default: chain."`
 	Repetition
 
 	minInFlight     int
 	inFlightReason  string
 	widens          bool
-	defaultInFlight bool // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
+	earlierDefaults string // see [Deployment.KeptSettings]
+	defaultInFlight bool   // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
 }
 
-// ignoreRecords is a value of record_order.
-const ignoreRecords = "ignore"
+const (
+	// ignoreRecords is a value of record_order.
+	ignoreRecords = "ignore"
+	// settleAfterChain is the default of settle_after.
+	settleAfterChain = "chain"
+)
 
 // IgnoresRecords reports whether the versions of a record may overtake each other.
 func (l ReceiveLocation) IgnoresRecords() bool { return l.RecordOrder == ignoreRecords }
@@ -133,32 +136,32 @@ type Route struct {
 
 // SendPort is one destination endpoint.
 type SendPort struct {
-	Description       string            `json:"description,omitempty" jsonschema:"maxLength=1000" jsonschema_description:"Note for operators, such as the purpose of the port and whom to call. Changing it restarts nothing. At most 1000 characters."`
-	Host              string            `json:"host" jsonschema:"minLength=1" jsonschema_description:"Host that runs the port. A deployment without hosts gets a clustered host named main. Default: main."`
-	Adapter           string            `json:"adapter" jsonschema:"required,minLength=1" jsonschema_description:"Adapter that sends the messages, such as queue."`
-	Endpoint          map[string]any    `json:"endpoint" jsonschema_description:"The adapter's properties, listed by fairlead adapter describe. Strings may contain ${secret:NAME}, ${env:NAME}, ${file:/path} and ${command:NAME}, which are resolved on the node that runs the port."`
-	Retry             Retry             `json:"retry" jsonschema_description:"Retry policy for failed sends. A destination outage uses no attempts: messages wait until it ends."`
-	InDoubt           string            `json:"in_doubt" jsonschema:"enum=resend,enum=suspend,default=resend" jsonschema_description:"What to do when a message may have arrived before a failover and the adapter cannot check: resend it with fairlead.redelivered set, or suspend it for an operator to decide."`
-	ImplicitOverwrite string            `json:"implicit_overwrite,omitempty" jsonschema:"enum=warn,enum=refuse" defaults:"0.6=refuse,legacy" jsonschema_description:"What validation does if two messages can get the same file name, and the port would overwrite the first only because if_exists is not set. Default: warn."`
-	MaxInFlight       int               `json:"max_in_flight" jsonschema:"minimum=1,maximum=4096,default=16" jsonschema_description:"Maximum number of concurrent sends. The default is 384 for a JetStream port, 256 for a Kafka port from defaults 0.7, and 128 for most file ports, unless they set rate or ordered, or have steps before defaults 0.8. A port with batch adds up to 256 messages at a time to its batches by default."`
-	Ordered           bool              `json:"ordered" jsonschema:"default=false" jsonschema_description:"If true, each message is sent only after the previous one has arrived. Every location that sends to this port must be ordered."`
-	OnFailure         string            `json:"on_failure,omitempty" jsonschema:"enum=suspend,enum=hold" jsonschema_description:"With hold, an item that is suspended on its way to this ordered port holds back the later items of its location. Other failures do not. Default: suspend."`
-	Backup            string            `json:"backup,omitempty" jsonschema_description:"Send port that gets a message when this port cannot deliver it. If there is no backup, or it also fails, the message is suspended."`
-	BackupAfter       sdk.Duration      `json:"backup_after,omitempty" jsonschema_description:"How long the destination may be unreachable before messages go to backup instead of waiting, such as 10m. Requires backup. Default: messages wait until the outage ends."`
-	ClaimCheck        ClaimCheck        `json:"claim_check,omitzero" jsonschema_description:"Handles messages that are too large for the destination. Another send port writes the content to a file, and this port sends a small claim that points to it."`
-	Rate              string            `json:"rate,omitempty" jsonschema_description:"Maximum send rate, such as 50/s, 600/m or 10/h. After an idle period, up to one second's worth of messages may be sent in a burst."`
-	Window            string            `json:"window,omitempty" jsonschema_description:"When messages may be sent, such as 06:00-22:00 or Mon-Fri 06:00-22:00. At other times they wait."`
-	Holidays          schedule.Holidays `json:"holidays,omitempty" jsonschema_description:"Dates on which messages wait, such as 2026-12-25, or 12-25 for every year."`
-	Timezone          string            `json:"timezone,omitempty" jsonschema_description:"IANA time zone of window and holidays, such as Europe/Paris. Default: UTC."`
-	Counters          []string          `json:"counters,omitempty" jsonschema:"maxItems=8" jsonschema_description:"Counters that number each message before the port's steps run. Each sets the property counter.NAME. At most 8."`
-	Steps             []Step            `json:"steps,omitempty" jsonschema_description:"Processing steps that run in order on every message, before it is sent. At most 32. They cannot split messages."`
-	FailedTo          string            `json:"failed_to,omitempty" jsonschema_description:"Send port that gets a message, with the error as properties, when a step of this port fails on it, or when this port gives up and has no backup. Default: the message is suspended."`
-	ResponseTo        []string          `json:"response_to,omitempty" jsonschema_description:"Send ports that get each response of this port as a new message. Only for adapters that return responses."`
-	Batch             Batch             `json:"batch,omitzero" jsonschema_description:"Gathers messages on the queue servers and sends them as one file. The port's host must be clustered. Default: each message is sent on its own."`
+	Description string            `json:"description,omitempty" jsonschema:"maxLength=1000" jsonschema_description:"Note for operators, such as the purpose of the port and whom to call. Changing it restarts nothing. At most 1000 characters."`
+	Host        string            `json:"host" jsonschema:"minLength=1" jsonschema_description:"Host that runs the port. A deployment without hosts gets a clustered host named main. Default: main."`
+	Adapter     string            `json:"adapter" jsonschema:"required,minLength=1" jsonschema_description:"Adapter that sends the messages, such as queue."`
+	Endpoint    map[string]any    `json:"endpoint" jsonschema_description:"The adapter's properties, listed by fairlead adapter describe. Strings may contain ${secret:NAME}, ${env:NAME}, ${file:/path} and ${command:NAME}, which are resolved on the node that runs the port."`
+	Retry       Retry             `json:"retry" jsonschema_description:"Retry policy for failed sends. A destination outage uses no attempts: messages wait until it ends."`
+	InDoubt     string            `json:"in_doubt" jsonschema:"enum=resend,enum=suspend,default=resend" jsonschema_description:"What to do when a message may have arrived before a failover and the adapter cannot check: resend it with fairlead.redelivered set, or suspend it for an operator to decide."`
+	MaxInFlight int               `json:"max_in_flight" jsonschema:"minimum=1,maximum=4096,default=16" jsonschema_description:"Maximum number of concurrent sends. The default is 384 for a JetStream port, 256 for a Kafka port, and 128 for most file ports, unless they set rate or ordered. A port with batch adds up to 256 messages at a time to its batches by default."`
+	Ordered     bool              `json:"ordered" jsonschema:"default=false" jsonschema_description:"If true, each message is sent only after the previous one has arrived. Every location that sends to this port must be ordered."`
+	OnFailure   string            `json:"on_failure,omitempty" jsonschema:"enum=suspend,enum=hold" jsonschema_description:"With hold, an item that is suspended on its way to this ordered port holds back the later items of its location. Other failures do not. Default: suspend."`
+	Backup      string            `json:"backup,omitempty" jsonschema_description:"Send port that gets a message when this port cannot deliver it. If there is no backup, or it also fails, the message is suspended."`
+	BackupAfter sdk.Duration      `json:"backup_after,omitempty" jsonschema_description:"How long the destination may be unreachable before messages go to backup instead of waiting, such as 10m. Requires backup. Default: messages wait until the outage ends."`
+	ClaimCheck  ClaimCheck        `json:"claim_check,omitzero" jsonschema_description:"Handles messages that are too large for the destination. Another send port writes the content to a file, and this port sends a small claim that points to it."`
+	Rate        string            `json:"rate,omitempty" jsonschema_description:"Maximum send rate, such as 50/s, 600/m or 10/h. After an idle period, up to one second's worth of messages may be sent in a burst."`
+	Window      string            `json:"window,omitempty" jsonschema_description:"When messages may be sent, such as 06:00-22:00 or Mon-Fri 06:00-22:00. At other times they wait."`
+	Holidays    schedule.Holidays `json:"holidays,omitempty" jsonschema_description:"Dates on which messages wait, such as 2026-12-25, or 12-25 for every year."`
+	Timezone    string            `json:"timezone,omitempty" jsonschema_description:"IANA time zone of window and holidays, such as Europe/Paris. Default: UTC."`
+	Counters    []string          `json:"counters,omitempty" jsonschema:"maxItems=8" jsonschema_description:"Counters that number each message before the port's steps run. Each sets the property counter.NAME. At most 8."`
+	Steps       []Step            `json:"steps,omitempty" jsonschema_description:"Processing steps that run in order on every message, before it is sent. At most 32. They cannot split messages."`
+	FailedTo    string            `json:"failed_to,omitempty" jsonschema_description:"Send port that gets a message, with the error as properties, when a step of this port fails on it, or when this port gives up and has no backup. Default: the message is suspended."`
+	ResponseTo  []string          `json:"response_to,omitempty" jsonschema_description:"Send ports that get each response of this port as a new message. Only for adapters that return responses."`
+	Batch       Batch             `json:"batch,omitzero" jsonschema_description:"Gathers messages on the queue servers and sends them as one file. The port's host must be clustered. Default: each message is sent on its own."`
 
 	ResponseSteps  []Step  `json:"response_steps,omitempty" jsonschema_description:"Processing steps that run in order on every response, before it is routed or returned to a caller. At most 32. They can split it, and can read the message as it was before the port's steps."`
 	ResponseRoutes []Route `json:"response_routes,omitempty" jsonschema_description:"Routes for this port's responses, in addition to response_to. A response that reaches no port and no caller is suspended."`
-	ResponseKeeps  string  `json:"response_keeps,omitempty" jsonschema:"enum=all,enum=custom" defaults:"0.6=all,legacy" jsonschema_description:"Which of a message's properties its response keeps. With all, it keeps those of the source and the steps, except for a caller's credentials. With custom, it keeps only the file name, custom properties and counters. Default: custom."`
+	// ResponseKeeps is set only in the ledger; see [Deployment.EncodeForLedger].
+	ResponseKeeps string `json:"response_keeps,omitempty" jsonschema:"-"`
 	Repetition
 
 	defaultInFlight bool // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
@@ -347,8 +350,8 @@ func (d *Deployment) encode(unset *unsetInFlight) ([]byte, error) {
 	return data, nil
 }
 
-// DecodeDeployment decodes the output of [Deployment.Encode] or [Deployment.EncodeFor] from any
-// version. Numbers in endpoints stay exact (json.Number). Missing keys get their defaults.
+// DecodeDeployment decodes the output of [Deployment.Encode] from any version. To run a deployment
+// from the ledger, use [DecodeStored]. Numbers in endpoints stay exact (json.Number). Missing keys get their defaults.
 // Unknown keys are ignored, because a later version only writes keys that this version can do
 // without.
 func DecodeDeployment(data []byte) (*Deployment, error) {

@@ -41,8 +41,6 @@ type Facts struct {
 	Secrets []string
 	// NoNotifications means that the notify section will not be used, so its secrets need not exist.
 	NoNotifications bool
-	// InheritedDefaults is the version of the defaults that the application has if its file names none.
-	InheritedDefaults string
 	// Files provides the files that steps list. nil: they are not read, and Deployment.Files is empty.
 	Files FileSource
 }
@@ -108,8 +106,7 @@ func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error)
 	if err := c.loadUsedAdapters(); err != nil {
 		return nil, err
 	}
-	c.checkWritePauses()
-	c.applyDefaults()
+	c.removeRetiredProperties()
 	if err := c.shape(); err != nil {
 		return nil, err
 	}
@@ -157,7 +154,7 @@ const MaxStored = 4<<20 - 64<<10
 // stored returns the deployment's size in the ledger: the file, the parsed deployment with all
 // defaults, and the names of groups and locations.
 func (d *Deployment) stored(source []byte) (int, error) {
-	encoded, err := d.encodeFor(versionOfUnknownKeys)
+	encoded, err := d.EncodeForLedger()
 	if err != nil {
 		return 0, err
 	}
@@ -182,7 +179,8 @@ func readDeployment(name string, data []byte, facts Facts, s *schema) *deploymen
 		d.root.fill(s.raw)
 		d.addDefaultHost()
 		d.addEmptyEndpoints()
-		d.applyBatchDefaults(s, facts.InheritedDefaults)
+		d.checkDefaultsLine()
+		d.removeRetiredPortKeys()
 		batchPorts = d.expandBatches()
 		d.value = d.root.plain().(map[string]any)
 	}
@@ -204,8 +202,7 @@ func Reconsider(name string, data []byte, facts Facts) (Findings, error) {
 	if err := c.loadUsedAdapters(); err != nil {
 		return nil, err
 	}
-	c.applyDefaults()
-	c.findings, c.errors = nil, 0
+	c.removeRetiredProperties()
 	e := newEndpointCheck(c)
 	for _, section := range []string{"receive_locations", "send_ports"} {
 		for _, endpoint := range c.names(section) {

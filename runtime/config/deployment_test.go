@@ -84,7 +84,7 @@ send_ports:
 	want := `{"hosts":{"intake":{"clustered":true,"group":"edi","possible_owners":["node-a","node-b"],"preferred_owners":["node-b"],"failback":"never",` +
 		`"restart":{"max":1,"within":"15m0s"},"failover":{"max":-1,"within":"6h0m0s","retry_after":"1h0m0s"},"standby":"cold","drain_timeout":"1m30s"}},` +
 		`"receive_locations":{"orders":{"host":"intake","adapter":"ftp","endpoint":{"address":"ftp.example","connections":7,"headers":{"":"z","x.y":"1"},"names":["a","b"]},` +
-		`"schedule":{"every":"1m30s"},"to":["erp","archive"],"max_in_flight":3,"enabled":false,"ordered":false,"on_failure":"suspend","delivery":"exactly-once","track":"headers","attention_after":"1h0m0s"}},` +
+		`"schedule":{"every":"1m30s"},"to":["erp","archive"],"max_in_flight":3,"enabled":false,"ordered":false,"on_failure":"suspend","delivery":"exactly-once","track":"headers","keep":"suspended","attention_after":"1h0m0s"}},` +
 		`"send_ports":{"archive":{"host":"intake","adapter":"file","endpoint":{},"retry":{"attempts":3,"interval":"5m0s","backoff":1,"jitter":0.1},"in_doubt":"resend","max_in_flight":16,"ordered":false},` +
 		`"erp":{"host":"intake","adapter":"queue","endpoint":{"broker":"b","size":9007199254740993,"weight":1.5},"retry":{"attempts":0,"interval":"1s","backoff":2.5,"jitter":0.1},"in_doubt":"suspend","max_in_flight":1,"ordered":false}}}`
 	if got != want {

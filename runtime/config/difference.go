@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/lib/linediff"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
@@ -51,9 +50,6 @@ func (c *comparison) deployments(before, after *Deployment) ([]string, error) {
 	is, err := plainDeployment(after)
 	if err != nil {
 		return nil, err
-	}
-	if before != nil {
-		c.compare("", defaults.Key, was[defaults.Key], is[defaults.Key], shown)
 	}
 	for _, section := range []string{"hosts", "receive_locations", "send_ports", "counters", "adapters"} {
 		old, current := object(was, section), object(is, section)

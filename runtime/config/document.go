@@ -31,8 +31,6 @@ type document struct {
 	// wide caches the character counts of long lines, by line number.
 	wide       map[int]int
 	tableNames []string
-	// ownFormats lists the ports whose batch section has own_format.
-	ownFormats []string
 }
 
 // keyPath is the path to a value, as map keys and list indexes.

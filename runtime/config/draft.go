@@ -36,7 +36,7 @@ func ParseDraftEndpoint(file string, data []byte, facts Facts, name string, rece
 	if err := c.loadUsedAdapters(); err != nil {
 		return nil, err
 	}
-	c.applyDefaults()
+	c.removeRetiredProperties()
 	section := "send_ports"
 	if receive {
 		section = "receive_locations"

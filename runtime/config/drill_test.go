@@ -1,7 +1,6 @@
 package config
 
 import (
-	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,7 +13,7 @@ func TestDrillSchedule(t *testing.T) {
 		`{cron: "@daily", timezone: Nowhere}`:                     "hosts.h.drill.timezone",
 		`{move: true}`:                                            "cron",
 	} {
-		d, err := ParseDeployment("app.yaml", []byte("hosts: {h: {clustered: true, drill: "+drill+"}}"), Facts{})
+		_, err := ParseDeployment("app.yaml", []byte("hosts: {h: {clustered: true, drill: "+drill+"}}"), Facts{})
 		if want != "" {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: error is %v, want one about %s", drill, err, want)
@@ -23,10 +22,6 @@ func TestDrillSchedule(t *testing.T) {
 		}
 		if err != nil {
 			t.Fatal(err)
-		}
-		var needs *NeedsVersionError
-		if _, err := d.EncodeFor(4); !errors.As(err, &needs) {
-			t.Errorf("older nodes would ignore the schedule, and the error is %v", err)
 		}
 	}
 }

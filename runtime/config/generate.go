@@ -2,13 +2,10 @@ package config
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"reflect"
 
 	"github.com/invopop/jsonschema"
-
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 )
 
 // generate builds a file's JSON Schema from its Go type. The same schema validates files,
@@ -28,26 +25,9 @@ func generate[T any](title, about string) ([]byte, error) {
 			at.Value.PropertyNames = &jsonschema.Schema{Pattern: namePattern}
 		}
 	}
-	if err := markDefaults(s); err != nil {
-		return nil, err
-	}
 	data, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
 		return nil, fmt.Errorf("encode the schema of %s: %w", reflect.TypeFor[T](), err)
 	}
 	return append(data, '\n'), nil
-}
-
-// markDefaults adds the rows of the sections whose keys can have versioned defaults.
-func markDefaults(s *jsonschema.Schema) error {
-	locations, isDeployment := s.Properties.Get("receive_locations")
-	if !isDeployment {
-		return nil
-	}
-	port := s.Properties.Value("send_ports").AdditionalProperties
-	return errors.Join(
-		defaults.Mark(locations.AdditionalProperties, reflect.TypeFor[ReceiveLocation]()),
-		defaults.Mark(port, reflect.TypeFor[SendPort]()),
-		defaults.Mark(port.Properties.Value("batch"), reflect.TypeFor[Batch]()),
-	)
 }

@@ -10,19 +10,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/schedule"
 )
 
-const versionOfHolidays = 7
-
-// firstBatchWithHolidays returns a port's name, or "". keyVersions does not apply to a parsed batch
-// section, which has become an endpoint.
-func (d *Deployment) firstBatchWithHolidays() string {
-	for _, name := range sortedKeys(d.SendPorts) {
-		if p := d.SendPorts[name]; p.Batch.Store != "" && p.Endpoint["holidays"] != nil {
-			return name
-		}
-	}
-	return ""
-}
-
 // windowOf returns nil if neither a window nor holidays restrict the times.
 func windowOf(window, timezone string, holidays schedule.Holidays) (*schedule.Window, error) {
 	if window == "" && holidays == "" {

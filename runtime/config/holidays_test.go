@@ -1,7 +1,6 @@
 package config
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -27,11 +26,8 @@ func TestEveryScheduleTakesHolidays(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantLines(t, d.Warnings)
-		if encoded, _ := d.Encode(); !d.Is(encoded) || !strings.Contains(string(encoded), `["2027-03-29","12-25"]`) {
+		if encoded, _ := d.Encode(); !strings.Contains(string(encoded), `["2027-03-29","12-25"]`) {
 			t.Errorf("%s is stored as %s", edit[1], encoded)
-		}
-		if _, err := d.EncodeFor(6); !errors.As(err, new(*NeedsVersionError)) {
-			t.Errorf("%s for older nodes: got %v", edit[1], err)
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 
@@ -18,38 +20,28 @@ const (
 	gatheringInFlight = 256
 )
 
-// WithAdapterDefaults returns the deployment with the defaults that its adapters declare: those for
-// its version of the defaults, and those for max_in_flight. Only messages that are in flight together
-// share a ledger commit, so the general max_in_flight starves a fast broker. The result shares values
-// with d, which may be nil.
+// WithAdapterDefaults returns the deployment with the settings that depend on its adapters: the defaults
+// of max_in_flight, and its [Deployment.KeptSettings]. Only messages that are in flight together share a
+// ledger commit, so the general max_in_flight starves a fast broker. The result shares values with d,
+// which may be nil.
 func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Deployment {
 	if d == nil {
 		return nil
 	}
-	return d.withDefaults(newDefaultTables(adapters))
-}
-
-// WithStoredDefaults is like [Deployment.WithAdapterDefaults] for one application that is about to be
-// stored. It omits the settings that are newer than the application's version of the defaults.
-func (d *Deployment) WithStoredDefaults(adapters map[string]AdapterFacts) *Deployment {
-	return d.withDefaults(storedDefaultTables(adapters, d.Defaults))
-}
-
-func (d *Deployment) withDefaults(tables defaultTables) *Deployment {
-	adapters := tables.adapters
 	out := *d
 	out.SendPorts = maps.Clone(d.SendPorts)
 	out.ReceiveLocations = maps.Clone(d.ReceiveLocations)
+	out.applyKeptSettings(adapters)
 	sends, receives := inFlightSchemas{}, inFlightSchemas{}
 	capacity := map[string]inFlight{} // zero for a port at which more messages would only wait
 	for name, p := range d.SendPorts {
-		declared := sends.of(p.Adapter, adapters[p.Adapter].SendSchema).at(p.Endpoint, d.defaultsOf(name))
+		declared := sends.of(p.Adapter, adapters[p.Adapter].SendSchema).at(p.Endpoint)
 		switch {
 		case p.Ordered:
 			continue
 		case p.Adapter == batchconfig.Adapter && p.defaultInFlight:
 			p.MaxInFlight = gatheringInFlight
-		case p.Rate != "", len(p.Steps) > 0 && !d.hasInFlightRule(name):
+		case p.Rate != "":
 		case p.defaultInFlight:
 			p.MaxInFlight = max(generalInFlight, declared.always, declared.sends)
 			capacity[name] = declared
@@ -59,20 +51,14 @@ func (d *Deployment) withDefaults(tables defaultTables) *Deployment {
 		out.SendPorts[name] = p
 	}
 	reach := d.Reach()
-	for name, l := range d.ReceiveLocations {
-		if !l.defaultInFlight {
-			continue
-		}
-		declared := receives.of(l.Adapter, adapters[l.Adapter].ReceiveSchema).at(l.Endpoint, d.defaultsOf(name))
-		path := flightPath{source: declared, ports: reach(name), byPort: capacity}
-		if d.hasInFlightRule(name) {
-			d.limitInFlight(&l, path)
-		} else {
-			d.keepEarlierInFlight(&l, path)
+	for name, l := range out.ReceiveLocations {
+		l.SettleAfter = cmp.Or(l.SettleAfter, settleAfterChain)
+		if l.defaultInFlight {
+			declared := receives.of(l.Adapter, adapters[l.Adapter].ReceiveSchema).at(l.Endpoint)
+			d.limitInFlight(&l, flightPath{source: declared, ports: reach(name), byPort: capacity})
 		}
 		out.ReceiveLocations[name] = l
 	}
-	out.addVersionedDefaults(tables)
 	return &out
 }
 
@@ -125,19 +111,9 @@ func (d *Deployment) resetInFlight(u unsetInFlight) {
 	}
 }
 
-// IsAsWritten reports whether a stored deployment has the same settings as this parsed one, whichever
-// defaults applied when it was stored. name and source are the stored deployment's file.
-func (d *Deployment) IsAsWritten(encoded []byte, name string, source []byte) bool {
-	stored, err := DecodeDeployment(encoded)
-	if err != nil {
-		return false
-	}
-	// Releases up to 0.4.0 stored defaults like values from the file, so only the file tells them apart.
-	if s, err := deploymentSchema(); err == nil && stored.unsetInFlight().isEmpty() {
-		if c := readDeployment(name, source, Facts{}, s); c.root != nil {
-			stored.resetInFlight(c.unsetInFlight())
-		}
-	}
-	was, is := stored.unsetInFlight(), d.unsetInFlight()
-	return slices.Equal(was.Locations, is.Locations) && slices.Equal(was.Ports, is.Ports) && d.equals(stored)
+// SameAs reports whether two deployments have the same settings in their files.
+func (d *Deployment) SameAs(other *Deployment) bool {
+	is, err1 := d.EncodeForLedger()
+	was, err2 := other.EncodeForLedger()
+	return err1 == nil && err2 == nil && bytes.Equal(is, was)
 }

@@ -3,16 +3,7 @@ package config
 import (
 	"fmt"
 	"slices"
-
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 )
-
-// inFlightRuleSince is the version of the defaults from which a location follows limitInFlight.
-const inFlightRuleSince = "0.8"
-
-func (d *Deployment) hasInFlightRule(endpoint string) bool {
-	return slices.Index(defaults.Versions, d.defaultsOf(endpoint)) >= slices.Index(defaults.Versions, inFlightRuleSince)
-}
 
 // flightPath has what the adapters along a location's path declare.
 type flightPath struct {
@@ -66,28 +57,6 @@ func portLimit(p SendPort, declared inFlight) (limit int, reason string) {
 		return max(generalInFlight, declared.most()), "sets max_in_flight"
 	}
 	return max(generalInFlight, declared.most()), "has that limit from adapter " + p.Adapter
-}
-
-// keepEarlierInFlight gives a location the value of the defaults up to 0.7. Its results must not change.
-func (d *Deployment) keepEarlierInFlight(l *ReceiveLocation, path flightPath) {
-	l.inFlightReason = `the default before defaults: "` + inFlightRuleSince + `"`
-	if !d.Hosts[l.Host].Clustered || len(l.To) == 0 || len(l.Steps) > 0 || l.Ordered {
-		return
-	}
-	always, most := path.source.always, path.source.byRule
-	isPaced := len(l.To) == 1 && l.Delivery != AtLeastOnce
-	for _, name := range path.ports {
-		always = min(always, path.byPort[name].always)
-		most = min(most, path.byPort[name].most())
-		p := d.SendPorts[name]
-		isPaced = isPaced && p.InDoubt != "suspend" && len(p.ResponseSteps) == 0
-	}
-	l.MaxInFlight = max(generalInFlight, always)
-	if isPaced && most > l.MaxInFlight {
-		l.minInFlight = l.MaxInFlight
-		l.MaxInFlight = most
-		l.widens = path.source.widens
-	}
 }
 
 // InFlightReason says why the location has its limit of messages in flight.

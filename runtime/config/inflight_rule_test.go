@@ -12,36 +12,32 @@ func TestInFlightIsTheLowestLimitAlongThePath(t *testing.T) {
 	const step = "steps: [{step: transform}]"
 	for _, c := range []struct {
 		location, port string
-		earlier, want  int
+		want           int
 		reason         string
 	}{
-		{"to: [out], " + step, "", 16, 256, "adapter q"},
-		{"to: [out]", step, 16, 256, "adapter q"},
-		{"", "", 16, 128, "port archive has that limit"},
-		{"to: [out, archive]", "", 128, 128, "port archive"},
-		{"to: [out]", "backup: mail", 16, 16, "port mail"},
-		{"to: [out]", "max_in_flight: 32", 32, 32, "sets max_in_flight"},
-		{"to: [out]", "in_doubt: suspend", 256, 16, "suspend"},
-		{"to: [out]", "response_to: [archive]", 128, 16, "responses"},
-		{"to: [out], delivery: at-least-once", "", 256, 16, "repeats"},
-		{"to: [out], max_in_flight: 8", "", 8, 8, "set in the deployment"},
+		{"to: [out], " + step, "", 256, "adapter q"},
+		{"to: [out]", step, 256, "adapter q"},
+		{"", "", 128, "port archive has that limit"},
+		{"to: [out, archive]", "", 128, "port archive"},
+		{"to: [out]", "backup: mail", 16, "port mail"},
+		{"to: [out]", "max_in_flight: 32", 32, "sets max_in_flight"},
+		{"to: [out]", "in_doubt: suspend", 16, "suspend"},
+		{"to: [out]", "response_to: [archive]", 16, "responses"},
+		{"to: [out], delivery: at-least-once", "", 16, "repeats"},
+		{"to: [out], max_in_flight: 8", "", 8, "set in the deployment"},
 	} {
-		locationWith := func(version string) ReceiveLocation {
-			d, err := ParseDeployment("app.yaml", fmt.Appendf(nil, `
-defaults: %q
+		d, err := ParseDeployment("app.yaml", fmt.Appendf(nil, `
 receive_locations: {in: {adapter: q, endpoint: {at: a}, %s}}
 send_ports: {out: {adapter: q, endpoint: {at: b}, %s}, archive: {adapter: dir, endpoint: {at: c}}, mail: {adapter: smtp, endpoint: {}}}
 routes: [{to: [out, archive]}]
-`, version, c.location, c.port), Facts{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			return d.WithAdapterDefaults(adapters).ReceiveLocations["in"]
+`, c.location, c.port), Facts{})
+		if err != nil {
+			t.Fatal(err)
 		}
-		earlier, l := locationWith("0.7"), locationWith("0.8")
+		l := d.WithAdapterDefaults(adapters).ReceiveLocations["in"]
 		isPaced := l.MinInFlight() == 16
-		if earlier.MaxInFlight != c.earlier || l.MaxInFlight != c.want || isPaced != (c.want > 16) || !strings.Contains(l.InFlightReason(), c.reason) {
-			t.Errorf("%+v: got %d before, and %d to %d because %q", c, earlier.MaxInFlight, l.MinInFlight(), l.MaxInFlight, l.InFlightReason())
+		if l.MaxInFlight != c.want || isPaced != (c.want > 16) || !strings.Contains(l.InFlightReason(), c.reason) {
+			t.Errorf("%+v: got %d to %d because %q", c, l.MinInFlight(), l.MaxInFlight, l.InFlightReason())
 		}
 	}
 }

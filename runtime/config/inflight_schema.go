@@ -4,16 +4,14 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/contract/inflight"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // inFlight is what an adapter declares for one endpoint. Zero means nothing.
 type inFlight struct {
-	// always applies with every version of the defaults.
+	// always comes from protocol.InFlightKeyword.
 	always  int
 	listens bool
 	// The rest comes from an [inflight.Rule].
@@ -59,15 +57,15 @@ func decodeInFlight(text []byte) (s inFlightSchema) {
 	}
 	rule, _ := json.Marshal(s.raw[inflight.Keyword]) // it came from JSON
 	s.rule.If = map[string]any{}
-	if json.Unmarshal(rule, &s.rule) == nil && slices.Contains(defaults.Versions, s.rule.Defaults) {
+	if json.Unmarshal(rule, &s.rule) == nil && s.rule.Messages > 0 {
 		condition, _ := json.Marshal(s.rule.If)
 		s.condition, _ = compileSchema(condition)
 	}
 	return s
 }
 
-// at returns what the schema declares for an endpoint with a version of the defaults.
-func (s inFlightSchema) at(endpoint map[string]any, version string) (f inFlight) {
+// at returns what the schema declares for an endpoint.
+func (s inFlightSchema) at(endpoint map[string]any) (f inFlight) {
 	if s.raw == nil {
 		return f
 	}
@@ -81,8 +79,7 @@ func (s inFlightSchema) at(endpoint map[string]any, version string) (f inFlight)
 			f.always = max(f.always, int(min(declared, maxInFlightLimit)))
 		}
 	}
-	hasVersion := slices.Index(defaults.Versions, version) >= slices.Index(defaults.Versions, s.rule.Defaults)
-	if s.condition != nil && hasVersion && s.condition.compiled.Validate(endpoint) == nil {
+	if s.condition != nil && s.condition.compiled.Validate(endpoint) == nil {
 		f.byRule = min(s.rule.Messages, maxInFlightLimit)
 		f.widens = s.rule.Widens
 		f.sends = min(s.rule.Sends, maxInFlightLimit)

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 	"testing"
@@ -25,8 +24,8 @@ func TestAdaptersRaiseTheDefaultInFlight(t *testing.T) {
 		{"a rate", direct, fast + ", rate: 5/s", [2]int{16, 16}},
 		{"a slow backup", direct, fast + ", backup: slow", [2]int{16, 256}},
 		{"ordered", direct + ", ordered: true", fast, [2]int{16, 256}},
-		{"at least once", direct + ", delivery: at-least-once", fast, [2]int{256, 256}},
-		{"routes", "host: h, " + fast, fast, [2]int{16, 256}},
+		{"at least once", direct + ", delivery: at-least-once", fast, [2]int{16, 256}},
+		{"routes", "host: h, " + fast, fast, [2]int{256, 256}},
 		{"on every node", "host: all, to: [out], " + fast, fast, [2]int{16, 256}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -74,18 +73,12 @@ send_ports:
 	if err != nil {
 		t.Fatal(err)
 	}
-	current, err := before.EncodeFor(versionOfShorthands)
+	current, err := parse(file).EncodeForLedger()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Contains(current, []byte(`"max_in_flight":64`)) {
-		t.Errorf("earlier releases lose the adapter's default: %s", current)
-	}
-	for _, test := range []struct {
-		name   string
-		stored []byte
-		runs   int
-	}{{"earlier release", baked, 64}, {"this release", current, 128}} {
+	for name, encoded := range map[string][]byte{"earlier release": baked, "this release": current} {
+		d := decodeStored(t, storedFile{source: file, parsed: string(encoded)})
 		for source, want := range map[string]bool{
 			file:                   true,
 			file + "# a comment\n": true,
@@ -93,22 +86,18 @@ send_ports:
 			strings.Replace(file, "to: [out]", "to: [out], max_in_flight: 16", 1): false,
 			strings.Replace(file, "stream: out", "stream: other", 1):              false,
 		} {
-			if got := parse(source).IsAsWritten(test.stored, "app.yaml", []byte(file)); got != want {
-				t.Errorf("%s: unchanged = %t for %s", test.name, got, source)
+			if got := parse(source).SameAs(d); got != want {
+				t.Errorf("%s: unchanged = %t for %s", name, got, source)
 			}
 		}
-		d, err := DecodeDeployment(test.stored)
-		if err != nil {
-			t.Fatal(err)
-		}
 		d = d.WithAdapterDefaults(declaring(128))
-		if got := [2]int{d.ReceiveLocations["in"].MaxInFlight, d.SendPorts["narrow"].MaxInFlight}; got != [2]int{test.runs, 16} {
-			t.Errorf("%s: runs with %v, want %d and 16", test.name, got, test.runs)
+		if got := [2]int{d.ReceiveLocations["in"].MaxInFlight, d.SendPorts["narrow"].MaxInFlight}; got != [2]int{128, 16} {
+			t.Errorf("%s: runs with %v, want 128 and 16", name, got)
 		}
 	}
 }
 
-func TestInFlightRulesFollowTheVersionOfTheDefaults(t *testing.T) {
+func TestInFlightRuleAppliesWhereItsConditionHolds(t *testing.T) {
 	rule := func(more string) []byte {
 		return []byte(`{"properties": {"blind": {"x-fairlead-in-flight-unless": true}, "batch": {}}, "x-fairlead-in-flight-rule":
 			{"defaults": "0.7", "if": {"properties": {"batch": false}}, ` + more + `}}`)
@@ -117,23 +106,21 @@ func TestInFlightRulesFollowTheVersionOfTheDefaults(t *testing.T) {
 		"q":  {ReceiveSchema: rule(`"messages": 256`), SendSchema: rule(`"messages": 256, "sends": 256`)},
 		"db": {SendSchema: rule(`"messages": 128`)},
 	}}
-	const latest, plain = `defaults: "0.7"`, "adapter: q, endpoint: {}"
+	const plain = "adapter: q, endpoint: {}"
 	for _, c := range []struct {
-		name, line, location, port string
-		want                       [2]int
+		name, location, port string
+		want                 [2]int
 	}{
-		{"no version", "", plain, plain, [2]int{16, 16}},
-		{"an earlier version", `defaults: "0.6"`, plain, plain, [2]int{16, 16}},
-		{"its version", latest, plain, plain, [2]int{256, 256}},
-		{"a port with few connections", latest, plain, "adapter: db, endpoint: {}", [2]int{128, 16}},
-		{"the condition fails", latest, "adapter: q, endpoint: {batch: 5}", plain, [2]int{16, 256}},
-		{"a port that cannot probe", latest, plain, "adapter: q, endpoint: {blind: true}", [2]int{16, 16}},
-		{"set on the port", latest, plain, plain + ", max_in_flight: 32", [2]int{32, 32}},
-		{"at least once", latest, plain + ", delivery: at-least-once", plain, [2]int{16, 256}},
-		{"doubt suspends", latest, plain, plain + ", in_doubt: suspend", [2]int{16, 256}},
+		{"both ends", plain, plain, [2]int{256, 256}},
+		{"a port with few connections", plain, "adapter: db, endpoint: {}", [2]int{128, 16}},
+		{"the condition fails", "adapter: q, endpoint: {batch: 5}", plain, [2]int{16, 256}},
+		{"a port that cannot probe", plain, "adapter: q, endpoint: {blind: true}", [2]int{16, 16}},
+		{"set on the port", plain, plain + ", max_in_flight: 32", [2]int{32, 32}},
+		{"at least once", plain + ", delivery: at-least-once", plain, [2]int{16, 256}},
+		{"doubt suspends", plain, plain + ", in_doubt: suspend", [2]int{16, 256}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			file := fmt.Appendf(nil, "%s\nreceive_locations: {in: {%s, to: [out]}}\nsend_ports: {out: {%s}}\n", c.line, c.location, c.port)
+			file := fmt.Appendf(nil, "receive_locations: {in: {%s, to: [out]}}\nsend_ports: {out: {%s}}\n", c.location, c.port)
 			d, err := ParseDeployment("app.yaml", file, facts)
 			if err != nil {
 				t.Fatal(err)

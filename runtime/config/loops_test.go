@@ -23,7 +23,7 @@ func (folderReader) Reads() sdk.Reads { return files.Reads() }
 
 type folderWriter struct {
 	Server    string `json:"server"`
-	Directory string `json:"directory"`
+	Directory string `json:"directory" jsonschema:"example=out/{{now:2006}}"`
 	Name      string `json:"name" jsonschema:"default={{fairlead.id}}"`
 	IfExists  string `json:"if_exists"`
 	KeepTime  bool   `json:"keep_time"`
@@ -94,8 +94,8 @@ func TestAPortsFilesAreComparedWithTheSelection(t *testing.T) {
 		{`directory: /in, pattern: "*.csv"`, `directory: /in, name: "{{filename}}.out"`, "accepted"},
 		{`directory: /in, pattern: "*.csv"`, `directory: /in, name: "{{filename}}"`, "refused"},
 		{`directory: /in, pattern: "*.csv"`, `directory: /in, name: "new-{{file.name}}"`, "refused"},
-		{`directory: /in, pattern: "*.csv"`, `directory: /in, name: "{{fairlead.id}}.CSV"`, "accepted"},
-		{`directory: /in, pattern: "*.csv", ignore_case: true`, `directory: /in, name: "{{fairlead.id}}.CSV"`, "refused"},
+		{`directory: /in, pattern: "*.csv", ignore_case: false`, `directory: /in, name: "{{fairlead.id}}.CSV"`, "accepted"},
+		{`directory: /in, pattern: "*.csv"`, `directory: /in, name: "{{fairlead.id}}.CSV"`, "refused"},
 		{`directory: /in, pattern: "in-*"`, `directory: /in, name: "out-{{filename}}"`, "accepted"},
 		{`directory: /in, pattern: "*_in.csv"`, `directory: /in, name: "{{filename}}", if_exists: rename`, "warned"},
 		{`directory: /in`, `directory: /in, name: "{{filename}}.tmp"`, "accepted"},

@@ -10,8 +10,6 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
-
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 )
 
 // Part is one file of a multi-file deployment.
@@ -124,8 +122,8 @@ func (m *merger) join(into, from *tree, path, file string) bool {
 		name, ok := into.value.(string)
 		return ok && from.value == name
 	}
-	if path == defaults.Key {
-		return versionIn(into) == versionIn(from)
+	if path == defaultsKey {
+		return true
 	}
 	if path != "routes" || into.kind != listKind || from.kind != listKind {
 		return false

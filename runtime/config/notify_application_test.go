@@ -41,9 +41,6 @@ func TestApplicationNotifyKeepsSecrets(t *testing.T) {
 			t.Errorf("got %s, want only the recipients", shown)
 		}
 	}
-	if _, err := d.EncodeFor(6); err == nil {
-		t.Error("nodes that would ignore the section accept it")
-	}
 	cluster := NotifySection{URL: "c", Authorization: "c", Template: "c", ClientCertificate: "c", TokenURL: "c", InsecureSkipVerify: true}
 	if got := (ApplicationNotify{URL: "own"}).Webhook(cluster); !reflect.DeepEqual(got, NotifySection{URL: "own"}) {
 		t.Errorf("the webhook has the cluster's settings: %+v", got)

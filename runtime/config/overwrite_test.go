@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 )
@@ -20,15 +19,9 @@ func TestNamesThatCanRepeatNeedAnExplicitPolicy(t *testing.T) {
 		`name: "${env:NAME}"`:                      false,
 		`comment: "the default name is unique"`:    false,
 	} {
-		d, err := ParseDeployment("app.yaml", file(placing+endpoint+"}\n"), facts)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := strings.Contains(fmt.Sprint(d.Warnings), "is not unique per message, and if_exists defaults to replace"); got != want {
-			t.Errorf("%s: got warnings %v, want the warning: %t", endpoint, d.Warnings, want)
-		}
-		if _, err := ParseDeployment("app.yaml", file(placing+endpoint+"}\ndefaults: 0.6"), facts); (err != nil) != want {
-			t.Errorf("%s: got %v with the defaults of 0.6, want an error: %t", endpoint, err, want)
+		_, err := ParseDeployment("app.yaml", file(placing+endpoint+"}\n"), facts)
+		if (err != nil) != want || want && !strings.Contains(err.Error(), "is not unique per message, and if_exists defaults to replace") {
+			t.Errorf("%s: got %v, want the error: %t", endpoint, err, want)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func (e *endpointCheck) placeholders(section, name string, s *schema, values map
 		case !confirmed && !e.isSuspect(p.with(named)):
 			_, explicit := values[other]
 			risk := e.warnf
-			if !explicit && e.text(section, name, "implicit_overwrite") == "refuse" {
+			if !explicit {
 				risk = e.errorf
 			}
 			before := len(e.findings)

@@ -19,7 +19,7 @@ func TestLiteralPlaceholdersAreReported(t *testing.T) {
 		{endpoint: `name: "{{now:2006-MM-dd}}"`, wantError: "MM and dd would be used literally"},
 		{endpoint: `name: "{{now:yyyyMMdd_v2}}"`, wantError: "yyyyMMdd would be used literally"},
 		{endpoint: `name: "{{now:20060102_MM}}"`, wantWarning: "MM would be used literally"},
-		{endpoint: `comment: "{{now:today}}"`, wantWarning: "not a valid date or time layout"},
+		{endpoint: `comment: "{{now:today}}"`, wantError: "is not a template"},
 		{endpoint: `name: "{filename}"`, wantWarning: "use {{filename}}"},
 		{endpoint: `name: "{now:yyyyMMdd}-{{filename}}"`, wantWarning: "use {{now:yyyyMMdd}}"},
 		{endpoint: `done_file: "{name}.ok"`, wantWarning: "use {{name}}"},

@@ -48,13 +48,13 @@ func TestCollidingNamesAreRejected(t *testing.T) {
 		{"macro in a list", `subjects: ["%MessageID%"]`, `app.yaml:13:44: send_ports.archive.endpoint.subjects[0]: %MessageID% is not a Fairlead placeholder and would be used literally; use {{fairlead.id}}`},
 		{"macro where other placeholders are known", `done_file: "%SourceFileName%.ok"`, `app.yaml:13:44: send_ports.archive.endpoint.done_file: %SourceFileName% is not a Fairlead placeholder and would be used literally; use a form such as {{name}}.done`},
 		{"macro in a text that is no template", `comment: "%SourceFileName%"`, ""},
-		{"percent-encoded characters", `name: "{{ftp.name}}%C3%A4%FCber%20x%"`, ""},
+		{"percent-encoded characters", `name: "{{ftp.name}}%C3%A4%FCber%20x%", if_exists: fail`, ""},
 		{"one name for all", `name: payments.xml`, at + `name: "payments.xml" is the same for all messages: each would overwrite the previous one` + remedy},
 		{"one name for all, in words", `name: payments.xml, if_exists: replace`, at + `name: "payments.xml" is the same for all messages: each would overwrite the previous one` + remedy},
 		{"one name for all, wanted", `name: payments.xml, latest_only: true`, ""},
 		{"one name that is not replaced", `name: payments.xml, if_exists: fail`, ""},
 		{"one name of the environment", `name: "${env:TARGET}"`, ""},
-		{"one name for a time", `name: "{{now:20060102}}.xml"`, `warning: ` + `send_ports.archive.endpoint.name: "{{now:20060102}}.xml" is the same for messages sent at the same time: each would overwrite the previous one` + remedy},
+		{"one name for a time", `name: "{{now:20060102}}.xml", if_exists: replace`, `warning: ` + `send_ports.archive.endpoint.name: "{{now:20060102}}.xml" is the same for messages sent at the same time: each would overwrite the previous one` + remedy},
 		{"confirmed without need", `latest_only: true, if_exists: fail`, `warning: send_ports.archive.endpoint.latest_only: has no effect with if_exists: fail; remove it`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -80,7 +80,7 @@ func TestCollidingNamesAreRejected(t *testing.T) {
 func TestFixedNameInPerMessageDirectory(t *testing.T) {
 	facts := testFacts()
 	facts.Adapters["disk"] = AdapterFacts{SendSchema: []byte(testPlacing)}
-	text := strings.Replace(placing, "/out", `"/out/{{ftp.name}}"`, 1) + "name: payments.xml}\n"
+	text := strings.Replace(placing, "/out", `"/out/{{ftp.name}}"`, 1) + "name: payments.xml, if_exists: replace}\n"
 	_, err := ParseDeployment("app.yaml", file(text), facts)
 	wantFindings(t, err)
 	text = strings.Replace(placing, "/out", `"/out/{{now:2006}}"`, 1) + "name: payments.xml}\n"

@@ -3,10 +3,8 @@ package config
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -33,7 +31,7 @@ func (e *endpointCheck) unexpandedPlaceholders(root map[string]any, values map[s
 		}
 		report := e.warnf
 		// Other syntax may belong to the adapter or to the other system.
-		if _, err := sdk.ParseTemplate(found); err == nil && e.hasDefaultsOf("0.7") {
+		if _, err := sdk.ParseTemplate(found); err == nil {
 			report = e.errorf
 		}
 		report(at, remedy, "is not a template, so %s would be used literally", found)
@@ -50,10 +48,4 @@ func templateEnabler(root map[string]any, property string) string {
 // showsPlaceholder also recognizes the properties that an adapter expands in its own way.
 func showsPlaceholder(s map[string]any) bool {
 	return strings.Contains(fmt.Sprint(s["examples"], s["default"], s["description"]), "{{")
-}
-
-// hasDefaultsOf reports whether the file's defaults line names this version or a later one.
-func (d *document) hasDefaultsOf(version string) bool {
-	line := d.root.child(defaults.Key)
-	return line != nil && slices.Index(defaults.Versions, versionIn(line)) >= slices.Index(defaults.Versions, version)
 }

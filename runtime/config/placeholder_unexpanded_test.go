@@ -14,23 +14,20 @@ func TestPlaceholderOutsideATemplateIsReported(t *testing.T) {
 		"password": {"type": "string", "writeOnly": true},
 		"name": {"type": "string", "examples": ["{{fairlead.id}}"]},
 		"parameters": {"type": "object", "description": "Text such as {{custom.order}}."}}}`
-	for _, c := range []struct{ version, endpoint, want string }{
-		{"0.6", `queue: "{{queue.reply_to}}"`, "warning"},
-		{"0.7", `queue: "{{queue.reply_to}}"`, "error"},
-		{"0.6", `topic: "{{filename}}"`, "warning"},
-		{"0.7", `topic: "{{filename}}"`, "error"},
-		{"0.7", `topic: "{{filename}}", tags: [a]`, ""},
-		{"0.7", `tags: [a, "x-{{ filename }}"]`, "error"},
-		{"0.7", `queue: "{{customer}}"`, "warning"},
-		{"0.7", `queue: "{{1,2},{3,4}}"`, ""},
-		{"0.7", `password: "a{{filename}}"`, ""},
-		{"0.7", `name: "{{filename}}"`, ""},
-		{"0.7", `parameters: {id: "{{filename}}"}`, ""},
+	for _, c := range []struct{ endpoint, want string }{
+		{`queue: "{{queue.reply_to}}"`, "error"},
+		{`topic: "{{filename}}"`, "error"},
+		{`topic: "{{filename}}", tags: [a]`, ""},
+		{`tags: [a, "x-{{ filename }}"]`, "error"},
+		{`queue: "{{customer}}"`, "warning"},
+		{`queue: "{{1,2},{3,4}}"`, ""},
+		{`password: "a{{filename}}"`, ""},
+		{`name: "{{filename}}"`, ""},
+		{`parameters: {id: "{{filename}}"}`, ""},
 	} {
 		facts := testFacts()
 		facts.Adapters["disk"] = AdapterFacts{SendSchema: []byte(schema)}
-		text := append(file(placing+c.endpoint+"}\n"), fmt.Sprintf("defaults: %q\n", c.version)...)
-		d, err := ParseDeployment("app.yaml", text, facts)
+		d, err := ParseDeployment("app.yaml", file(placing+c.endpoint+"}\n"), facts)
 		got := ""
 		switch {
 		case strings.Contains(fmt.Sprint(err), "is not a template"):
@@ -41,7 +38,7 @@ func TestPlaceholderOutsideATemplateIsReported(t *testing.T) {
 			got = "warning"
 		}
 		if got != c.want {
-			t.Errorf("%s with the defaults of %s: got %q, want %q", c.endpoint, c.version, got, c.want)
+			t.Errorf("%s: got %q, want %q", c.endpoint, got, c.want)
 		}
 	}
 }

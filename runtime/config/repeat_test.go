@@ -67,7 +67,7 @@ routes:
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !mustParse(t, string(printed)).equals(want) {
+	if !mustParse(t, string(printed)).SameAs(want) {
 		t.Errorf("the printed expansion is another deployment:\n%s", printed)
 	}
 }
@@ -76,7 +76,7 @@ func TestRowsDoNotAffectEachOther(t *testing.T) {
 	before := mustParse(t, customersTable+customersFlow)
 	lines := strings.Split(strings.TrimSpace(customersTable), "\n")
 	lines[4], lines[5] = lines[5], lines[4]
-	if !mustParse(t, strings.Join(lines, "\n")+customersFlow).equals(before) {
+	if !mustParse(t, strings.Join(lines, "\n")+customersFlow).SameAs(before) {
 		t.Error("reordering the rows has changed the deployment")
 	}
 
@@ -225,13 +225,6 @@ func TestRedactedHidesSecretsInTables(t *testing.T) {
 	out, err := Redacted("app.yaml", file(source), testFacts().Adapters)
 	if err != nil || bytes.Contains(out, []byte("hunter22")) || !bytes.Contains(out, []byte("pickup-acme")) {
 		t.Errorf("got %s, %v", out, err)
-	}
-}
-
-func TestTablesNeedLedgerVersion8(t *testing.T) {
-	var needs *NeedsVersionError
-	if _, err := mustParse(t, customersTable+customersFlow).EncodeFor(7); !errors.As(err, &needs) || needs.Version != 8 {
-		t.Errorf("got %v, want an error that asks for version 8", err)
 	}
 }
 

@@ -6,9 +6,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/route"
 )
 
-// versionOfCalls introduced response steps and routes, and replies from a later port of a chain.
-const versionOfCalls = 7
-
 // AllSteps returns the port's steps, followed by its response steps.
 func (p SendPort) AllSteps() []Step { return slices.Concat(p.Steps, p.ResponseSteps) }
 
@@ -28,25 +25,4 @@ func (p SendPort) ResponseTable() (*route.Table, error) {
 		rules = append(rules, route.Rule{Name: r.Name, When: r.When, To: r.To})
 	}
 	return route.Compile(append(rules, route.Rule{To: p.ResponseTo}))
-}
-
-// firstChainedReply returns the first location whose reply_from port gets only responses, or "".
-func (d *Deployment) firstChainedReply() string {
-	for _, name := range sortedKeys(d.ReceiveLocations) {
-		if port := d.ReceiveLocations[name].ReplyFrom; port != "" && !d.sendsDirectly(name, port) {
-			return name
-		}
-	}
-	return ""
-}
-
-func (d *Deployment) sendsDirectly(location, port string) bool {
-	if to := d.ReceiveLocations[location].To; len(to) > 0 {
-		return slices.Contains(to, port)
-	}
-	return slices.ContainsFunc(d.Routes, func(r Route) bool {
-		only := r.OnlyLocation()
-		applies := only == "" || only == location
-		return applies && slices.Contains(r.To, port)
-	})
 }

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -36,26 +35,6 @@ func TestCallsAreValidated(t *testing.T) {
 	}
 }
 
-func TestCallsNeedEveryNodeUpgraded(t *testing.T) {
-	for key, file := range map[string][]byte{
-		"response_steps":  withCall("reply_from: lookup", "response_steps: [{step: transform}]", ""),
-		"response_routes": withCall("", "response_routes: [{to: [erp]}]", ""),
-		"reply_from":      withCall("reply_from: erp", "response_to: [erp]", ""),
-	} {
-		d, err := ParseDeployment("app.yaml", file, Facts{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var needs *NeedsVersionError
-		if _, err := d.EncodeFor(versionOfCalls - 1); !errors.As(err, &needs) || !strings.Contains(needs.Key, key) {
-			t.Errorf("got %v, want an error that names %s", err, key)
-		}
-		if _, err := d.EncodeFor(versionOfCalls); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
 func TestResponseStepsAreRedacted(t *testing.T) {
 	file := withCall("", "response_to: [erp], response_steps: [{step: pgp, with: {passphrase: hunter2}}]", "")
 	d, err := ParseDeployment("app.yaml", file, Facts{})
@@ -77,24 +56,6 @@ func TestLookupWithOldAdapterWarns(t *testing.T) {
 		}
 		if got := fmt.Sprint(d.Warnings); strings.Contains(got, "older than 0.5.0") != want {
 			t.Errorf("version %s: warnings are %s", version, got)
-		}
-	}
-}
-
-func TestAPropertyThatAResponseDropsIsReported(t *testing.T) {
-	responds := []byte(`{"x-fairlead-responds": true}`)
-	facts := Facts{Partial: true, Adapters: map[string]AdapterFacts{
-		"http":  {ReceiveSchema: []byte(`{"x-fairlead-context": ["http.status"]}`), SendSchema: responds},
-		"steps": {Steps: []StepFacts{{Name: "convert", Schema: []byte("{}"), Context: []string{"edi."}}}},
-	}}
-	for keeps, want := range map[string]bool{"custom": true, "all": false} {
-		lookup := `response_routes: [{when: 'context["edi.st01"] == "850"', to: [erp]}], response_keeps: ` + keeps
-		d, err := ParseDeployment("app.yaml", withCall("steps: [{step: convert}]", lookup, ""), facts)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := fmt.Sprint(d.Warnings); strings.Contains(got, "edi.st01") != want || strings.Contains(got, "response_keeps: all") != want {
-			t.Errorf("with %s, the warnings are %s", keeps, got)
 		}
 	}
 }

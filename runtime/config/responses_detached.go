@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/settling"
-	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // detachedResponses warns at p if a location lets go of an item while the port's response is on one disk.
@@ -22,7 +21,7 @@ func (c *deploymentCheck) detachedResponses(p keyPath, port string) {
 		}
 		r := settling.Response{
 			SettleAfter: c.text("receive_locations", location, "settle_after"), OnEveryNode: c.runsOnEveryNode(location),
-			PrefersEarly: c.prefersEarly(location), Later: !slices.ContainsFunc(firstPorts, fallsBackToPort), Lookup: lookup,
+			Later: !slices.ContainsFunc(firstPorts, fallsBackToPort), Lookup: lookup,
 		}
 		if r.IsDetached() {
 			c.warnf(p, remedyForDetached(r), "messages from %s leave their source while this port's responses are stored on one node only: "+
@@ -36,13 +35,6 @@ func remedyForDetached(r settling.Response) string {
 		return "set settle_after: chain or keep: cluster on that location"
 	}
 	return "run that location on a clustered host, with settle_after: chain"
-}
-
-// prefersEarly predicts [settling.Response].PrefersEarly from what a location's adapter declares.
-func (c *deploymentCheck) prefersEarly(location string) bool {
-	receiveSchema := c.facts.Adapters[c.text("receive_locations", location, "adapter")].ReceiveSchema
-	listens := !lacksKeyword(receiveSchema, protocol.ListensKeyword)
-	return listens || matchesKeyword(receiveSchema, settling.EarlyKeyword, c.section("receive_locations", location)["endpoint"])
 }
 
 // matchesKeyword reports whether an adapter's schema has a top-level keyword, whose own schema accepts

@@ -24,28 +24,25 @@ send_ports:
 		ReceiveSchema: []byte(`{"x-fairlead-listens": true}`),
 		SendSchema:    []byte(`{"x-fairlead-responds": true, "x-fairlead-read-only-if": {"required": ["method"]}}`),
 	}
-	facts.Adapters["plain"] = AdapterFacts{ReceiveSchema: []byte(`{"x-fairlead-settles-early-if": {"required": ["rows"]}}`), SendSchema: []byte(`{}`)}
+	facts.Adapters["plain"] = AdapterFacts{ReceiveSchema: []byte(`{}`), SendSchema: []byte(`{}`)}
 	const (
 		files     = "host: one, adapter: plain, endpoint: {}, "
-		rows      = "host: one, adapter: plain, endpoint: {rows: true}, "
 		listener  = "host: one, adapter: web, endpoint: {}, "
 		everyNode = "host: all, adapter: plain, endpoint: {}, "
 	)
 	for location, want := range map[string]string{
-		files + "to: [call]":                           "",
-		files + "to: [call], settle_after: call":       "call",
-		files + "to: [first], settle_after: call":      "first",
-		files + "to: [primary], settle_after: call":    "call",
-		rows + "to: [lookup]":                          "lookup",
-		rows + "to: [lookup], settle_after: chain":     "",
-		listener + "to: [call]":                        "call",
-		listener + "to: [out], failed_to: call":        "call",
-		listener + "to: [call], settle_after: chain":   "",
-		listener + "to: [call], keep: cluster":         "",
-		everyNode + "to: [call], settle_after: chain":  "call",
-		everyNode + "to: [lookup]":                     "",
-		everyNode + "to: [careful]":                    "careful",
-		everyNode + "to: [first], settle_after: chain": "call",
+		files + "to: [call]":                                        "",
+		files + "to: [call], settle_after: call":                    "call",
+		files + "to: [first], settle_after: call":                   "first",
+		files + "to: [primary], settle_after: call":                 "call",
+		files + "to: [lookup], settle_after: call":                  "lookup",
+		listener + "to: [call]":                                     "",
+		listener + "to: [out], failed_to: call, settle_after: call": "call",
+		listener + "to: [call], keep: cluster, settle_after: call":  "",
+		everyNode + "to: [call], settle_after: chain":               "call",
+		everyNode + "to: [lookup]":                                  "",
+		everyNode + "to: [careful]":                                 "careful",
+		everyNode + "to: [first], settle_after: chain":              "call",
 	} {
 		d, err := ParseDeployment("d.yaml", file(fmt.Sprintf(text, location)), facts)
 		if err != nil {

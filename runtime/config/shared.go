@@ -6,23 +6,10 @@ import (
 	"strings"
 )
 
-// versionOfSharing is the first ledger version with receive locations on hosts that are not
-// clustered.
-const versionOfSharing = 5
-
 // IsShared reports whether a receive location runs on every node, because its host is not clustered.
 func (d *Deployment) IsShared(location string) bool {
 	l, ok := d.ReceiveLocations[location]
 	return ok && !d.Hosts[l.Host].Clustered
-}
-
-func (d *Deployment) firstSharedLocation() string {
-	for _, name := range sortedKeys(d.ReceiveLocations) {
-		if d.IsShared(name) {
-			return name
-		}
-	}
-	return ""
 }
 
 // runsOnEveryNode is like [Deployment.IsShared].

@@ -2,7 +2,6 @@ package config
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -47,10 +46,7 @@ send_ports:
 			t.Errorf("%s: %v", settings, err)
 			continue
 		}
-		if _, err := d.EncodeFor(versionOfSharing - 1); !errors.As(err, new(*NeedsVersionError)) {
-			t.Errorf("%s: encoding for older nodes returned %v", settings, err)
-		}
-		if data, err := d.EncodeFor(versionOfSharing); err != nil || !bytes.Contains(data, []byte(`"in"`)) {
+		if data, err := d.EncodeForLedger(); err != nil || !bytes.Contains(data, []byte(`"in"`)) {
 			t.Errorf("%s: encoded as %s: %v", settings, data, err)
 		}
 	}

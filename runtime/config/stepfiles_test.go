@@ -46,20 +46,20 @@ func TestStepFilesAreStoredWithTheDeployment(t *testing.T) {
 		}
 		return d
 	}
-	data, err := load().EncodeFor(5)
+	data, err := load().EncodeForLedger()
 	if err != nil {
 		t.Fatal(err)
 	}
-	stored, err := DecodeDeployment(data)
+	stored, err := DecodeStored(storedFile{parsed: string(data)})
 	if want := map[string][]byte{"maps/a.xsl": []byte(utf16), "empty": {}}; err != nil || !reflect.DeepEqual(stored.Files, want) {
 		t.Fatalf("got %+v, %v; want the files %q", stored, err, want)
 	}
-	if !load().Is(data) || stored.WithoutSecrets(nil).Files != nil {
+	if !load().SameAs(stored) || stored.WithoutSecrets(nil).Files != nil {
 		t.Error("want an equal deployment, and no files for viewers")
 	}
 	write(t, filepath.Join(dir, "maps/a.xsl"), "<b/>")
 	lines, err := Difference(stored, load(), nil)
-	if want := []string{"file maps/a.xsl: content has changed (4 bytes, was 10)"}; err != nil || !slices.Equal(lines, want) || load().Is(data) {
+	if want := []string{"file maps/a.xsl: content has changed (4 bytes, was 10)"}; err != nil || !slices.Equal(lines, want) || load().SameAs(stored) {
 		t.Errorf("got the differences %q, %v; want a change with %q", lines, err, want)
 	}
 }

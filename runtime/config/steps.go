@@ -14,6 +14,8 @@ type Step struct {
 	When    string         `json:"when,omitempty" jsonschema_description:"CEL condition, as in a route. Messages that do not match skip the step. Default: every message."`
 	Files   []string       `json:"files,omitempty" jsonschema_description:"Files that the step needs, such as stylesheets and schemas, relative to the deployment file. They are stored with the deployment, so every node has the same version."`
 	Timeout sdk.Duration   `json:"timeout,omitempty" jsonschema_description:"How long the step may work on one message before the message fails. Default: 10m."`
+
+	storedWith map[string]any // see [Step.StoredSettings]
 }
 
 // MaxSteps is the maximum number of steps of one location or port.

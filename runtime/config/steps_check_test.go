@@ -3,7 +3,6 @@ package config
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -158,16 +157,6 @@ func TestOwnerNeedsThePluginsOfItsPortsSteps(t *testing.T) {
 	}
 }
 
-func TestStepKeysRequireVersion5(t *testing.T) {
-	t.Parallel()
-	for _, keys := range [][2]string{{"steps: [{step: split}]", ""}, {"on_bad_part: fail_part", ""}, {"failed_to: erp", ""}, {"", "steps: [{step: extract}]"}} {
-		var needs *NeedsVersionError
-		if _, err := mustParseSteps(t, withStepKeys(keys[0], keys[1], "")).EncodeFor(4); !errors.As(err, &needs) || needs.Version != 5 {
-			t.Errorf("%v: got %v, want that version 5 is required", keys, err)
-		}
-	}
-}
-
 func TestStepSecretsAreNeverShown(t *testing.T) {
 	t.Parallel()
 	const secret = "steps: [{step: cipher, with: {action: open, keys: [{name: bank, key: canary}], run: [a, canary]}}]"
@@ -207,22 +196,5 @@ func TestDifferenceOfSteps(t *testing.T) {
 	}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v\nwant %q", got, err, want)
-	}
-}
-
-func TestOlderDefaultsWarnOfPartIDsAfterASplit(t *testing.T) {
-	const split, use = "{step: split}", "{step: extract, with: {p: fairlead.id}}"
-	for _, c := range []struct {
-		defaults, steps string
-		warns           bool
-	}{
-		{"0.7", split + "," + use, true},
-		{"0.7", use + "," + split, false},
-		{"0.8", split + "," + use, false},
-	} {
-		d := mustParseSteps(t, "defaults: '"+c.defaults+"'\n"+withStepKeys("steps: ["+c.steps+"]", "", ""))
-		if got := strings.Contains(fmt.Sprint(d.Warnings), "uses fairlead.id"); got != c.warns {
-			t.Errorf("%s with %s: got the warnings %v", c.steps, c.defaults, d.Warnings)
-		}
 	}
 }

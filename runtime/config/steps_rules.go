@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/control/counter"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -29,27 +28,6 @@ func (c *deploymentCheck) locationSteps(name string) {
 	if i := slices.IndexFunc(steps, func(s writtenStep) bool { return c.stepFacts(s.name).Splits }); i >= 0 {
 		for _, port := range c.partPorts(name) {
 			c.partNames(steps[i], port)
-		}
-		c.partIDsInSteps(steps[i+1:])
-	}
-}
-
-var partIdentity = regexp.MustCompile(`\bfairlead\.(id|parent_id|parts?)\b`)
-
-// partIDsInSteps warns of steps after a split that use a property before the part has it.
-func (c *deploymentCheck) partIDsInSteps(steps []writtenStep) {
-	if defaults.StepsSeePartIDs(c.root.textAt(defaults.Key)) {
-		return
-	}
-	for _, s := range steps {
-		source := fmt.Append(nil, c.lookup(s.at))
-		paths, _ := c.lookup(s.at.with("files")).([]any)
-		for _, path := range paths {
-			source = append(source, c.files[fmt.Sprint(path)]...)
-		}
-		if property := partIdentity.Find(source); property != nil {
-			c.warnf(s.at, "set "+defaults.Line+", or move the step to the send port",
-				"uses %s, but parts get their own IDs and numbers only after the location's last step", property)
 		}
 	}
 }

@@ -12,8 +12,6 @@ import (
 
 	"github.com/knadh/koanf/parsers/toml/v2"
 	"go.yaml.in/yaml/v3"
-
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 )
 
 // maxUnrelatedBytes is large enough for lock files and API descriptions.
@@ -47,7 +45,7 @@ func IsUnrelatedFile(path string) bool {
 	keys := slices.DeleteFunc(topLevelKeys(path, data), func(key string) bool { return key == variablesKey })
 	known := append(sortedKeys(object(s.raw, "properties")), "<<") // a YAML merge can supply any key
 	// Other tools have defaults and tables too, so those keys count only with a version or rows.
-	known = slices.DeleteFunc(known, func(key string) bool { return key == defaults.Key || key == tablesKey })
+	known = slices.DeleteFunc(known, func(key string) bool { return key == defaultsKey || key == tablesKey })
 	hasDeploymentKey := slices.ContainsFunc(keys, func(key string) bool { return didYouMean(key, known) != "" })
 	return len(keys) > 0 && !hasDeploymentKey && !entryKey.Match(data) && !defaultsLine.Match(data)
 }

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/steps/expression"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -19,21 +18,20 @@ var runtimeProperties = []string{"fairlead.", "trace.", "claim.", "batch."}
 
 // propertySet describes the properties that messages can have at some point of a flow.
 type propertySet struct {
-	// dropped has the names that were set before a response that did not keep them.
-	names, dropped []string
+	names []string
 	// undeclared means that an adapter declares no properties, and unknown that anything is possible.
 	undeclared, unknown bool
 }
 
 func (s propertySet) with(o propertySet) propertySet {
 	return propertySet{
-		names: union(s.names, o.names), dropped: union(s.dropped, o.dropped),
+		names:      union(s.names, o.names),
 		undeclared: s.undeclared || o.undeclared, unknown: s.unknown || o.unknown,
 	}
 }
 
 func (s propertySet) equals(o propertySet) bool {
-	return slices.Equal(s.names, o.names) && slices.Equal(s.dropped, o.dropped) && s.undeclared == o.undeclared && s.unknown == o.unknown
+	return slices.Equal(s.names, o.names) && s.undeclared == o.undeclared && s.unknown == o.unknown
 }
 
 func union(a, b []string) []string {
@@ -133,11 +131,6 @@ func (p propertyCheck) ofSent(port SendPort, set propertySet) propertySet {
 // ofResponse returns the properties of a port's response, before its response steps.
 func (p propertyCheck) ofResponse(port SendPort, set propertySet) propertySet {
 	set = p.ofSent(port, set)
-	if port.ResponseKeeps != "all" {
-		set.dropped = union(set.dropped, set.names)
-		kept := slices.DeleteFunc(slices.Clone(itemcontext.AlwaysKept), func(name string) bool { return !declares(set.names, name) })
-		set.names = union(kept, slices.DeleteFunc(slices.Clone(set.names), func(name string) bool { return !itemcontext.IsAlwaysKept(name) }))
-	}
 	own := p.ofAdapter(port.Adapter)
 	// An adapter declares the properties of its items and of its responses together, but only an item is a row.
 	own.names = slices.DeleteFunc(slices.Clone(own.names), func(name string) bool { return strings.HasSuffix(name, ".column.") })
@@ -184,10 +177,6 @@ func (p propertyCheck) warnUnset(at keyPath, names []string, set propertySet) {
 		prefix, last, _ := strings.Cut(name, ".")
 		// An adapter without declarations may set anything but another adapter's properties.
 		if set.unknown || declares(set.names, name) || declares(runtimeProperties, name) || set.undeclared && p.ofAdapter(prefix).undeclared {
-			continue
-		}
-		if declares(set.dropped, name) {
-			p.warnf(at, "set response_keeps: all on the port that responds", "the property %s is lost, because a response before this point does not keep it", quoted(name))
 			continue
 		}
 		remedy := p.suggestion(name, set.names, "available properties", "see the properties of the location's adapter")

@@ -37,9 +37,6 @@ func TestVariablesAndTheDefaultHostLeaveNoTrace(t *testing.T) {
 		if want := fmt.Sprintf(`{"address":"%s:23","connections":3,"password":"hunter22","user":"$${var:x}${secret:%[1]s}"} 2m0s [erp] main true`+"\n", server); got != want {
 			t.Errorf("got %swant %s", got, want)
 		}
-		if _, err := d.EncodeFor(2); err != nil {
-			t.Error(err)
-		}
 	}
 }
 
@@ -149,16 +146,5 @@ func TestMergeKeepsTheSpellingOfNumbers(t *testing.T) {
 	}
 	if string(m.Data) != source {
 		t.Errorf("got %s", m.Data)
-	}
-}
-
-func TestShorthandsNeedUpgradedNodes(t *testing.T) {
-	for source, needs := range map[string]bool{
-		"variables: {}": true, "base_directory: /srv": true, "application: default": true,
-		"send_ports: {p: {}}": true, "receive_locations: {l: {}}": true, "send_ports: {p: &p {host: h}, q: {<<: *p}}": false,
-	} {
-		if got := SyntaxAfter(5, "app.yaml", []byte(source)); (got != nil) != needs || SyntaxAfter(6, "app.yaml", []byte(source)) != nil {
-			t.Errorf("%s: got %v", source, got)
-		}
 	}
 }

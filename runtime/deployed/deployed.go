@@ -56,7 +56,7 @@ type Version struct {
 	stepIDs stepIDs
 	// applications are the parts of a union, by name.
 	applications map[string]*Version
-	// ledgerVersion is the one at which a union was assembled. It affects the inherited defaults.
+	// ledgerVersion is the one at which a union was assembled. Raising it can set the inherited defaults.
 	ledgerVersion uint32
 }
 
@@ -149,7 +149,7 @@ func (c *Cache) assemble(s *pb.State) *Version {
 	for name, d := range stored {
 		v := now.Application(name)
 		if v == nil || v.Number != d.GetVersion() || now.ledgerVersion != s.GetVersion() {
-			v = c.decode(s, d)
+			v = c.decode(d)
 		}
 		applications[name] = v
 	}
@@ -162,14 +162,13 @@ func (c *Cache) assemble(s *pb.State) *Version {
 }
 
 // decode decodes one application.
-func (c *Cache) decode(s *pb.State, from *pb.Deployment) *Version {
-	d, err := config.DecodeDeployment(from.GetParsed())
+func (c *Cache) decode(from *pb.Deployment) *Version {
+	d, err := config.DecodeStored(from)
 	if err != nil {
 		// A newer version accepted the deployment. This node runs none of it.
 		c.log.Error("this deployment requires a newer version of Fairlead; upgrade this node", "deployment", from.GetVersion(), "error", err)
 		d = &config.Deployment{Application: from.GetApplication()}
 	}
-	d.Defaults = cmp.Or(d.Defaults, ledger.InheritedDefaults(s, from))
 	d = d.Qualified()
 	return &Version{
 		Number: from.GetVersion(), Deployment: d, Groups: d.Groups(), Paths: d.PathProperties(), Routes: sync.OnceValues(d.RouteTable),

@@ -78,16 +78,18 @@ func TestCurrentDeploymentFollowsState(t *testing.T) {
 	}
 }
 
-// A restarted node replays the log, and passes through the ledger's earlier versions.
+// Raising the ledger's version records the inherited defaults, without a new deployment.
 func TestInheritedDefaultsFollowTheLedgerVersion(t *testing.T) {
-	r := &replica{state: &pb.State{Version: 6, Deployments: []*pb.Deployment{deployment(t, 1, "hosts: {a: {}}")}}}
+	const source = "receive_locations: {in: {adapter: sql, endpoint: {query: q}, to: [out]}}\nsend_ports: {out: {adapter: file}}"
+	r := &replica{state: &pb.State{Version: 6, Deployments: []*pb.Deployment{deployment(t, 1, source)}}}
 	c := New(r, slog.New(slog.DiscardHandler))
-	for _, want := range []string{"0.4", ""} {
+	for _, want := range []string{"alert", "send"} {
 		c.View(func(s *pb.State) {
-			if got := c.Of(s).Defaults; got != want {
-				t.Errorf("ledger version %d: got defaults %q, want %q", s.GetVersion(), got, want)
+			if got := c.Of(s).WithAdapterDefaults(nil).ReceiveLocations["in"].Endpoint["on_change"]; got != want {
+				t.Errorf("ledger version %d: got on_change: %v, want %s", s.GetVersion(), got, want)
 			}
-			s.Version++
+			s.Version = 8
+			s.Deployments[0].InheritedDefaults = "0.4"
 		})
 	}
 }

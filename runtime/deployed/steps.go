@@ -66,7 +66,7 @@ func (c *Cache) FindRetainedIn(match func(*Version) bool, applications ...string
 		if !wanted(ledger.ApplicationOf(d)) {
 			continue
 		}
-		if v := c.decode(retained, d); match(v) {
+		if v := c.decode(d); match(v) {
 			c.earlier.Store(v)
 			return true
 		}

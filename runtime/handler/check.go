@@ -39,7 +39,7 @@ func NewChecks(b Binary) *Checks { return &Checks{binary: b} }
 // until ctx's deadline to start, or StartTimeout if there is none.
 func (c *Checks) Check(ctx context.Context, receive bool, properties []byte) ([]Problem, error) {
 	return c.check(ctx, func(ctx context.Context, i *instance) (*adapterpb.CheckResponse, error) {
-		return i.adapter.Check(ctx, &adapterpb.CheckRequest{Receive: receive, Properties: properties})
+		return i.adapter.Check(ctx, &adapterpb.CheckRequest{Receive: receive, Properties: c.binary.completeProperties(receive, properties)})
 	})
 }
 
@@ -47,7 +47,7 @@ func (c *Checks) Check(ctx context.Context, receive bool, properties []byte) ([]
 // gives no reason.
 func (c *Checks) UnnamedRecords(ctx context.Context, properties []byte) (reason string, err error) {
 	_, err = c.check(ctx, func(ctx context.Context, i *instance) (*adapterpb.CheckResponse, error) {
-		r, err := i.adapter.Check(ctx, &adapterpb.CheckRequest{Receive: true, Properties: properties})
+		r, err := i.adapter.Check(ctx, &adapterpb.CheckRequest{Receive: true, Properties: c.binary.completeProperties(true, properties)})
 		reason = r.GetUnnamedRecords()
 		return r, err
 	})
@@ -57,7 +57,7 @@ func (c *Checks) UnnamedRecords(ctx context.Context, properties []byte) (reason 
 // CheckStep is like Check for the settings and files of a step.
 func (c *Checks) CheckStep(ctx context.Context, step string, properties []byte, files map[string][]byte) ([]Problem, error) {
 	return c.check(ctx, func(ctx context.Context, i *instance) (*adapterpb.CheckResponse, error) {
-		return i.steps.CheckStep(ctx, &adapterpb.StepConfig{Step: step, Properties: properties, Files: files})
+		return stepsClient{i.steps, c.binary.Steps}.CheckStep(ctx, &adapterpb.StepConfig{Step: step, Properties: properties, Files: files})
 	})
 }
 

@@ -266,8 +266,12 @@ func open(inst *instance, s Spec) (*Handler, error) {
 }
 
 func (h *Handler) configuration() *adapterpb.ToAdapter {
+	var endpoints []*adapterpb.Endpoint
+	for _, e := range h.spec.Endpoints {
+		endpoints = append(endpoints, h.spec.Binary.completeEndpoint(e))
+	}
 	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Configure{Configure: &adapterpb.Configure{
-		Host: h.spec.Host, Node: h.spec.Node, Cluster: h.spec.Cluster, Epoch: h.spec.Epoch, Endpoints: h.spec.Endpoints,
+		Host: h.spec.Host, Node: h.spec.Node, Cluster: h.spec.Cluster, Epoch: h.spec.Epoch, Endpoints: endpoints,
 		TruncatedListings: true, UnstableKeys: true, Records: true, Listeners: h.spec.Listeners, Debug: h.spec.Debug,
 	}}}
 }

@@ -18,8 +18,10 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/fairlead-io/fairlead/internal/contract/builtin"
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/internal/filesum"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -236,7 +238,7 @@ func side(s *adapterpb.Side) *Side {
 	if s == nil {
 		return nil
 	}
-	return &Side{Schema: s.GetSchema(), Exclusive: s.GetExclusive(), Probes: s.GetProbes(), DeliveryIDs: s.GetDeliveryIds()}
+	return &Side{Schema: defaults.InSchema(s.GetSchema()), Exclusive: s.GetExclusive(), Probes: s.GetProbes(), DeliveryIDs: s.GetDeliveryIds()}
 }
 
 // Examine tests an endpoint in a temporary process: the adapter opens the endpoint, examines the
@@ -263,6 +265,8 @@ func ExamineWith(ctx context.Context, b Binary, env []string, r *adapterpb.Exami
 		return nil, err
 	}
 	defer i.close(exitTimeout)
+	r = proto.CloneOf(r)
+	r.Endpoint = b.completeEndpoint(r.GetEndpoint())
 	found, err := i.adapter.Examine(ctx, r)
 	if status.Code(err) == codes.Unimplemented {
 		return nil, reasonf(ErrCannotExamine, "adapter %s was built with an SDK that cannot test connections; rebuild it with the current SDK", b.Name)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/builtin"
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -22,6 +23,9 @@ func (s *Steps) List() []*adapterpb.StepDescription {
 func stepsOf(d *adapterpb.Description) *Steps {
 	if len(d.GetSteps()) == 0 {
 		return nil
+	}
+	for _, step := range d.GetSteps() {
+		step.Schema = defaults.InSchema(step.GetSchema())
 	}
 	return &Steps{d.GetSteps()}
 }
@@ -53,4 +57,4 @@ func LookupStep(found []Binary, name string) (binary Binary, step *adapterpb.Ste
 }
 
 // Steps returns a client for the process's steps. Do not pass such a process to Start.
-func (p *Prepared) Steps() adapterpb.StepsClient { return p.inst.steps }
+func (p *Prepared) Steps() adapterpb.StepsClient { return stepsClient{p.inst.steps, p.binary.Steps} }

@@ -35,9 +35,12 @@ func (h *Handler) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 		*adapterpb.ToAdapter_Close: // must follow the port's sends
 	case *adapterpb.ToAdapter_Poll, *adapterpb.ToAdapter_Pause, *adapterpb.ToAdapter_Recall, *adapterpb.ToAdapter_Widen,
 		*adapterpb.ToAdapter_Take, *adapterpb.ToAdapter_Settle, *adapterpb.ToAdapter_Checkpointed, *adapterpb.ToAdapter_Listeners,
-		*adapterpb.ToAdapter_SetPosition, *adapterpb.ToAdapter_FinishRequests,
-		*adapterpb.ToAdapter_Open: // must follow the requests for the location that it replaces
+		*adapterpb.ToAdapter_SetPosition, *adapterpb.ToAdapter_FinishRequests:
 		queue = h.control
+	case *adapterpb.ToAdapter_Open: // must follow the requests for the location that it replaces
+		queue = h.control
+		open := &adapterpb.Open{Endpoint: h.spec.Binary.completeEndpoint(m.GetOpen().GetEndpoint())}
+		m = &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Open{Open: open}}
 	default:
 		return fmt.Errorf("adapter %s: callers may not send %T", h.spec.Binary.Name, m.GetKind())
 	}

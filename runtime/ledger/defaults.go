@@ -3,7 +3,6 @@ package ledger
 import (
 	"google.golang.org/protobuf/proto"
 
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -21,7 +20,7 @@ const (
 // or "" for the usual ones. d is nil for a new application.
 func InheritedDefaults(s *pb.State, d *pb.Deployment) string {
 	if s.GetVersion() == versionOfOldestDefaults {
-		return defaults.Oldest
+		return "0.4"
 	}
 	return d.GetInheritedDefaults()
 }

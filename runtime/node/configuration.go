@@ -1,16 +1,12 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -47,7 +43,6 @@ func (b *backend) Configuration(context.Context) (*api.Configuration, error) {
 	}
 	cache.adapters, cache.names = adapters, names
 	cache.current = &api.Configuration{Version: now.Number, Deployment: data, Queues: queues.Uses(now.Deployment, n.adapters.With(now.Deployment.Adapters).Lookup)}
-	cache.current.ImpliedSwitches = n.impliedSwitches(now)
 	return cache.current, nil
 }
 
@@ -70,33 +65,4 @@ func (n *Node) withoutSecrets(now *deployed.Version) *config.Deployment {
 	out.SendPorts = redacted.SendPorts
 	out.Files = nil
 	return &out
-}
-
-// portSwitches has the legacy switches that all send ports share.
-var portSwitches = sync.OnceValue(func() defaults.Table {
-	var schema struct {
-		Properties map[string]struct{ AdditionalProperties json.RawMessage }
-	}
-	data, _ := config.DeploymentSchema() // after an error, the console only shows more
-	_ = json.Unmarshal(data, &schema)
-	return defaults.LegacyOf(schema.Properties["send_ports"].AdditionalProperties)
-})
-
-func (n *Node) impliedSwitches(now *deployed.Version) map[string]map[string]any {
-	facts, end := n.adapters.With(now.Deployment.Adapters).Facts()
-	end() // only their schemas are needed
-	switches := defaults.Table{}
-	maps.Copy(switches, portSwitches())
-	for _, a := range facts.Adapters {
-		maps.Copy(switches, defaults.LegacyOf(a.ReceiveSchema))
-		maps.Copy(switches, defaults.LegacyOf(a.SendSchema))
-		for _, step := range a.Steps {
-			maps.Copy(switches, defaults.LegacyOf(step.Schema))
-		}
-	}
-	implied := map[string]map[string]any{}
-	for _, d := range now.Applications() {
-		implied[cmp.Or(d.Application, appname.Default)] = switches.Missing(d.Defaults, nil)
-	}
-	return implied
 }

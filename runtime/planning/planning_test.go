@@ -8,7 +8,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
@@ -41,7 +40,7 @@ func (p place) plan(t *testing.T, group string) *Group {
 	if err != nil {
 		t.Fatal(err)
 	}
-	parsed, err := d.EncodeFor(ledger.MachineVersion)
+	parsed, err := d.EncodeForLedger()
 	if err != nil {
 		t.Fatal(err)
 	}

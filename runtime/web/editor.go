@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
-	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -31,9 +30,6 @@ func (editorView) APIPaths() (string, error) {
 	data, err := json.Marshal(apiPaths)
 	return string(data), err
 }
-
-// DefaultsLine returns the line that a new file starts with.
-func (editorView) DefaultsLine() string { return defaults.Line }
 
 // fileWatcher is a backend that may deploy a file automatically.
 type fileWatcher interface{ WatchedDeployment() string }

@@ -3,10 +3,8 @@ package web
 import (
 	"context"
 	"html/template"
-	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/control/flowgraph"
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -53,19 +51,6 @@ type endpointView[T any] struct {
 	Entry string
 }
 
-// omit removes the settings that have the given values.
-func (v *endpointView[T]) omit(values map[string]any) {
-	omitted := settingsOf(values)
-	isShown := func(s setting) bool { return !slices.Contains(omitted, s) }
-	v.Properties = only(v.Properties, isShown)
-	v.Settings = only(v.Settings, isShown)
-	for _, steps := range [][]stepView{v.Processing.Steps, v.Processing.ResponseSteps} {
-		for i := range steps {
-			steps[i].Settings = only(steps[i].Settings, isShown)
-		}
-	}
-}
-
 type locationView struct {
 	endpointView[api.LocationStatus]
 
@@ -89,7 +74,6 @@ func locationPage(r *request) (string, any, error) {
 	}}
 	v.Properties, v.Settings = settingsOf(deployed.Endpoint), settingsOf(deployed, "description", "name_pattern", "endpoint", "steps")
 	v.Processing = processingOf(deployed.Steps, deployed.FailedTo)
-	v.omit(r.deployment().impliedSwitches[appname.Of(l.Name)])
 	v.BatchPort = r.deployment().BatchPortOf(l.Name, true)
 	v.Entry = entryOf("location", l.Name, l.NamePattern, v.BatchPort)
 	v.Processing.FailsPart = deployed.OnBadPart == "fail_part"
@@ -122,7 +106,6 @@ func portPage(r *request) (string, any, error) {
 		Counters:   r.counters(deployed.Counters),
 		Processing: processingOfPort(deployed),
 	}
-	v.omit(r.deployment().impliedSwitches[appname.Of(p.Name)])
 	v.Entry = entryOf("port", p.Name, p.NamePattern, v.BatchPort)
 	return p.Name, v, nil
 }

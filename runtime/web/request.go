@@ -95,8 +95,7 @@ func (r *request) loadTraffic() *api.TrafficSummary {
 type configuration struct {
 	*config.Deployment
 
-	queues          []api.QueueUse
-	impliedSwitches map[string]map[string]any
+	queues []api.QueueUse
 }
 
 // configurationCache saves decoding a large deployment for every page.
@@ -122,7 +121,7 @@ func (r *request) deployment() configuration {
 			r.log.Error("cannot show the deployment in the console", "error", err)
 			return none
 		}
-		cache.from, cache.decoded = from, configuration{d, from.Queues, from.ImpliedSwitches}
+		cache.from, cache.decoded = from, configuration{d, from.Queues}
 	}
 	return cache.decoded
 }

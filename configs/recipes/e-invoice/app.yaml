@@ -1,5 +1,4 @@
 # Receive European e-invoices. README.md explains how to get the schemas, the rules and Saxon.
-defaults: "0.8"
 hosts:
   invoices: {clustered: true}
 receive_locations:

@@ -1,5 +1,4 @@
 # Read and write NACHA files. README.md explains how to try it.
-defaults: "0.8"
 hosts:
   payments: {clustered: true}
 receive_locations:

@@ -1,5 +1,4 @@
 # Turn a CSV file into a SEPA credit transfer. Enter your account in maps/transfer.jq.
-defaults: "0.8"
 hosts:
   payments: {clustered: true}
 receive_locations:

@@ -1,5 +1,4 @@
 # Every kind of storage on the queue servers in one flow: kept requests, an embedded queue and batches.
-defaults: "0.8"
 hosts:
   intake: {clustered: true}
   export: {clustered: true}

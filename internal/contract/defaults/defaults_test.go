@@ -1,8 +1,6 @@
 package defaults
 
 import (
-	"encoding/json"
-	"maps"
 	"reflect"
 	"strings"
 	"testing"
@@ -10,64 +8,65 @@ import (
 	"github.com/invopop/jsonschema"
 )
 
-func markedTable[T any](t *testing.T) (Table, error) {
-	t.Helper()
-	s := (&jsonschema.Reflector{DoNotReference: true}).ReflectFromType(reflect.TypeFor[T]())
-	if err := Mark(s, reflect.TypeFor[T]()); err != nil {
-		return nil, err
+const versionedSchema = `{"type":"object","properties":{` +
+	`"tls":{"default":"none","x-fairlead-defaults":{"0.6":"auto"}},` +
+	`"fast":{"x-fairlead-defaults":{"0.7":true,"0.8":false}},` +
+	`"pause":{"x-fairlead-defaults":{"0.6":"30s","0.8":null}},` +
+	`"order":{"default":"written","x-fairlead-defaults":{"0.4":"inferred"}},` +
+	`"anything":true}}`
+
+func TestUnsetPropertiesGetTheLatestValue(t *testing.T) {
+	for given, want := range map[string]string{
+		``:                           `{"fast":false,"tls":"auto"}`,
+		`null`:                       `{"fast":false,"tls":"auto"}`,
+		`{"tls":"none"}`:             `{"fast":false,"tls":"none"}`,
+		`{"n":12345678901234567890}`: `{"fast":false,"n":12345678901234567890,"tls":"auto"}`,
+		`[`:                          `[`,
+	} {
+		if got := string(Complete([]byte(versionedSchema), []byte(given))); got != want {
+			t.Errorf("%s: got %s, want %s", given, got, want)
+		}
 	}
-	data, err := json.Marshal(s)
-	return Of(data), err
 }
 
-func TestAVersionAddsOnlyItsOwnValuesToUnsetSettings(t *testing.T) {
-	table, err := markedTable[struct {
-		Anything any    `json:"anything"`
-		Order    string `json:"order" defaults:"0.4=input,0.6=sorted"`
-		Fold     bool   `json:"fold" defaults:"0.6=true"`
-		Size     int    `json:"size" defaults:"0.6=7"`
-		Foreign  string `json:"foreign" defaults:"another library's tag"`
-	}](t)
+func TestSchemaShowsTheLatestValueInItsOwnOrder(t *testing.T) {
+	want := strings.NewReplacer(`"default":"none"`, `"default":"auto"`, `"0.8":false}`, `"0.8":false},"default":false`).Replace(versionedSchema)
+	if got := string(InSchema([]byte(versionedSchema))); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func marked[T any]() (*jsonschema.Schema, error) {
+	s := (&jsonschema.Reflector{DoNotReference: true}).ReflectFromType(reflect.TypeFor[T]())
+	return s, Mark(s, reflect.TypeFor[T]())
+}
+
+func TestLatestValueOfATagIsTheDefault(t *testing.T) {
+	s, err := marked[struct {
+		Order   string `json:"order" defaults:"0.4=input,0.6=sorted"`
+		Old     string `json:"old" jsonschema:"default=a" defaults:"0.4=b"`
+		Fold    bool   `json:"fold" defaults:"0.6=true,0.8=false"`
+		Size    int    `json:"size" defaults:"0.6=7"`
+		Foreign string `json:"foreign" defaults:"another library's tag"`
+	}]()
 	if err != nil {
 		t.Fatal(err)
 	}
-	given := map[string]any{"fold": false}
-	for version, want := range map[string]map[string]any{
-		"":    {"fold": false},
-		"0.4": {"fold": false, "order": "input"},
-		"0.5": {"fold": false},
-		"0.6": {"fold": false, "order": "sorted", "size": 7.0},
-	} {
-		if got := table.Apply(version, given); !maps.Equal(got, want) {
-			t.Errorf("version %q: got %v, want %v", version, got, want)
+	for name, want := range map[string]any{"order": "sorted", "old": "a", "fold": false, "size": int64(7), "foreign": nil} {
+		if got := s.Properties.Value(name).Default; got != want {
+			t.Errorf("%s: got %v, want %v", name, got, want)
 		}
-	}
-	if len(given) != 1 {
-		t.Errorf("the given settings were modified: %v", given)
-	}
-}
-
-func TestAValueAlsoAppliesToLaterVersions(t *testing.T) {
-	known := Versions
-	t.Cleanup(func() { Versions = known })
-	Versions = []string{"0.4", "0.5", "0.6", "0.7", "0.8"}
-	row := Row{"0.6": "a", "0.8": "b"}
-	if got := []any{row.At("0.4"), row.At("0.7"), row.At("0.8")}; !reflect.DeepEqual(got, []any{nil, "a", "b"}) {
-		t.Errorf("got %v, want nothing, a and b", got)
 	}
 }
 
 func TestInvalidTagsAreRefused(t *testing.T) {
-	_, wrongType := markedTable[struct {
+	_, wrongType := marked[struct {
 		Field bool `json:"f" defaults:"0.6=maybe"`
-	}](t)
-	_, wrongValue := markedTable[struct {
+	}]()
+	_, wrongValue := marked[struct {
 		Field string `json:"f" jsonschema:"enum=a" defaults:"0.6=b"`
-	}](t)
-	_, implied := markedTable[struct {
-		Field string `json:"f" defaults:"0.5=a"`
-	}](t)
-	for i, err := range []error{wrongType, wrongValue, implied} {
+	}]()
+	for i, err := range []error{wrongType, wrongValue} {
 		if err == nil || !strings.Contains(err.Error(), ".Field") {
 			t.Errorf("tag %d: got %v, want an error that names the field", i, err)
 		}

@@ -2,7 +2,6 @@ package defaults
 
 import (
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -11,51 +10,28 @@ import (
 	"github.com/invopop/jsonschema"
 )
 
-// Mark adds the tags of the struct t, such as defaults:"0.6=30s", to its schema. A tag that ends in
-// ",legacy" also sets [LegacyKeyword]. A [Row] that the schema already has overrides the tag's values.
+// Mark makes the latest value in each tag of the struct t, such as defaults:"0.6=30s", the default in
+// its schema.
 func Mark(s *jsonschema.Schema, t reflect.Type) error {
 	for _, f := range reflect.VisibleFields(t) {
-		tag, isLegacy := strings.CutSuffix(f.Tag.Get(Key), ",legacy")
-		// Other libraries use this tag's name too.
-		if !slices.ContainsFunc(Versions, func(v string) bool { return strings.HasPrefix(tag, v+"=") }) {
-			continue
+		byVersion := map[string]string{}
+		for entry := range strings.SplitSeq(f.Tag.Get("defaults"), ",") {
+			version, text, _ := strings.Cut(entry, "=")
+			byVersion[version] = text
 		}
+		text := latest(byVersion)
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		property, ok := s.Properties.Get(name)
-		if !ok {
-			continue // the adapter embeds a shared struct, and has removed this property
-		}
-		row, err := parseRow(tag, property)
-		if err != nil {
-			return fmt.Errorf("`defaults` tag on %s.%s: %w", t, f.Name, err)
-		}
-		if property.Extras == nil {
-			property.Extras = map[string]any{}
-		}
-		own, _ := property.Extras[Keyword].(Row)
-		maps.Copy(row, own)
-		property.Extras[Keyword] = row
-		if isLegacy {
-			property.Extras[LegacyKeyword] = true
-		}
-	}
-	return nil
-}
-
-func parseRow(tag string, property *jsonschema.Schema) (Row, error) {
-	row := Row{}
-	for entry := range strings.SplitSeq(tag, ",") {
-		version, text, _ := strings.Cut(entry, "=")
-		if version == Implied || !slices.Contains(Versions, version) {
-			return nil, fmt.Errorf("got %q, want VERSION=VALUE for a known version other than %s", entry, Implied)
+		if text == "" || !ok {
+			continue
 		}
 		value, err := parseValue(text, property)
 		if err != nil {
-			return nil, err
+			return fmt.Errorf("`defaults` tag on %s.%s: %w", t, f.Name, err)
 		}
-		row[version] = value
+		property.Default = value
 	}
-	return row, nil
+	return nil
 }
 
 func parseValue(text string, property *jsonschema.Schema) (any, error) {

@@ -1,4 +1,4 @@
-// Package inflight lets an adapter raise the default of max_in_flight with a version of the defaults.
+// Package inflight lets an adapter raise the default of max_in_flight.
 package inflight
 
 import "github.com/invopop/jsonschema"
@@ -9,8 +9,6 @@ const Keyword = "x-fairlead-in-flight-rule"
 // Rule says how many messages an endpoint can have in flight without more connections. A port
 // must be able to find out after a crash which of them have arrived.
 type Rule struct {
-	// Defaults is the first version of the defaults to which the rule applies.
-	Defaults string `json:"defaults"`
 	// If is a JSON Schema that the endpoint's properties must match.
 	If map[string]any `json:"if,omitempty"`
 	// Messages is the default of a location, or the most that a port allows its locations.

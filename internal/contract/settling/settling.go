@@ -2,25 +2,16 @@
 // Delivery asks about each response, and validation about each location and port.
 package settling
 
-// Each keyword holds a JSON Schema for an endpoint's properties. They tell validation what delivery
-// learns from each item and response.
-const (
-	// EarlyKeyword, in a receive schema, matches the locations that have [Response].PrefersEarly.
-	// A listener does not need it.
-	EarlyKeyword = "x-fairlead-settles-early-if"
-	// ReadOnlyKeyword, in a send schema, matches the ports whose responses are marked read-only.
-	ReadOnlyKeyword = "x-fairlead-read-only-if"
-)
+// ReadOnlyKeyword, in a send schema, holds a JSON Schema for the properties of the ports whose responses
+// are marked read-only. It tells validation what delivery learns from each response.
+const ReadOnlyKeyword = "x-fairlead-read-only-if"
 
 // Response describes a port's response, and the location whose item it belongs to.
 type Response struct {
-	// SettleAfter is the location's setting: "chain", "call" or empty.
+	// SettleAfter is the location's setting: "call", or else "chain".
 	SettleAfter string
 	// OnEveryNode means that the location's host is not clustered.
 	OnEveryNode bool
-	// PrefersEarly means that a sender waits for the item, or that the item is a row that its own chain
-	// may update.
-	PrefersEarly bool
 	// Later means that the port got the result of an earlier response.
 	Later bool
 	// Lookup is the result of [IsLookup] for the port.
@@ -35,10 +26,8 @@ func (r Response) IsDetached() bool {
 		return true
 	case r.Later:
 		return false
-	case r.SettleAfter != "":
-		return r.SettleAfter == "call"
 	}
-	return r.PrefersEarly
+	return r.SettleAfter == "call"
 }
 
 // IsLookup reports whether a port's sends may be repeated. in_doubt: suspend declares that they have

@@ -84,8 +84,8 @@ func ID(steps []config.Step, files map[string][]byte) uint64 {
 	h := sha256.New()
 	for _, s := range steps {
 		with := []byte("{}")
-		if len(s.With) > 0 {
-			with, _ = json.Marshal(s.With) // the values came from JSON
+		if stored := s.StoredSettings(); len(stored) > 0 {
+			with, _ = json.Marshal(stored) // the values came from JSON
 		}
 		fmt.Fprintf(h, "step %q %q %q\n", s.Step, with, s.When)
 		for _, name := range s.Files {

@@ -11,9 +11,6 @@ type Configuration struct {
 	Deployment json.RawMessage `json:"deployment" jsonschema:"type=object"`
 	// Queues lists the embedded queues that the deployment uses, sorted by name.
 	Queues []QueueUse `json:"queues"`
-	// ImpliedSwitches has, by application, the values that its version of the defaults gives to the
-	// switches that only keep an old result. The web console omits them.
-	ImpliedSwitches map[string]map[string]any `json:"-"`
 }
 
 // QueueUse names the endpoints that write to and read from an embedded queue.

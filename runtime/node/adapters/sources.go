@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/control/overlap"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -30,17 +32,22 @@ func (b *Binaries) sourceOf(l config.ReceiveLocation) string {
 func (b *Binaries) Sources(d *config.Deployment) (map[string]*pb.Source, error) {
 	sources := map[string]*pb.Source{}
 	for name, l := range d.ReceiveLocations {
-		settings, err := json.Marshal(l.Endpoint)
+		settings, err := hashEndpoint(l.Endpoint)
 		if err != nil {
 			return nil, fmt.Errorf("endpoint of %s: %w", name, err)
 		}
-		sum := sha256.Sum256(settings)
 		sources[name] = &pb.Source{
-			Identity: b.sourceOf(l), Folder: b.known(l.Adapter).Folder(l.Endpoint), Settings: binary.BigEndian.Uint64(sum[:]),
+			Identity: b.sourceOf(l), Folder: b.known(l.Adapter).Folder(l.Endpoint), Settings: settings,
 			StartNew: l.Start == config.StartNew,
 		}
 	}
 	return sources, nil
+}
+
+func hashEndpoint(properties map[string]any) (uint64, error) {
+	data, err := json.Marshal(properties)
+	sum := sha256.Sum256(data)
+	return binary.BigEndian.Uint64(sum[:]), err
 }
 
 // SourcesIn is like Sources for a deployment in the ledger's encoding.
@@ -52,11 +59,23 @@ func (b *Binaries) SourcesIn(parsed []byte) (map[string]*pb.Source, error) {
 	return b.Sources(d)
 }
 
-// KeepIdentities keeps the ledger's identity for unchanged sources: another version of an
-// adapter may spell the identity differently.
+// KeepIdentities keeps the ledger's identity for unchanged sources, and its hash for unchanged endpoints.
+// Another version of an adapter may spell the identity differently, and an earlier release hashed the
+// endpoint together with its defaults.
 func (b *Binaries) KeepIdentities(sources map[string]*pb.Source, d, before *config.Deployment, known map[string]*pb.Source) {
+	storedHash := map[uint64]uint64{}
+	for _, name := range slices.Sorted(maps.Keys(before.ReceiveLocations)) {
+		if sum, err := hashEndpoint(before.ReceiveLocations[name].Endpoint); err == nil && known[name] != nil {
+			storedHash[sum] = known[name].GetSettings()
+		}
+	}
 	for name, l := range d.ReceiveLocations {
 		was, ok := before.ReceiveLocations[name]
+		if sum, err := hashEndpoint(was.Endpoint); err == nil && sum == sources[name].Settings && known[name] != nil {
+			sources[name].Settings = known[name].GetSettings()
+		} else if stored, isRenamed := storedHash[sources[name].Settings]; isRenamed {
+			sources[name].Settings = stored
+		}
 		if ok && known[name] != nil && b.sourceOf(was) == b.sourceOf(l) {
 			sources[name].Identity = known[name].GetIdentity()
 			if sources[name].Settings == known[name].GetSettings() {

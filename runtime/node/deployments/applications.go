@@ -48,9 +48,6 @@ func (dp *Deployer) RemoveApplication(ctx context.Context, name string, r api.Re
 	if current, _ := dp.current(name); current == nil {
 		return nil, noApplication(name)
 	}
-	if err := dp.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfApplications, "removing an application"); err != nil {
-		return nil, err
-	}
 	return dp.deploy(ctx, api.DeployRequest{
 		Application: name, Name: "removed.yaml", Source: fmt.Sprintf("application: %q\nhosts: {}\n", name), DryRun: r.DryRun, Base: r.Base, Note: r.Note,
 	}, origin{removes: true})

@@ -1,14 +1,13 @@
 package deployments
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 )
@@ -40,64 +39,50 @@ func changedDefaults(binaries *adapters.Binaries, before, after *config.Deployme
 	return warnings
 }
 
-// isUnchanged reports whether a parsed file has the settings of a stored deployment. A release can
-// add a setting to an earlier version of the defaults, and the stored deployment already runs with it.
-func isUnchanged(binaries *adapters.Binaries, written *config.Deployment, stored *pb.Deployment) bool {
-	if written.IsAsWritten(stored.GetParsed(), stored.GetName(), stored.GetSource()) {
-		return true
-	}
-	was, err := config.DecodeDeployment(stored.GetParsed())
-	if err != nil || was.Defaults == "" {
-		return false
+// isUnchanged reports whether a parsed file has the settings of a stored deployment, which may be nil.
+func isUnchanged(written *config.Deployment, stored *pb.Deployment) bool {
+	was, err := config.DecodeStored(stored)
+	return err == nil && written.SameAs(was)
+}
+
+// keptSettings returns the defaults of an earlier release with which a stored deployment runs, and which
+// a parsed file leaves unset. stored may be nil.
+func keptSettings(binaries *adapters.Binaries, written *config.Deployment, stored *pb.Deployment) (lines []string) {
+	was, err := config.DecodeStored(stored)
+	if err != nil {
+		return nil
 	}
 	facts, end := binaries.With(was.Adapters).Facts()
-	defer end()
-	resolved, err := was.WithStoredDefaults(facts.Adapters).EncodeFor(ledger.MachineVersion)
-	return err == nil && written.IsAsWritten(resolved, stored.GetName(), stored.GetSource())
-}
-
-// withInheritedDefaults returns a deployment with the version of the defaults that it runs with. stored is
-// the deployment itself or its predecessor, and may be nil.
-func (dp *Deployer) withInheritedDefaults(d *config.Deployment, stored *pb.Deployment) *config.Deployment {
-	out := *d
-	dp.cfg.Ledger.View(func(s *pb.State) { out.Defaults = cmp.Or(d.Defaults, ledger.InheritedDefaults(s, stored)) })
-	return &out
-}
-
-// inheritedDefaults returns config.Facts.InheritedDefaults. rollbackTo is 0 unless the file is an earlier version.
-func (dp *Deployer) inheritedDefaults(application string, rollbackTo uint64) (version string) {
-	dp.cfg.Ledger.View(func(s *pb.State) {
-		stored := ledger.Current(s, application)
-		if rollbackTo != 0 {
-			stored = ledger.CurrentAt(s, application, rollbackTo)
-		}
-		version = ledger.InheritedDefaults(s, stored)
-	})
-	return version
-}
-
-// widensSelection reports whether an endpoint gains one of the defaults that select more items:
-// ignore_case for files, search for emails, or on_change for rows.
-func widensSelection(before, after map[string]any) bool {
-	gains := func(property string, value any) bool { return after[property] == value && before[property] != value }
-	return gains("ignore_case", true) || gains("search", "auto") || gains("on_change", "send")
-}
-
-// widenedLocations warns of running locations that select more items with the new defaults line. The
-// differences list the settings, but do not say that old items can be sent.
-func widenedLocations(before, after *config.Deployment) []string {
-	if after.Defaults == "" || after.Defaults == before.Defaults {
-		return nil
-	}
-	var names []string
-	for _, name := range slices.Sorted(maps.Keys(before.ReceiveLocations)) {
-		if widensSelection(before.ReceiveLocations[name].Endpoint, after.ReceiveLocations[name].Endpoint) {
-			names = append(names, name)
+	end() // only their schemas are needed
+	kept := was.KeptSettings(facts.Adapters)
+	for _, name := range slices.Sorted(maps.Keys(written.ReceiveLocations)) {
+		l := written.ReceiveLocations[name]
+		for _, k := range kept {
+			continues := k.Location == name || k.Location == l.Was
+			if continues && l.Adapter == was.ReceiveLocations[k.Location].Adapter && !k.IsSetIn(l) {
+				lines = append(lines, fmt.Sprintf("receive_locations.%s.%s: is %v by an earlier release's default; set it to that, or to %v, with which %s",
+					name, k.Path(), k.Value, k.Default, k.Risk))
+			}
 		}
 	}
-	if len(names) == 0 {
+	return lines
+}
+
+// checkKeptSettings refuses a change that would drop a kept setting without the user's decision.
+func (dp *Deployer) checkKeptSettings(ch *change, current *pb.Deployment) error {
+	if ch.rollbackTo == 0 {
+		if lines := keptSettings(dp.cfg.Adapters, ch.written, current); len(lines) > 0 {
+			return api.Invalid(lines...)
+		}
 		return nil
 	}
-	return []string{"warning: with the new defaults, these locations may also pick up old items that they have passed over: " +
-		strings.Join(names, ", ") + "; `fairlead validate --live` lists the items that they select, including delivered ones"}
+	target, err := dp.storedDeployment(ch.rollbackTo)
+	if err != nil {
+		return err
+	}
+	if lines := keptSettings(dp.cfg.Adapters, ch.written, target); len(lines) > 0 {
+		return api.Conflict("the file of deployment %d lacks a setting; nothing was changed: get it with `fairlead application show %s %[1]d --dir DIR`, edit it and deploy it\n%[3]s",
+			ch.rollbackTo, ch.written.ApplicationName(), strings.Join(lines, "\n"))
+	}
+	return nil
 }

@@ -126,9 +126,6 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 		return nil, err
 	}
 	dp.prepareUnpinned(ctx, d)
-	if err := dp.checkReleases(d); err != nil {
-		return nil, err
-	}
 	ch := &change{request: r, origin: from, written: d, qualified: d.Qualified()}
 	if err := dp.cfg.CheckQueues(d); err != nil {
 		return nil, err
@@ -138,10 +135,7 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 		return nil, err
 	}
 	ch.warnings = slices.Concat(unconfined, dp.warnings(ch.qualified))
-	if r.Commit+r.Note != "" && dp.cfg.Peers.Version() < ledger.VersionOfApplications {
-		ch.warnings = append(ch.warnings, "warning: the commit and note are not recorded until the upgrade is finished")
-	}
-	if err := dp.encode(ctx, ch); err != nil {
+	if ch.encoded, err = d.EncodeForLedger(); err != nil {
 		return nil, err
 	}
 	reply, err := dp.submit(ctx, ch)
@@ -175,7 +169,7 @@ func (dp *Deployer) admit(ctx context.Context, r api.DeployRequest, from origin)
 		from.files = dp.filesOf(application, r)
 	}
 	dp.prepareAdapters(ctx, config.PinsIn(r.Name, []byte(r.Source)))
-	d, err := dp.parse(ctx, r, from, dp.inheritedDefaults(application, from.rollbackTo))
+	d, err := dp.parse(ctx, r, from)
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +199,7 @@ func (dp *Deployer) warnings(d *config.Deployment) (all []string) {
 
 // parse parses a deployment and validates it against this node's adapters and the cluster's
 // nodes and secrets.
-func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, from origin, inheritedDefaults string) (*config.Deployment, error) {
+func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, from origin) (*config.Deployment, error) {
 	f, end := dp.facts(ctx, dp.cfg.Adapters.With, config.PinsIn(r.Name, []byte(r.Source)))
 	defer end()
 	f.MemberOS, f.NodeAddresses = map[string]string{}, map[netip.Addr]string{}
@@ -218,7 +212,6 @@ func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, from origin,
 			f.MemberOS[m.Name] = m.OS
 		}
 	}
-	f.InheritedDefaults = inheritedDefaults
 	f.NoNotifications = dp.cfg.NoNotifications
 	f.AddressRefusals = dp.addressRefusals()
 	f.Secrets, f.Files = dp.cfg.Secrets.Names(), from.files

@@ -2,9 +2,7 @@ package deployments
 
 import (
 	"context"
-	"fmt"
 	"iter"
-	"maps"
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
@@ -15,14 +13,12 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 )
 
-// addDestinations adds the destinations of the send ports to a deployment. It returns a warning
-// for each port whose new destination the cluster cannot record yet.
-func (dp *Deployer) addDestinations(ctx context.Context, c *pb.Deploy, d *config.Deployment) (warnings []string, err error) {
+// addDestinations adds the destinations of the send ports to a deployment.
+func (dp *Deployer) addDestinations(ctx context.Context, c *pb.Deploy, d *config.Deployment) (err error) {
 	var before *config.Deployment
 	known := map[string]*pb.Port{} // entries are replaced, never modified
-	var version uint32
 	dp.cfg.Deployed.View(func(s *pb.State) {
-		before, version = dp.cfg.Deployed.OfApplication(s, d.ApplicationName()), s.GetVersion()
+		before = dp.cfg.Deployed.OfApplication(s, d.ApplicationName())
 		for name, port := range s.GetPorts() {
 			if appname.Of(name) == d.ApplicationName() {
 				known[name] = port
@@ -32,26 +28,17 @@ func (dp *Deployer) addDestinations(ctx context.Context, c *pb.Deploy, d *config
 	c.Layout, c.PreviousLayout = layoutOf(d), layoutOf(before)
 	binaries := dp.cfg.Adapters.With(d.Adapters) // for both deployments, so that they are comparable
 	if c.Destinations, err = binaries.Destinations(ctx, d); err != nil || before == nil {
-		return nil, err
+		return err
 	}
 	previous, err := binaries.Destinations(ctx, before)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if len(known) == 0 {
 		c.PreviousDestinations = previous
 	}
-	if version >= ledger.VersionOfDestinations {
-		adapters.KeepDestinations(c.Destinations, previous, known)
-		return nil, nil
-	}
-	for _, name := range slices.Sorted(maps.Keys(previous)) {
-		if is := c.Destinations[name]; is != nil && is.GetWritten() != previous[name].GetWritten() {
-			warnings = append(warnings, fmt.Sprintf("send port %s gets a new destination while some nodes run an older version: "+
-				"items that it delivered before still count as delivered and can be removed from their source; rename the port to prevent that", name))
-		}
-	}
-	return warnings, nil
+	adapters.KeepDestinations(c.Destinations, previous, known)
+	return nil
 }
 
 // lacking counts the delivered items that the destination of at least one port has not received.

@@ -27,13 +27,8 @@ func (dp *Deployer) addSources(ctx context.Context, c *pb.Deploy, d *config.Depl
 		return nil, err
 	}
 	var before *config.Deployment
-	var version uint32
 	var known map[string]*pb.Source // immutable once they are in the ledger
 	dp.cfg.Deployed.View(func(s *pb.State) {
-		if version = s.GetVersion(); version < ledger.VersionOfRecords {
-			c.Sources = nil
-			return
-		}
 		c.Expected = expectedTexts(d)
 		if len(s.GetDeployments()) > 0 { // even a new application can inherit records
 			before = cmp.Or(dp.cfg.Deployed.OfApplication(s, d.ApplicationName()), &config.Deployment{})
@@ -53,11 +48,9 @@ func (dp *Deployer) addSources(ctx context.Context, c *pb.Deploy, d *config.Depl
 	if err != nil {
 		return nil, err
 	}
-	if version >= ledger.VersionOfDestinations {
-		c.PreviousItemKeys = binaries.ItemKeys(before)
-		for name, keys := range binaries.ItemKeys(d) {
-			c.Sources[name].ItemKeys = keys
-		}
+	c.PreviousItemKeys = binaries.ItemKeys(before)
+	for name, keys := range binaries.ItemKeys(d) {
+		c.Sources[name].ItemKeys = keys
 	}
 	var records map[string]string
 	var ports ledger.Ports

@@ -97,11 +97,11 @@ func (dp *Deployer) Compare(ctx context.Context, before, after uint64) ([]string
 	if from.GetApplication() != to.GetApplication() {
 		return nil, api.BadRequest("deployments %d and %d belong to different applications; see `fairlead application history`", from.GetVersion(), to.GetVersion())
 	}
-	d, err := config.DecodeDeployment(to.GetParsed())
+	d, err := config.DecodeStored(to)
 	if err != nil {
 		return nil, api.Conflict("deployment %d: %v", to.GetVersion(), err)
 	}
-	return dp.differences(ctx, from, dp.withInheritedDefaults(d, to))
+	return dp.differences(ctx, from, d)
 }
 
 // differences describes how a deployment differs from a stored earlier one. before is nil if
@@ -110,10 +110,9 @@ func (dp *Deployer) differences(ctx context.Context, before *pb.Deployment, afte
 	var was *config.Deployment
 	if before != nil {
 		var err error
-		if was, err = config.DecodeDeployment(before.GetParsed()); err != nil {
+		if was, err = config.DecodeStored(before); err != nil {
 			return nil, api.Conflict("cannot compare with the previous deployment: %v", err)
 		}
-		was = dp.withInheritedDefaults(was, before)
 	}
 	if err := dp.loadAdapters(ctx, adapterinfo.UsedBy(was, after)); err != nil {
 		return nil, err

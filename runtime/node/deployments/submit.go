@@ -21,8 +21,6 @@ type change struct {
 	written, qualified *config.Deployment
 	encoded            []byte
 	warnings           []string
-	// finishesUpgrade means that the change needs a ledger version that is supported but not active.
-	finishesUpgrade bool
 	// before is the qualified deployment that the change replaces, or nil. prepare sets it.
 	before *config.Deployment
 }
@@ -43,13 +41,6 @@ func (dp *Deployer) submit(ctx context.Context, ch *change) (*api.DeployReply, e
 		reply, c, err := dp.prepare(ctx, ch, current, newest)
 		if err != nil || !reply.Changed {
 			return reply, err
-		}
-		if ch.finishesUpgrade && !ch.request.DryRun { // only now, so that a refused change leaves the way back open
-			if _, err := dp.cfg.Peers.FinishUpgrade(ctx); err != nil {
-				return nil, err
-			}
-			ch.finishesUpgrade = false
-			continue // the command depends on the ledger's version
 		}
 		if err := dp.flushBatches(ctx, ch, reply); err != nil || ch.request.DryRun {
 			return reply, err
@@ -81,7 +72,10 @@ func (dp *Deployer) current(application string) (own *pb.Deployment, newest uint
 // prepare describes a change and builds its command, which is nil if nothing changes.
 func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deployment, newest uint64) (*api.DeployReply, *pb.Deploy, error) {
 	reply := &api.DeployReply{Application: ch.written.Application, Version: current.GetVersion(), Warnings: api.List(ch.warnings)}
-	if isUnchanged(dp.cfg.Adapters, ch.written, current) && ch.removes == current.GetRemoved() {
+	if isUnchanged(ch.written, current) && ch.removes == current.GetRemoved() {
+		for _, line := range keptSettings(dp.cfg.Adapters, ch.written, current) {
+			reply.Warnings = append(reply.Warnings, "warning: "+line)
+		}
 		return reply, nil, nil
 	}
 	if err := checkBase(ch.request.Base, current, newest); err != nil {
@@ -89,6 +83,9 @@ func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deploym
 			err = api.Conflict("application %s is now at deployment %d, which you have not reviewed; nothing was changed: run the command again",
 				ch.written.ApplicationName(), current.GetVersion())
 		}
+		return nil, nil, err
+	}
+	if err := dp.checkKeptSettings(ch, current); err != nil {
 		return nil, nil, err
 	}
 	var now *deployed.Version
@@ -101,17 +98,14 @@ func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deploym
 		ch.before = before.Deployment
 		reply.Removals = removals(before.Deployment, ch.qualified)
 		reply.Warnings = append(reply.Warnings, changedDefaults(dp.cfg.Adapters, before.Deployment, ch.qualified)...)
-		reply.Warnings = append(reply.Warnings, widenedLocations(before.Deployment, ch.qualified)...)
-		reply.Warnings = append(reply.Warnings, downgradeWarnings(before.Deployment, ch.qualified)...)
 	}
 	c := ch.command(reply.Version)
-	warnings, err := dp.addDestinations(ctx, c, ch.qualified)
+	err := dp.addDestinations(ctx, c, ch.qualified)
 	if err != nil {
 		return nil, nil, err
 	}
 	dp.portRemovals(c, ch.qualified).separateAccounts(dp.cfg.Adapters.With(ch.qualified.Adapters).Credentials)
-	reply.Warnings = append(reply.Warnings, warnings...)
-	if reply.Differences, err = dp.differences(ctx, current, dp.withInheritedDefaults(ch.written, current)); err != nil { // they are only informational
+	if reply.Differences, err = dp.differences(ctx, current, ch.written); err != nil { // they are only informational
 		dp.cfg.Log.Warn("cannot compute the deployment's differences", "error", err)
 	}
 	if err := dp.describePins(reply, config.DecodePins(current.GetParsed()), ch); err != nil {

@@ -34,8 +34,7 @@ const unedited = () => ({ base: deployed.version, name: deployed.name, source: d
 const store = () => sessionStorage.setItem(storageKey, JSON.stringify(draft));
 export const isEdited = () => draft.steps?.length !== 0;
 
-const defaultsLine = document.querySelector("#editor").dataset.defaults;
-const emptySource = (isDefault ? "" : `application: ${application}\n`) + defaultsLine + "\n";
+const emptySource = isDefault ? "" : `application: ${application}\n`;
 const emptyFile = (version) => ({ version, name: "deployment.yaml", source: emptySource });
 
 async function newest() {

@@ -1,5 +1,4 @@
 // The layout of the form for a location, port, route or host.
-import { withDefaults } from "./editor-defaults.js";
 import { card, element } from "./editor-dom.js";
 import { valueAt } from "./editor-draft.js";
 import { field, grid, properties } from "./editor-fields.js";
@@ -37,7 +36,6 @@ function endpointField(kind, entry, adapters) {
 
 // entryForm returns the field of a whole entry, with its cards as nodes. first is a node to show first.
 export function entryForm({ kind, schema, entry, content, adapters, steps, first }) {
-  [schema, adapters, steps] = withDefaults([schema, adapters, steps], content);
   const names = (section) => ({ suggestions: Object.keys(content[section] ?? {}) });
   const of = { to: names("send_ports"), backup: names("send_ports"), failed_to: names("send_ports"), claims: names("receive_locations") };
   let endpoint;

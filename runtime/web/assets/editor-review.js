@@ -1,6 +1,5 @@
 // The page that shows the draft with its differences and effects, and deploys it.
 import { call } from "./api.js";
-import { withDefaults } from "./editor-defaults.js";
 import { apiPath, banner, bullets, button, card, element, link, plural, show, task, tools, workspace } from "./editor-dom.js";
 import { deploy, deployed, discard, download, draft, edit, findingsOf, isEdited, kinds, load, notes, parseFinding, preview, rebase, valueAt } from "./editor-draft.js";
 import { consequences } from "./editor-groups.js";
@@ -88,10 +87,9 @@ function describeSteps(label, steps, adapters) {
 async function additions(content) {
   const shown = ["directory", "share", "mailbox", "queue", "topic", "stream", "pattern", "name", "host_keys", "after_delivery", "move_to", "if_exists"];
   const [before, adapters] = await Promise.all([edit(deployed), call(apiPath("listAdapters")).then((r) => r.json())]);
-  const described = withDefaults(adapters, content);
   return [kinds.locations, kinds.ports].flatMap(({ section, side, noun }) =>
     Object.entries(content[section] ?? {}).filter(([name]) => !valueAt(before.content, [section, name])).flatMap(([name, { adapter, endpoint, steps, response_steps, batch }]) => {
-      const schema = described.find((a) => a.name === adapter)?.[side]?.schema;
+      const schema = adapters.find((a) => a.name === adapter)?.[side]?.schema;
       const isShown = (key) => shown.includes(key) && schema?.properties?.[key] && !schema.properties[key].writeOnly;
       const settings = Object.entries(endpoint ?? {}).map(([key, value]) => (isShown(key) ? `${key}: ${value}` : `${key} is set`));
       const lists = { step: steps, "response step": response_steps, "batch step": batch?.steps };

@@ -1,5 +1,4 @@
 # The tests were recorded with version 0.6.0. Do not update them.
-defaults: "0.6"
 receive_locations:
   document:
     adapter: file

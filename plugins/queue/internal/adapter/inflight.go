@@ -18,11 +18,11 @@ var singleRecords = map[string]any{"properties": map[string]any{
 
 // JSONSchemaExtend declares the default of max_in_flight.
 func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
-	inflight.Rule{Defaults: "0.7", If: singleRecords, Messages: kafkaInFlight, Widens: true}.Declare(s)
+	inflight.Rule{If: singleRecords, Messages: kafkaInFlight, Widens: true}.Declare(s)
 }
 
 // JSONSchemaExtend declares the default of max_in_flight and the optional templates.
 func (sendProperties) JSONSchemaExtend(s *jsonschema.Schema) {
-	inflight.Rule{Defaults: "0.7", If: singleRecords, Messages: kafkaInFlight, Sends: kafkaInFlight}.Declare(s)
+	inflight.Rule{If: singleRecords, Messages: kafkaInFlight, Sends: kafkaInFlight}.Declare(s)
 	declareTemplates(s)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/internal/contract/settling"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
@@ -63,7 +64,7 @@ func New(cfg *Config, job items.Job, session *sources.Session) *Delivery {
 	h := newHalt()
 	a := &activity{key: job.Key(), scheduler: cfg.Scheduler, halt: h, limited: cfg.Router.HasRoutes() || job.SharesSlots, attempts: job.Attempts}
 	d := newReading(cfg, job, session, h, a)
-	d.sends.settling = cfg.settlingOf(job.Item)
+	d.sends.settling = settling.Response{SettleAfter: cfg.SettleAfter, OnEveryNode: cfg.Shared}
 	return d
 }
 

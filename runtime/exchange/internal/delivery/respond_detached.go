@@ -5,21 +5,12 @@ import (
 	"errors"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
-	"github.com/fairlead-io/fairlead/internal/contract/settling"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
-	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // A detached response is stored as an item of its own, so that its message can be settled. It then takes the
 // same steps as a result. Package settling decides which responses are detached.
-
-// settlingOf describes the responses to an item and its parts.
-func (c *Config) settlingOf(item *adapterpb.Item) settling.Response {
-	senderWaits := c.ReplyFrom != "" || item.GetRequest() != nil && !c.StoresFirst
-	marksRow := item.GetMutable() && item.GetRecord() == ""
-	return settling.Response{SettleAfter: c.SettleAfter, OnEveryNode: c.Shared, PrefersEarly: senderWaits || marksRow}
-}
 
 // detaches reports whether the message's lookups, or its other calls, have detached responses.
 func (f *fanOut) detaches(lookup bool) bool {

@@ -39,7 +39,7 @@ func (f *Filter) Configuration(ctx context.Context) (*api.Configuration, error) 
 	if err != nil {
 		return nil, err
 	}
-	out := &api.Configuration{Version: all.Version, Queues: []api.QueueUse{}, ImpliedSwitches: all.ImpliedSwitches}
+	out := &api.Configuration{Version: all.Version, Queues: []api.QueueUse{}}
 	for _, q := range all.Queues {
 		if q.Ports, q.Locations = only(q.Ports, own.Owns), only(q.Locations, own.Owns); len(q.Ports)+len(q.Locations) > 0 {
 			out.Queues = append(out.Queues, q)

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"maps"
+	"net"
+	"net/url"
+	"slices"
+
+	"github.com/fairlead-io/fairlead/runtime/config"
+)
+
+// defaultChange is something that an upgrade changes for applications with earlier defaults.
+type defaultChange struct {
+	// since is the first version of the defaults that already had the new behavior.
+	since         string
+	subject, text string
+	// isStep means that the user may have to act before the upgrade.
+	isStep  bool
+	affects func(e previewedEndpoint) bool
+}
+
+type previewedEndpoint struct {
+	adapter    string
+	sends      bool
+	properties map[string]any
+	steps      []config.Step
+}
+
+func (e previewedEndpoint) uses(adapters ...string) bool { return slices.Contains(adapters, e.adapter) }
+func (e previewedEndpoint) sets(property string) bool    { return e.properties[property] != nil }
+
+func (e previewedEndpoint) isLocal() bool {
+	address, _ := e.properties["address"].(string)
+	host := (&url.URL{Host: address}).Hostname()
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
+}
+
+var defaultChanges = []defaultChange{
+	{
+		since: "0.6", subject: "TLS", isStep: true,
+		text: "The endpoint stops unless its server offers TLS with a trusted certificate. Set tls: none to keep sending the password in clear.",
+		affects: func(e previewedEndpoint) bool {
+			return e.uses("ftp", "imap", "pop3", "smtp") && e.sets("password") && !e.sets("tls") && !e.isLocal()
+		},
+	},
+	{
+		since: "0.8", subject: "Steps", isStep: true,
+		text:    "Mappings calculate exactly, and steps suspend a message instead of dropping or guessing a value. Run the new `fairlead test` on real messages.",
+		affects: func(e previewedEndpoint) bool { return len(e.steps) > 0 },
+	},
+	{
+		since: "0.8", subject: "SQL types", isStep: true,
+		text:    "A number of doubtful type suspends its message. Run the new `fairlead validate --live`, and set the types that it asks for.",
+		affects: func(e previewedEndpoint) bool { return e.sends && e.uses("sql") },
+	},
+	{
+		since: "0.7", subject: "HTML responses", isStep: true,
+		text:    "With reply_from, an HTML page does not confirm a delivery, and is retried. Set expect if the service answers with pages.",
+		affects: func(e previewedEndpoint) bool { return e.sends && e.uses("http") && !e.sets("expect") },
+	},
+	{
+		since: "0.8", subject: "Message headers",
+		text:    "A caller's credentials are not sent, and AMQP 1.0 brokers other than RabbitMQ get Fairlead's properties under names that JMS allows.",
+		affects: func(e previewedEndpoint) bool { return e.sends && e.uses("queue") },
+	},
+	{
+		since: "0.6", subject: "File names",
+		text: "An email's attachment is saved as ID-NAME instead of ID.",
+		affects: func(e previewedEndpoint) bool {
+			return e.sends && e.uses("azureblob", "file", "ftp", "s3", "sftp", "smb") && !e.sets("name")
+		},
+	},
+	{
+		since: "0.6", subject: "Waiting for writers",
+		text: "A file whose writer cannot be seen is picked up after it has not changed for 30s. Set stable_for or done_file to wait less.",
+		affects: func(e previewedEndpoint) bool {
+			waits := !slices.ContainsFunc([]string{"stable_for", "max_write_pause", "done_file"}, e.sets)
+			return !e.sends && e.uses("azureblob", "file", "ftp", "sftp", "smb") && waits
+		},
+	},
+}
+
+// endpointsIn returns the names of the affected locations and ports.
+func (c defaultChange) endpointsIn(d *config.Deployment) (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
+		if l := d.ReceiveLocations[name]; c.affects(previewedEndpoint{l.Adapter, false, l.Endpoint, l.Steps}) {
+			names = append(names, "location "+name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
+		if p := d.SendPorts[name]; c.affects(previewedEndpoint{p.Adapter, true, p.Endpoint, p.AllSteps()}) {
+			names = append(names, "port "+name)
+		}
+	}
+	return names
+}
