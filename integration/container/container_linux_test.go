@@ -71,7 +71,7 @@ func TestContainerIsSelfContained(t *testing.T) {
 	}
 }
 
-// The steps are those in docs/reference/compatibility.md#containers.
+// The steps are those in CHANGELOG.md, under Containers.
 func TestVolumeOfRootContainerWorksAfterChown(t *testing.T) {
 	t.Parallel()
 	c := newContainer(t, newBridge(t), "3f2a9c", "172.29.79.2")

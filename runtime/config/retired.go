@@ -42,7 +42,7 @@ var retiredProperties = map[string]retiredSetting{
 	"jms_names":          {[]string{"queue"}, true, "have consumers read the names that JMS allows, such as Fairlead_Context_file_name"},
 	"omit_credentials":   {[]string{"queue"}, true, "list a credential by its full name in headers to send it"},
 	"stable_ids":         {[]string{"queue"}, true, "expect each message's ID to stay the same after a restore"},
-	"untyped_parts":      {[]string{"queue"}, true, "set the type header with a set step if each part needs one"},
+	"untyped_parts":      {[]string{"queue"}, true, "use set_headers to name the part's class"},
 	"skip_null_result":   {[]string{"sql"}, true, "use COALESCE in the query if a NULL result must be delivered"},
 	"strict_sql":         {[]string{"sql"}, true, "declare the types that `fairlead validate --live` asks for"},
 	"check_repeats":      {stepsPlugin, true, "set other_repeats: array, and change every repetition"},
