@@ -185,7 +185,7 @@ long:
       - integration/compat TestAdapterKeys
       - integration/compat TestAPICheckCoversOnlyImportablePackages
       - integration/upgrade TestStoredDataOfEveryReleaseOpensIntact
-      - integration/regression TestMainDeliversWhatTheReleasesDid
+      - integration/regression TestMainDeliversWhatTheReleaseDid
       - integration/regression TestEveryExampleRunsOrSaysWhyNot
       - integration/regression TestReleasedExamplesValidateOnMain
       - integration/regression TestRecipesWithoutStandInsPassTheirOwnTestsOnMain
@@ -333,7 +333,7 @@ parts:
     tests: [integration/compat]
 
   - name: regression
-    about: the output of each release, compared with the current code's
+    about: the output of the latest release, compared with the current code's
     tests: [integration/regression]
 
   - name: upgrade

@@ -4,11 +4,8 @@ package regression
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,17 +13,12 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
-
-	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 // testCase is a configuration and its input, as a file in testdata describes them. The package
 // comment explains the keys. They are omitted when empty, so that a new key changes no fingerprint.
 type testCase struct {
-	About    string            `yaml:"about,omitempty"`
-	Since    string            `yaml:"since,omitempty"`
-	Until    string            `yaml:"until,omitempty"`
-	Defaults map[string]string `yaml:"defaults,omitempty"`
+	About string `yaml:"about,omitempty"`
 
 	Location    object            `yaml:"location,omitempty"`
 	Port        object            `yaml:"port,omitempty"`
@@ -51,8 +43,7 @@ type testCase struct {
 // fingerprint identifies the case's name and everything that can affect its outcome.
 func (c testCase) fingerprint(t *testing.T) string {
 	t.Helper()
-	c.About, c.Since, c.Until = "", "", ""
-	c.Defaults = nil // no release sees them
+	c.About = ""
 	return fmt.Sprintf("%.5x", sha256.Sum256([]byte(c.Name+"\n"+format(t, c))))
 }
 
@@ -77,17 +68,18 @@ func (in *inputs) UnmarshalYAML(mapping *yaml.Node) error {
 	return nil
 }
 
-// folderFlow is the deployment of a case that has none of its own.
+// folderFlow is the deployment of a case that has none of its own. Its port renames, so that a
+// repeated delivery leaves a second file.
 const folderFlow = `
 hosts: {main: {clustered: true}}
 receive_locations:
   in: {host: main, adapter: file, endpoint: {directory: /in}, to: [out]}
 send_ports:
-  out: {host: main, adapter: file, endpoint: {directory: /out, name: "%s"}}
+  out: {host: main, adapter: file, endpoint: {directory: /out, name: "{{filename}}", if_exists: rename}}
 `
 
-// ordinaryCases returns the cases in testdata/cases that a release can run.
-func ordinaryCases(t *testing.T, r released.Release, examples fs.FS) (cases []testCase) {
+// ordinaryCases returns the cases in testdata/cases.
+func ordinaryCases(t *testing.T, examples []example) (cases []testCase) {
 	t.Helper()
 	files, err := filepath.Glob("testdata/cases/*.yaml")
 	must(t, err)
@@ -97,51 +89,23 @@ func ordinaryCases(t *testing.T, r released.Release, examples fs.FS) (cases []te
 		if c.About == "" {
 			t.Fatalf("%s: describe the case under about", file)
 		}
-		tooOld := releaseIndex(t, r.Version) < releaseIndex(t, c.Since)
-		tooNew := c.Until != "" && releaseIndex(t, r.Version) > releaseIndex(t, c.Until)
-		if !tooOld && !tooNew {
-			cases = append(cases, c.complete(t, examples))
-		}
+		cases = append(cases, c.complete(t, examples))
 	}
 	return cases
 }
 
 // complete returns the case with its whole deployment, unless a command prints that.
-func (c testCase) complete(t *testing.T, examples fs.FS) testCase {
+func (c testCase) complete(t *testing.T, examples []example) testCase {
 	t.Helper()
 	switch {
 	case c.Example != "":
-		c.baseOn(t, readExample(t, examples, c.Example))
+		c.baseOn(t, findExample(t, examples, c.Example))
 	case c.Deployment == nil && c.Command == nil:
-		name := "{{filename}}"
-		if releaseIndex(t, c.Since) < releaseIndex(t, released.Third.Version) {
-			name = "{{file.name}}"
-		}
-		c.Deployment = parse(t, fmt.Sprintf(folderFlow, name))
+		c.Deployment = parse(t, folderFlow)
 		merge(child(c.Deployment, "receive_locations", "in"), c.Location)
 		merge(child(c.Deployment, "send_ports", "out"), c.Port)
 	}
 	return c
-}
-
-// onMain returns the case as main runs it for a comparison with a release.
-func (c testCase) onMain(r released.Release) testCase {
-	if version := c.Defaults[r.Version]; version != "" {
-		c.Deployment = maps.Clone(c.Deployment)
-		c.Deployment["defaults"] = version
-	}
-	return c
-}
-
-// releaseIndex returns a version's position among the releases. No version means the first.
-func releaseIndex(t *testing.T, version string) int {
-	t.Helper()
-	version = cmp.Or(version, released.First.Version)
-	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Version == version })
-	if i < 0 {
-		t.Fatalf("%q is not a release in internal/testkit/released", version)
-	}
-	return i
 }
 
 // readYAML rejects unknown keys, so that a typo cannot weaken a case.

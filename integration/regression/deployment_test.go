@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// combine returns one deployment for many runs, because the early releases have no applications.
+// combine returns one deployment for many runs, so that the node has fewer groups and processes.
 // Each name gets its run's ID as a prefix. Hosts with equal settings become one, and share their
 // adapter processes.
 func combine(t *testing.T, runs []*run) api.DeployRequest {

@@ -8,16 +8,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 const differencesFile = "testdata/differences.yaml"
 
 // difference is an entry in differencesFile.
 type difference struct {
-	Case     string   `yaml:"case"`
-	Releases []string `yaml:"releases"`
+	Case string `yaml:"case"`
 	// Corrects describes the release's wrong result.
 	Corrects string `yaml:"corrects"`
 	// Neighbor is a similar case, or a file that this case delivers, which was right and must stay so.
@@ -25,46 +22,36 @@ type difference struct {
 	Diff     string `yaml:"diff"`
 }
 
-// caseOnRelease identifies a comparison.
-type caseOnRelease struct{ name, version string }
-
-func readDifferences(t *testing.T) map[caseOnRelease]string {
+// readDifferences returns the entries by case.
+func readDifferences(t *testing.T) map[string]difference {
 	t.Helper()
 	var entries []difference
 	readYAML(t, differencesFile, &entries)
-	listed := map[caseOnRelease]string{}
+	listed := map[string]difference{}
 	for _, d := range entries {
-		if d.Corrects == "" || d.Diff == "" || len(d.Releases) == 0 {
-			t.Fatalf("%s: %s needs releases, corrects and diff", differencesFile, d.Case)
+		if d.Corrects == "" || d.Diff == "" {
+			t.Fatalf("%s: %s needs corrects and diff", differencesFile, d.Case)
 		}
-		for _, version := range d.Releases {
-			key := caseOnRelease{d.Case, version}
-			if listed[key] != "" {
-				t.Fatalf("%s: %s is listed twice for %s", differencesFile, d.Case, version)
-			}
-			listed[key] = d.Diff
+		if _, ok := listed[d.Case]; ok {
+			t.Fatalf("%s: %s is listed twice", differencesFile, d.Case)
 		}
+		listed[d.Case] = d
 	}
 	return listed
 }
 
 // A fix for one wrong input easily becomes a stricter rule for all. A neighbor shows where it stops.
 func TestEveryCorrectionHasAnUnchangedNeighbor(t *testing.T) {
-	var entries []difference
-	readYAML(t, differencesFile, &entries)
-	listed := readDifferences(t)
-	for _, r := range released.All {
-		rec := readRecording(t, r)
-		for _, d := range entries {
-			if slices.Contains(d.Releases, r.Version) && !d.hasNeighbor(rec, listed[caseOnRelease{d.Neighbor, r.Version}]) {
-				t.Errorf("%s: the neighbor of %s must be a case or a delivered file that is the same on %s and on main; got %q",
-					differencesFile, d.Case, r.Version, d.Neighbor)
-			}
+	rec, listed := readRecording(t), readDifferences(t)
+	for _, d := range listed {
+		if !d.hasNeighbor(rec, listed[d.Neighbor].Diff) {
+			t.Errorf("%s: the neighbor of %s must be a case or a delivered file that is the same on %s and on main; got %q",
+				differencesFile, d.Case, release.Version, d.Neighbor)
 		}
 	}
 }
 
-// hasNeighbor reports whether a release delivers the neighbor, and main must do the same.
+// hasNeighbor reports whether the release delivers the neighbor, and main must do the same.
 func (d difference) hasNeighbor(rec recording, neighborsDiff string) bool {
 	if other, isCase := rec.Cases[d.Neighbor]; isCase {
 		return other.Arrived > 0 && neighborsDiff == ""

@@ -1,19 +1,19 @@
-// Package regression runs configurations on main, and compares the results with those that each
-// release produced: the names, content and number of the deliveries, their order if a location is
-// ordered, and what is left at the source. The configurations are each release's own examples and
-// recipes, and the cases in testdata/cases. A difference fails the test unless
-// testdata/differences.yaml lists it.
+// Package regression runs configurations on main, and compares the results with those of the latest
+// release: the names, content and number of the deliveries, their order if a location is ordered,
+// and what is left at the source. The configurations are the release's own examples and recipes, and
+// the cases in testdata/cases. A difference fails the test unless testdata/differences.yaml lists it.
 //
-// The releases' results are recorded in testdata/recorded, so the tests build no release. Main runs
-// each distinct case once. With FAIRLEAD_FULL_SUITE=1, TestRecordings also runs the cases on every
-// release, and confirms the recordings.
+// The release runs every case with the line defaults: "0.8", and main runs it without that line. The
+// release's examples have the line on both.
+//
+// The release's results are recorded in testdata/recorded, so the tests do not build it. With
+// FAIRLEAD_FULL_SUITE=1, TestRecordings also runs the cases on the release, and confirms the recording.
 //
 // # Add a case
 //
-// Write testdata/cases/NAME.yaml. It states no expected result, because the releases supply that:
+// Write testdata/cases/NAME.yaml. It states no expected result, because the release supplies that:
 //
 //	about: CSV with semicolons becomes JSON.
-//	since: 0.3.0
 //	location:
 //	  steps: [{step: convert, with: {from: csv, to: json}}]
 //	files:
@@ -21,21 +21,18 @@
 //
 // Run make, and record the case. Do the same after you edit one:
 //
-//	go test ./integration/regression -run TestRecordings -record all -cases NAME
+//	go test ./integration/regression -run TestRecordings -record 0.8.0 -cases NAME
 //
-// Check in the diff of testdata/recorded that the releases deliver what you meant to test. Then run
+// Check in the diff of testdata/recorded that the release delivers what you meant to test. Then run
 // the case on main:
 //
 //	go test ./integration/regression -run MainDelivers -cases NAME
 //
-// Something must arrive on each release. To test a bad file, add a good one too.
+// Something must arrive on the release. To test a bad file, add a good one too.
 //
 //	about         what the case covers
-//	since         the first release that can run it; default: all releases
-//	until         the last release on which it delivers anything; default: the latest
-//	defaults      where releases conflict, the defaults line that gives main a release's result, by release
 //	location      changes to the location "in", which reads /in and sends to "out"
-//	port          changes to the port "out", which writes to /out under the original name
+//	port          changes to the port "out", which writes to /out under the original name, with if_exists: rename
 //	deployment    a whole deployment instead, or changes to example; null removes a key
 //	example       the release's example to start from, such as recipe-nacha
 //	command       arguments of a fairlead command that prints the deployment
@@ -55,15 +52,16 @@
 //
 // # Examples and recipes
 //
-// Examples are read from each release's commit, and a recipe gets the sample input of fairlead init.
+// Examples are read from the release's commit, and a recipe gets the sample input of fairlead init.
 // If an example needs more, testdata/examples/NAME.yaml has the same keys as a case. If it cannot
 // be run, not_run in that file gives the reason, and main only has to validate it.
 //
 // # Add a release
 //
-// Add it to internal/testkit/released, record all its cases, and commit the new file:
+// Add it to internal/testkit/released, and record it. Then delete the previous recording, and remove
+// the entries from testdata/differences.yaml:
 //
-//	go test ./integration/regression -run TestRecordings -record VERSION
+//	go test ./integration/regression -run TestRecordings -record 0.9.0
 //
 // # When a case fails
 //
@@ -72,7 +70,4 @@
 // testdata/differences.yaml instead, and describe that result. The entry must match exactly, so it
 // fails again when the difference changes or disappears. It also needs a neighbor: a similar case, or
 // a file that the same case delivers, which the release got right and main still does.
-//
-// If two releases conflict and both were right, make each behavior a value of a setting, and give
-// the case defaults, such as {0.4.0: "0.4"}.
 package regression

@@ -15,22 +15,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/testkit/released"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
-// A release has the recipes' sample inputs in one of these directories.
-const (
-	samplesDir    = "internal/authoring/scaffold/samples"
-	samplesDir040 = "internal/scaffold/samples"
-)
+// samplesDir has the recipes' sample inputs.
+const samplesDir = "internal/authoring/scaffold/samples"
 
 // defaultRecipe is the one that fairlead init uses unless it is given another.
 const defaultRecipe = "folder-to-folder"
 
-func examplesOf(t *testing.T, r released.Release) fs.FS {
+// releaseTree returns the part of the release's source that has its examples and their input.
+func releaseTree(t *testing.T) fs.FS {
 	t.Helper()
-	return r.Files(t, "configs", "docs/recipes", samplesDir, samplesDir040)
+	return release.Files(t, "configs", "docs/recipes", samplesDir)
 }
 
 // example is a deployment that a release ships.
@@ -88,12 +85,11 @@ func exampleName(file string) string {
 	return "example-" + name
 }
 
-func readExample(t *testing.T, tree fs.FS, name string) example {
+func findExample(t *testing.T, all []example, name string) example {
 	t.Helper()
-	all := readExamples(t, tree)
 	i := slices.IndexFunc(all, func(e example) bool { return e.name == name })
 	if i < 0 {
-		t.Fatalf("there is no example %q; check the case's since", name)
+		t.Fatalf("release %s has no example %q", release.Version, name)
 	}
 	return all[i]
 }
@@ -127,11 +123,7 @@ func exampleCase(t *testing.T, e example, samples fs.FS) testCase {
 	if c.hasInput() || !isRecipe {
 		return c
 	}
-	dir := samplesDir
-	if _, err := fs.Stat(samples, dir); err != nil {
-		dir = samplesDir040
-	}
-	files, err := fs.Glob(samples, path.Join(dir, recipe, "*/input/*"))
+	files, err := fs.Glob(samples, path.Join(samplesDir, recipe, "*/input/*"))
 	must(t, err)
 	for _, file := range files {
 		settings, _ := fs.ReadFile(samples, path.Join(file, "../../test.yaml")) // it is optional
@@ -150,35 +142,23 @@ func exists(file string) bool {
 	return err == nil
 }
 
-// hasInit reports whether a release has fairlead init, and the samples that come with it.
-func hasInit(t *testing.T, r released.Release) bool {
-	return releaseIndex(t, r.Version) >= releaseIndex(t, released.Fourth.Version)
-}
-
-// exampleCases returns a case for each of a release's examples, and one for the application that
+// exampleCases returns a case for each of the release's examples, and one for the application that
 // its fairlead init creates by default.
-func exampleCases(t *testing.T, r released.Release, tree fs.FS, rec recording) (cases []testCase) {
+func exampleCases(t *testing.T, tree fs.FS, rec recording) (cases []testCase) {
 	t.Helper()
-	samples := tree
-	if !hasInit(t, r) {
-		samples = examplesOf(t, released.Fourth)
-	}
 	for _, e := range readExamples(t, tree) {
-		cases = append(cases, exampleCase(t, e, samples))
+		cases = append(cases, exampleCase(t, e, tree))
 	}
-	if hasInit(t, r) {
-		c := exampleCase(t, example{name: "recipe-" + defaultRecipe, source: rec.Applications[defaultRecipe]["app.yaml"]}, samples)
-		c.Name = "init"
-		cases = append(cases, c)
-	}
-	return cases
+	c := exampleCase(t, example{name: "recipe-" + defaultRecipe, source: rec.Applications[defaultRecipe]["app.yaml"]}, tree)
+	c.Name = "init"
+	return append(cases, c)
 }
 
 // recipesWithoutStandIns returns the release's recipes that cannot be run, and whose own tests need
 // no other program.
-func recipesWithoutStandIns(t *testing.T, r released.Release) (recipes []string) {
+func recipesWithoutStandIns(t *testing.T) (recipes []string) {
 	t.Helper()
-	tree := examplesOf(t, r)
+	tree := releaseTree(t)
 	for _, e := range readExamples(t, tree) {
 		c := exampleCase(t, e, tree)
 		if recipe, isRecipe := strings.CutPrefix(e.name, "recipe-"); isRecipe && c.NotRun != "" && len(c.Needs) == 0 {
@@ -228,21 +208,12 @@ func TestReleasedExamplesValidateOnMain(t *testing.T) {
 	t.Parallel()
 	cli := testcluster.NewCLI(t, t.TempDir())
 	args := []string{"validate", "--adapters", testcluster.Current(t).Adapters}
-	seen := map[string]bool{}
-	for _, r := range released.All {
-		for _, e := range readExamples(t, examplesOf(t, r)) {
-			content := format(t, parse(t, e.source)) + format(t, e.stepFiles)
-			if seen[content] {
-				continue
-			}
-			seen[content] = true
-			dir := filepath.Join(r.Version, e.name)
-			writeFile(t, filepath.Join(cli.Dir, dir, "app.yaml"), e.source)
-			for name, content := range e.stepFiles {
-				writeFile(t, filepath.Join(cli.Dir, dir, name), content)
-			}
-			args = append(args, filepath.Join(dir, "app.yaml"))
+	for _, e := range readExamples(t, releaseTree(t)) {
+		writeFile(t, filepath.Join(cli.Dir, e.name, "app.yaml"), e.source)
+		for name, content := range e.stepFiles {
+			writeFile(t, filepath.Join(cli.Dir, e.name, name), content)
 		}
+		args = append(args, filepath.Join(e.name, "app.yaml"))
 	}
 	cli.Run(args...)
 }
@@ -252,30 +223,20 @@ func TestReleasedExamplesValidateOnMain(t *testing.T) {
 func TestRecipesWithoutStandInsPassTheirOwnTestsOnMain(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	seen := map[string]bool{}
-	for _, r := range released.All {
-		if !hasInit(t, r) {
-			continue
+	applications := readRecording(t).Applications
+	for _, recipe := range recipesWithoutStandIns(t) {
+		files := applications[recipe]
+		if files == nil {
+			t.Fatalf("%s lacks the application %s; record the release again", recordingFile, recipe)
 		}
-		applications := readRecording(t, r).Applications
-		for _, recipe := range recipesWithoutStandIns(t, r) {
-			files := applications[recipe]
-			if files == nil {
-				t.Fatalf("%s lacks the application %s; record the release again", recordingFile(r), recipe)
+		t.Run(recipe, func(t *testing.T) {
+			cli := testcluster.NewCLI(t, t.TempDir())
+			for name, content := range files {
+				writeFile(t, filepath.Join(cli.Dir, name), content)
 			}
-			if seen[format(t, files)] {
-				continue
-			}
-			seen[format(t, files)] = true
-			t.Run(recipe+"/"+r.Version, func(t *testing.T) {
-				cli := testcluster.NewCLI(t, t.TempDir())
-				for name, content := range files {
-					writeFile(t, filepath.Join(cli.Dir, name), content)
-				}
-				cli.Binary = testcluster.Current(t).BinaryWith(t, adaptersOf(parseExpanded(t, files["app.yaml"]))...)
-				cli.Run("test")
-			})
-		}
+			cli.Binary = testcluster.Current(t).BinaryWith(t, adaptersOf(parseExpanded(t, files["app.yaml"]))...)
+			cli.Run("test")
+		})
 	}
 }
 

@@ -38,15 +38,11 @@ func newNode(t *testing.T, version string, build testcluster.Build) *node {
 	return &node{version: version, build: build, dir: testcluster.TempDir(t), arrivals: newArrivals(t)}
 }
 
-// add returns the run of a case, and creates it unless another release has the same case.
+func (n *node) isRelease() bool { return n.version == release.Version }
+
 func (n *node) add(t *testing.T, c testCase) *run {
 	t.Helper()
-	id := "case" + c.fingerprint(t)
-	i := slices.IndexFunc(n.runs, func(r *run) bool { return r.id == id })
-	if i >= 0 {
-		return n.runs[i]
-	}
-	r := &run{testCase: c, node: n, id: id}
+	r := &run{testCase: c, node: n, id: "case" + c.fingerprint(t)}
 	n.runs = append(n.runs, r)
 	return r
 }
@@ -102,24 +98,18 @@ func allowPrograms(t *testing.T, programs []string) testcluster.Option {
 	}
 }
 
-// awaitAdapters waits until the node is ready and can use all its adapters. On a busy machine, an
-// early release gives up on an adapter that starts slowly, and only a restart makes it try again.
+// awaitAdapters waits until the node is ready and can use all its adapters.
 func (n *node) awaitAdapters(t *testing.T) {
 	t.Helper()
 	n.cluster.AwaitReady(t, n.cluster.Nodes[0])
-	await.Success(t, testcluster.Timeout, func() error {
-		var adapters []api.Adapter
-		n.call(t, func(ctx context.Context, client *api.Client) (err error) {
-			adapters, err = client.Adapters(ctx)
-			return err
-		})
+	n.call(t, func(ctx context.Context, client *api.Client) error {
+		adapters, err := client.Adapters(ctx)
 		for _, a := range adapters {
 			if a.Error != "" {
-				n.cluster.Restart(t, n.cluster.Nodes[0])
 				return fmt.Errorf("%s: %s", n.version, a.Error)
 			}
 		}
-		return nil
+		return err
 	})
 }
 
@@ -130,7 +120,7 @@ func (n *node) deploy(t *testing.T) {
 	n.setSecrets(t)
 	var combined []*run
 	for _, r := range n.runs {
-		if r.isApplication() {
+		if r.isApplication {
 			r.refusal = strings.Join(n.submit(t, r.asApplication(t)), "\n")
 		} else {
 			combined = append(combined, r)

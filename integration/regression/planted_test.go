@@ -5,8 +5,6 @@ package regression
 import (
 	"strings"
 	"testing"
-
-	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 // plantedBase is the case that the faults are planted in.
@@ -45,13 +43,13 @@ var plantedFaults = []struct{ name, change, diff string }{
 }
 
 // plantFaults proves on a real node that the suite can fail: each fault must cause its difference.
-func (s *suite) plantFaults(t *testing.T, r released.Release, sound testCase, recorded outcome) {
+func (s *suite) plantFaults(t *testing.T, sound testCase, recorded outcome) {
 	t.Helper()
 	for _, fault := range plantedFaults {
 		faulty := sound
 		faulty.Name += "-" + fault.name
 		faulty.Deployment = parse(t, format(t, sound.Deployment))
 		merge(faulty.Deployment, parse(t, fault.change))
-		s.add(t, r, faulty, recorded, strings.TrimPrefix(fault.diff, "\n"))
+		s.add(t, faulty, recorded, strings.TrimPrefix(fault.diff, "\n"))
 	}
 }

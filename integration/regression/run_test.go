@@ -26,6 +26,8 @@ type run struct {
 	dir string
 	// deployment is the case's, pointed at the stand-ins.
 	deployment object
+	// isApplication is true if the run is deployed by itself.
+	isApplication bool
 	// refusal is why the node refused the deployment, or "".
 	refusal string
 
@@ -49,8 +51,12 @@ func (r *run) prepare(t *testing.T) {
 	r.masks = masksFor(t, r.testCase, time.Now())
 	r.placed = map[string]string{}
 	r.deployment = parse(t, r.source(t))
-	if r.isApplication() {
+	r.isApplication = r.refusal == "" && !canCombine(r.deployment)
+	if r.isApplication {
 		r.deployment["application"] = r.id
+	}
+	if r.node.isRelease() {
+		r.deployment["defaults"] = releaseDefaults
 	}
 	for name := range child(r.deployment, "hosts") {
 		delete(child(r.deployment, "hosts", name), "preferred_owners") // there is only one node
@@ -106,12 +112,10 @@ func (r *run) source(t *testing.T) string {
 	return string(source)
 }
 
-// isApplication reports whether the run is deployed by itself. If it were combined with others, a
-// deployment without hosts would lose its default host, and one with counters or defaults would share them.
-func (r *run) isApplication() bool {
-	d := r.deployment
-	hasOwnSettings := d["application"] != nil || d["counters"] != nil || d["defaults"] != nil
-	return r.refusal == "" && (hasOwnSettings || d["hosts"] == nil)
+// canCombine reports whether a deployment works unchanged in one file with others. One without hosts
+// would lose its default host, and one with counters or a defaults line would share them.
+func canCombine(d object) bool {
+	return d["hosts"] != nil && d["application"] == nil && d["counters"] == nil && d["defaults"] == nil
 }
 
 func (r *run) isOrdered() bool {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
-	"github.com/fairlead-io/fairlead/internal/testkit/released"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
@@ -19,9 +18,8 @@ var patience = flag.Duration("patience", time.Minute, "fail when the results are
 // pollInterval replaces the schedule of every location.
 const pollInterval = time.Second
 
-// comparison is one case in a release's recording and on the suite's node.
+// comparison is one case in the recording and on the suite's node.
 type comparison struct {
-	caseOnRelease
 	recorded outcome
 	run      *run
 	// listed is the expected difference.
@@ -43,14 +41,9 @@ func newSuite(t *testing.T, version string, build testcluster.Build) *suite {
 	return &suite{node: newNode(t, version, build)}
 }
 
-func (s *suite) add(t *testing.T, r released.Release, c testCase, recorded outcome, listed string) {
+func (s *suite) add(t *testing.T, c testCase, recorded outcome, listed string) {
 	t.Helper()
-	s.comparisons = append(s.comparisons, &comparison{
-		caseOnRelease: caseOnRelease{c.Name, r.Version},
-		recorded:      recorded,
-		run:           s.node.add(t, c),
-		listed:        listed,
-	})
+	s.comparisons = append(s.comparisons, &comparison{recorded: recorded, run: s.node.add(t, c), listed: listed})
 }
 
 // run starts the node, and reports each comparison as a subtest.
@@ -63,7 +56,7 @@ func (s *suite) run(t *testing.T) {
 	s.node.deploy(t)
 	s.awaitVerdicts(t)
 	for _, c := range s.comparisons {
-		t.Run(c.name+"/"+c.version, func(t *testing.T) {
+		t.Run(c.run.Name, func(t *testing.T) {
 			if c.err != nil {
 				t.Errorf("%v\n%s", c.err, c.run.details())
 			}
@@ -107,11 +100,11 @@ func (s *suite) judgeAll(t *testing.T) string {
 	var failures strings.Builder
 	for _, c := range s.comparisons {
 		if c.err = unfinished[c.run]; c.err != nil {
-			fmt.Fprintln(&failures, c.caseOnRelease, "is not finished")
+			fmt.Fprintln(&failures, c.run.Name, "is not finished")
 			continue
 		}
 		if c.err = judge(c.recorded, outcomes[c.run], c.listed); c.err != nil {
-			fmt.Fprintln(&failures, c.caseOnRelease, c.err)
+			fmt.Fprintln(&failures, c.run.Name, c.err)
 		}
 		if s.isRecording {
 			c.recorded = outcomes[c.run]

@@ -1,5 +1,4 @@
 about: Text changes its character set and line endings, and is compressed.
-since: 0.3.0
 location:
   steps:
     - {step: charset, with: {to: windows-1252, line_endings: crlf}}

@@ -1,5 +1,4 @@
 about: A spreadsheet export has rows of only delimiters.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: csv, to: json}}

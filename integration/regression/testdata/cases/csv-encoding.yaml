@@ -1,5 +1,4 @@
 about: The step expects Windows-1252, and one file is UTF-8.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: csv, to: json, encoding: windows-1252}}

@@ -1,5 +1,4 @@
 about: Records are split, filtered by a column, and named after another.
-since: 0.3.0
 location:
   steps:
     - {step: split, with: {format: csv}}

@@ -1,5 +1,4 @@
 about: With loose_quotes, one file has a stray quotation mark, and one a field that is never closed.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: csv, to: json, loose_quotes: true}}

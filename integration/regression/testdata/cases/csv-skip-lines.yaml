@@ -1,5 +1,4 @@
 about: skip_lines removes a title, but one file has none.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: csv, to: json, skip_lines: 1}}

@@ -1,5 +1,4 @@
 about: A spreadsheet export has rows with only one value.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: csv, to: json}}

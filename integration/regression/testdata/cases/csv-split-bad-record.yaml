@@ -1,5 +1,4 @@
 about: One CSV record has too few fields, and the others are delivered.
-since: 0.3.0
 location:
   steps:
     - {step: split, with: {format: csv}}

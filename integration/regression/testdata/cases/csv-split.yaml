@@ -1,5 +1,4 @@
 about: CSV is split into parts of two records, each with the header.
-since: 0.3.0
 location:
   steps:
     - {step: split, with: {format: csv, size: 2}}

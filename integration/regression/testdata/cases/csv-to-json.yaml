@@ -1,5 +1,4 @@
 about: CSV with commas, semicolons, quotes and a byte order mark becomes JSON.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: csv, to: json, fields: [{name: amount, type: number}]}}

@@ -1,5 +1,4 @@
 about: CSV becomes XML with a namespace, and column names become valid element names.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: csv, to: xml, root: Orders, record: Order, namespace: "urn:acme"}}

@@ -1,5 +1,4 @@
 about: A CSV file has only a header, or an error text in place of its content.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: csv, to: json}}

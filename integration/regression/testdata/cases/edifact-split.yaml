@@ -1,5 +1,4 @@
 about: An EDIFACT interchange is split into its messages.
-since: 0.3.0
 location:
   steps:
     - {step: split, with: {format: edifact}}

@@ -1,2 +1,4 @@
-about: By default, a file replaces one of the same name.
+about: A file replaces one of the same name.
+port:
+  endpoint: {if_exists: replace}
 files: {in/a.txt: new, out/a.txt: old}

@@ -1,5 +1,4 @@
 about: Fixed-width records become JSON.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: fixed, to: json, fields: [{name: account, width: 5}, {name: amount, type: number, width: 6, pad: "0", decimals: 2}]}}

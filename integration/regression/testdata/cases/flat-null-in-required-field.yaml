@@ -1,5 +1,4 @@
 about: JSON becomes a flat file. A null is in a field with a default, in a required amount, and in a required account.
-since: 0.4.0
 location:
   steps:
     - {step: convert, files: [layout.yaml], with: {from: json, to: flat, layout: layout.yaml}}

@@ -1,5 +1,4 @@
 about: A flow hides an HL7 field that may repeat.
-since: 0.5.0
 location:
   steps:
     - {step: convert, with: {from: hl7, to: json}}

@@ -1,5 +1,4 @@
 about: ISO 8859-1 messages without MSH-18 are edited and written back.
-since: 0.5.0
 location:
   steps:
     - {step: convert, with: {from: hl7, to: json}}

@@ -1,8 +1,7 @@
 about: An HTTP service answers 200 with XML that it labels as HTML.
-since: 0.3.0
 port:
   adapter: http
-  endpoint: {url: "http://erp.example/orders", directory: null, name: null}
+  endpoint: {url: "http://erp.example/orders", directory: null, name: null, if_exists: null}
   retry: {attempts: 0}
 service:
   /orders: {content_type: text/html, body: <accepted/>}

@@ -1,5 +1,4 @@
 about: A caller sends a request with Content-Encoding.
-since: 0.3.0
 location:
   adapter: http
   endpoint: {listen: ":8080", path: /orders, directory: null, auth: bearer, callers: [{name: acme, token: "${secret:caller}"}]}

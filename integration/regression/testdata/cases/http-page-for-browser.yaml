@@ -1,12 +1,11 @@
-about: A service renders an invoice as HTML for a browser.
-since: 0.3.0
+about: A service renders an invoice as HTML for a browser, and the port expects HTML.
 location:
   adapter: http
   reply_from: out
   endpoint: {listen: ":8080", path: /orders, directory: null, auth: bearer, callers: [{name: acme, token: "${secret:caller}"}]}
 port:
   adapter: http
-  endpoint: {url: "http://erp.example/orders", directory: null, name: null}
+  endpoint: {url: "http://erp.example/orders", directory: null, name: null, if_exists: null, expect: {content_type: text/html}}
   retry: {attempts: 0}
 service:
   /orders: {content_type: text/html, body: <html><body>Invoice 17</body></html>}

@@ -1,12 +1,11 @@
 about: A service answers 200 with an HTML page while a program waits for the response.
-since: 0.3.0
 location:
   adapter: http
   reply_from: out
   endpoint: {listen: ":8080", path: /orders, directory: null, auth: bearer, callers: [{name: acme, token: "${secret:caller}"}]}
 port:
   adapter: http
-  endpoint: {url: "http://erp.example/orders", directory: null, name: null}
+  endpoint: {url: "http://erp.example/orders", directory: null, name: null, if_exists: null}
   retry: {attempts: 0}
 service:
   /orders: {content_type: text/html, body: <html><body>Down for maintenance</body></html>}

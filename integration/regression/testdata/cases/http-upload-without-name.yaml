@@ -1,5 +1,4 @@
 about: An upload has a file part without a file name.
-since: 0.4.0
 example: recipe-uploads-to-folder
 requests:
   - path: /uploads

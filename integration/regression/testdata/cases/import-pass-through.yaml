@@ -1,5 +1,4 @@
 about: A script imports BizTalk bindings with the pass-through pipelines, and deploys the result.
-since: 0.2.0
 command: [import, bindings, --drive, C=/c, bindings.xml]
 config_files:
   bindings.xml: |

@@ -1,6 +1,4 @@
 about: A script imports BizTalk bindings with the XML pipelines, and deploys the result.
-since: 0.2.0
-until: 0.3.0
 command: [import, bindings, --drive, C=/c, bindings.xml]
 config_files:
   bindings.xml: |

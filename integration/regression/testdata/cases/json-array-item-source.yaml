@@ -1,5 +1,4 @@
 about: An optional column takes its value from an array item.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: json, to: csv, other_fields: drop, fields: [{name: id}, {name: sku, source: "lines[0].sku", optional: true}]}}

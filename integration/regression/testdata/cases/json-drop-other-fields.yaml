@@ -1,5 +1,4 @@
 about: With other_fields set to drop, one record has none of the listed fields.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: json, to: csv, other_fields: drop, fields: [{name: id, optional: true}, {name: qty, optional: true}]}}

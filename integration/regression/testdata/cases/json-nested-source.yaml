@@ -1,5 +1,4 @@
 about: An optional column takes its value from a nested object, which one record lacks.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: json, to: csv, other_fields: drop, fields: [{name: id}, {name: sku, source: "line.sku", optional: true}]}}

@@ -1,5 +1,4 @@
 about: JSON is split at a path. One document has another array beside it.
-since: 0.3.0
 location:
   steps:
     - {step: split, with: {format: json, path: orders}}

@@ -1,5 +1,4 @@
 about: JSON becomes CSV without a header, and the step lists every column.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: json, to: csv, header: false, fields: [{name: account}, {name: amount}]}}

@@ -1,5 +1,4 @@
 about: JSON records with nested and missing values become CSV.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: json, to: csv}}

@@ -1,5 +1,4 @@
 about: An address without a second street line or a discount becomes a fixed-width record.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: json, to: fixed, fields: [{name: street2, width: 6}, {name: discount, type: number, width: 3}, {name: city, width: 5}]}}

@@ -1,5 +1,4 @@
 about: JSON becomes fixed-width records. In one file, a required amount is null.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: json, to: fixed, fields: [{name: account, width: 5}, {name: amount, type: number, width: 6, pad: "0", decimals: 2}, {name: note, width: 4, optional: true}]}}

@@ -1,5 +1,4 @@
 about: A payroll becomes a NACHA file, then JSON, then a NACHA file again, with its blank fields.
-since: 0.4.0
 example: recipe-nacha
 deployment:
   receive_locations:

@@ -1,5 +1,4 @@
 about: A file that fails holds back the files behind it.
-since: 0.3.0
 location:
   ordered: true
   on_failure: hold

@@ -1,5 +1,4 @@
 about: The parts of split files arrive in order.
-since: 0.3.0
 location:
   ordered: true
   steps: [{step: split, with: {format: lines}}]

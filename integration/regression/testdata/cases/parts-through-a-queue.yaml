@@ -1,5 +1,4 @@
 about: The parts of a file pass through an embedded queue, and are named with the filename placeholder.
-since: 0.3.0
 deployment:
   hosts: {main: {clustered: true}}
   receive_locations:

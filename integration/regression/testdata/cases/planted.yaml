@@ -1,5 +1,4 @@
 about: Two files arrive in order. planted_test.go adds faults to this case, and each must be noticed.
-since: 0.4.0
 location: {ordered: true, endpoint: {sort: name}}
 port: {endpoint: {if_exists: rename}}
 files: {in/a: "1\n", in/b: "2"}

@@ -5,5 +5,5 @@ deployment:
     in: {host: main, adapter: file, endpoint: {directory: /in, max_depth: 1, exclude: ["*.bak.bak.bak"], stable_for: 0s}, to: [erp, archive]}
   send_ports:
     erp: {host: main, adapter: file, endpoint: {directory: /erp}}
-    archive: {host: main, adapter: file, endpoint: {directory: /in/archive, name: "{{file.name}}.bak"}}
+    archive: {host: main, adapter: file, endpoint: {directory: /in/archive, name: "{{file.name}}.bak", if_exists: rename}}
 files: {in/order.csv: a}

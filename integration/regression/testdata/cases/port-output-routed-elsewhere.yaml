@@ -4,8 +4,8 @@ deployment:
   receive_locations:
     in: {host: main, adapter: file, endpoint: {directory: /in, stable_for: 0s}}
   send_ports:
-    again: {host: main, adapter: file, endpoint: {directory: /in, name: "{{file.name}}.ready"}}
-    erp: {host: main, adapter: file, endpoint: {directory: /erp, name: "{{file.name}}"}}
+    again: {host: main, adapter: file, endpoint: {directory: /in, name: "{{file.name}}.ready", if_exists: rename}}
+    erp: {host: main, adapter: file, endpoint: {directory: /erp, name: "{{file.name}}", if_exists: rename}}
   routes:
     - {when: '!context["file.name"].endsWith(".ready")', to: [again]}
     - {when: 'context["file.name"].endsWith(".ready")', to: [erp]}

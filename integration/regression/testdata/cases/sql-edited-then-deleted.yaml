@@ -1,17 +1,16 @@
 about: A row is edited during its delivery, and is then to be deleted. The location has no version columns.
-since: 0.3.0
-defaults: {0.4.0: "0.4"}
 location:
   adapter: sql
   endpoint:
     directory: null
     driver: sqlite
     key: [id]
+    on_change: alert
     query: SELECT id, total FROM orders WHERE status = 'new'
     after: DELETE FROM orders WHERE id = :id
 port:
   adapter: http
-  endpoint: {url: "http://erp.example/orders", directory: null, name: null}
+  endpoint: {url: "http://erp.example/orders", directory: null, name: null, if_exists: null}
 sql: |
   CREATE TABLE orders (id INTEGER PRIMARY KEY, status TEXT, total INTEGER);
   INSERT INTO orders VALUES (1, 'new', 10);

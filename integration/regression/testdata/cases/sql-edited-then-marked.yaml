@@ -1,6 +1,4 @@
 about: A row is edited during its delivery, and is then to be marked. The location has no version columns.
-since: 0.3.0
-defaults: {0.4.0: "0.4"}
 location:
   adapter: sql
   endpoint:
@@ -11,7 +9,7 @@ location:
     after: UPDATE orders SET status = 'sent' WHERE id = :id
 port:
   adapter: http
-  endpoint: {url: "http://erp.example/orders", directory: null, name: null}
+  endpoint: {url: "http://erp.example/orders", directory: null, name: null, if_exists: null}
 sql: |
   CREATE TABLE orders (id INTEGER PRIMARY KEY, status TEXT, total INTEGER);
   INSERT INTO orders VALUES (1, 'new', 10);

@@ -1,5 +1,4 @@
 about: Pending rows are delivered as JSON and marked.
-since: 0.3.0
 location:
   adapter: sql
   endpoint:

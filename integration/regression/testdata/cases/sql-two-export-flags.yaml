@@ -1,7 +1,6 @@
 about: >-
   Two locations export one table, each with its own flag, and select a column that a trigger maintains.
   The services wait for each other, so that the ERP's flag is set while the CRM has the row.
-since: 0.3.0
 deployment:
   hosts: {main: {clustered: true}}
   receive_locations:
@@ -11,6 +10,7 @@ deployment:
       endpoint:
         driver: sqlite
         key: [id]
+        volatile: [revision]
         query: SELECT id, revision FROM orders WHERE in_erp = 0
         after: UPDATE orders SET in_erp = 1 WHERE id = :id
       to: [erp]
@@ -20,6 +20,7 @@ deployment:
       endpoint:
         driver: sqlite
         key: [id]
+        volatile: [revision]
         query: SELECT id, revision FROM orders WHERE in_crm = 0
         after: UPDATE orders SET in_crm = 1 WHERE id = :id
       to: [crm]

@@ -1,18 +1,18 @@
 about: >-
   A query aggregates an order's lines without ORDER BY. Nobody edits a row, but the database changes
   its plan during the delivery, which a new index forces here.
-since: 0.3.0
 location:
   adapter: sql
   endpoint:
     directory: null
     driver: sqlite
     key: [id]
+    on_change: alert
     query: SELECT id, (SELECT group_concat(sku) FROM lines WHERE order_id = orders.id) AS skus FROM orders WHERE status = 'new'
     after: UPDATE orders SET status = 'sent' WHERE id = :id
 port:
   adapter: http
-  endpoint: {url: "http://erp.example/orders", directory: null, name: null}
+  endpoint: {url: "http://erp.example/orders", directory: null, name: null, if_exists: null}
 sql: |
   CREATE TABLE orders (id INTEGER PRIMARY KEY, status TEXT);
   CREATE TABLE lines (order_id INTEGER, sku TEXT);

@@ -1,6 +1,4 @@
 about: A program merges, changes and lists objects. The order of keys becomes that of columns or elements.
-since: 0.4.0
-defaults: {0.4.0: "0.4"}
 location:
   steps:
     - step: transform

@@ -1,5 +1,4 @@
 about: A file passes through an embedded queue, and keeps its name.
-since: 0.3.0
 deployment:
   hosts: {main: {clustered: true}}
   receive_locations:

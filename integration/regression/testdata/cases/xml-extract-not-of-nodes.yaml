@@ -1,5 +1,4 @@
 about: An XPath test for a missing element names the file.
-since: 0.3.0
 location:
   steps:
     - {step: extract, with: {format: xml, properties: {id: /Order/@id, lines: count(/Order/Line), empty: not(/Order/Note)}}}

@@ -1,5 +1,4 @@
 about: With on_empty set to drop, one document is empty, and one has misnamed records.
-since: 0.3.0
 location:
   steps:
     - {step: split, with: {format: xml, path: /Orders/Order, on_empty: drop}}

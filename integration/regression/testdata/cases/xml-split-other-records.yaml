@@ -1,5 +1,4 @@
 about: XML has other repeated elements beside the records.
-since: 0.3.0
 location:
   steps:
     - {step: split, with: {format: xml, path: /Orders/Order}}

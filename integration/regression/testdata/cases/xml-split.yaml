@@ -1,5 +1,4 @@
 about: XML with a namespace and a header element is split into its records.
-since: 0.3.0
 location:
   steps:
     - {step: split, with: {format: xml, path: /Orders/Order}}

@@ -1,5 +1,4 @@
 about: XML records with attributes become CSV.
-since: 0.3.0
 location:
   steps:
     - {step: convert, with: {from: xml, to: csv}}

@@ -1,5 +1,4 @@
 about: Well-formed XML passes and truncated XML fails. One document has an internal DOCTYPE subset.
-since: 0.3.0
 location:
   steps:
     - {step: validate, with: {format: xml}}

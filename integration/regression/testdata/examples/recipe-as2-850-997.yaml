@@ -1,1 +1,1 @@
-not_run: it needs an AS2 partner, and no release has the as2 adapter; the week suite runs it
+not_run: it needs an AS2 partner, which has no stand-in; the week suite runs it

@@ -1,69 +1,63 @@
 # Recorded from release 0.8.0 with -record. Do not edit.
 cases:
   charset-and-gzip:
-    case: 52896dd421
+    case: b0616eb416
     arrived: 1
     lines: |
       in/greek.txt: untouched
       location in: 1 suspended
       out/names.txt.gz: gzip of "M\xfcller\r\n"
   csv-blank-rows:
-    case: 00d1b2ba5d
+    case: 4980aa60d2
     arrived: 1
     lines: |
       out/orders.json: "[\n{"id":"17","qty":"2","note":""},\n{"id":"18","qty":"1","note":"rush"}\n]\n"
   csv-empty-file:
-    case: 48d3f7e45d
-    arrived: 2
-    lines: |
-      out/empty.json: "[]\n"
-      out/orders.json: "[\n{"id":"17"}\n]\n"
-  csv-empty-file-defaults:
-    case: d7fcdcc790
+    case: 173fc6be23
     arrived: 1
     lines: |
       in/empty.csv: untouched
       location in: 1 suspended
       out/orders.json: "[\n{"id":"17"}\n]\n"
   csv-encoding:
-    case: 5b6f6e02ad
+    case: 721cda2638
     arrived: 2
     lines: |
       out/utf8.json: "[\n{"id":"1","name":"Müller"}\n]\n"
       out/windows.json: "[\n{"id":"1","name":"Müller"}\n]\n"
   csv-filter:
-    case: e0d1d493b4
+    case: 09783b2a1c
     arrived: 2
     lines: |
       out/order-1.csv: "id,status\n1,new\n"
       out/order-3.csv: "id,status\n3,new\n"
   csv-loose-quotes:
-    case: b62d8ca263
+    case: 265a208c48
     arrived: 1
     lines: |
       in/unclosed.csv: untouched
       location in: 1 suspended
       out/stray.json: "[\n{"id":"17","size":"3\\" nail"}\n]\n"
   csv-skip-lines:
-    case: 24e053013c
+    case: bf2ea92ee7
     arrived: 1
     lines: |
       in/no-title.csv: untouched
       location in: 1 suspended
       out/title.json: "[\n{"id":"17","qty":"2"},\n{"id":"18","qty":"1"}\n]\n"
   csv-sparse-rows:
-    case: 81bdac5cf4
+    case: 9430b90ca3
     arrived: 1
     lines: |
       out/orders.json: "[\n{"id":"17","qty":"2","note":""},\n{"id":"","qty":"","note":"later"},\n{"id":"18","qty":"1","note":"rush"}\n]\n"
   csv-split:
-    case: f739281816
+    case: c760c9192a
     arrived: 2
     lines: |
       out/orders-000001.csv: "id,note\r\n1,a\r\n2,"b\nc"\r\n"
       out/orders-000002.csv: "id,note\r\n3,d\r\n"
   csv-split-bad-record:
-    case: d9450af16f
+    case: 13461aff83
     arrived: 2
     lines: |
       in/orders.csv: untouched
@@ -71,19 +65,19 @@ cases:
       out/orders-000001.csv: "id,qty\n1,2\n"
       out/orders-000003.csv: "id,qty\n3,4\n"
   csv-to-json:
-    case: 2cafd695d1
+    case: 3b6d41c573
     arrived: 3
     lines: |
       out/commas.json: "[\n{"account":"00042","amount":12.50},\n{"account":"00043","amount":null}\n]\n"
       out/quoted.json: "[\n{"account":"Smith, \\"J\\"\\nLtd","amount":1}\n]\n"
       out/semicolons.json: "[\n{"account":"00042","amount":7}\n]\n"
   csv-to-xml:
-    case: 8dc05c95f5
+    case: 335488383b
     arrived: 1
     lines: |
       out/orders.xml: "<?xml version="1.0" encoding="UTF-8"?>\n<Orders xmlns="urn:acme">\n<Order><id>17</id><unit_price>&lt;3</unit_price></Order>\n</Orders>\n"
   csv-without-records:
-    case: dfd7b137ad
+    case: 00722754ca
     arrived: 1
     lines: |
       in/error.csv: untouched
@@ -91,52 +85,52 @@ cases:
       location in: 2 suspended
       out/orders.json: "[\n{"id":"17","qty":"2"}\n]\n"
   csv-without-records-fields:
-    case: c574bedd89
+    case: 18453f721e
     arrived: 1
     lines: |
       out/header.json: "[]\n"
   date-dotnet-layout:
-    case: 0a6f1a8274
+    case: 4d733115e3
     arrived: 1
     lines: |
       out/{yyyymmdd}-order.csv: "a"
   date-go-layout:
-    case: c53d4d0fe2
+    case: 22fad59bb3
     arrived: 1
     lines: |
       out/{yyyy/mm/dd}/{yyyymmdd}-day_{yyyy-mm-dd}-order.csv: "a"
   done-file-claimed:
-    case: 3bf3719fb8
+    case: a8a4da9e86
     arrived: 1
     lines: |
       out/a.csv: "a"
   done-file-fixed-name:
-    case: 98acfb1139
+    case: 1d90d43b98
     arrived: 2
     lines: |
       in/READY: untouched
       out/a.csv: "a"
       out/b.csv: "b"
   done-file-older-than-data:
-    case: aab88c8d84
+    case: 42bebc40ae
     arrived: 2
     lines: |
       out/a.csv: "being overwritten"
       out/b.csv: "b"
   done-file-per-file:
-    case: da9e20c57d
+    case: 5432e090a4
     arrived: 1
     lines: |
       in/b.csv: untouched
       out/a.csv: "a"
   done-file-shared:
-    case: fc47133c43
+    case: 3a1dc079b2
     arrived: 2
     lines: |
       out/a.pdf: "image"
       out/a.xml: "data"
   edifact-split:
-    case: a672c2e1cc
+    case: 56aa6e732c
     arrived: 2
     lines: |
       out/orders-000001.edi: "UNB+UNOA:2+ACME+GLOBEX+010203:1200+7'UNH+1+ORDERS:D:96A:UN'BGM+220+17'UNT+3+1'UNZ+1+7'"
@@ -182,7 +176,7 @@ cases:
       srv/orders/acme/batch-000001.xml: "<?xml version="1.0" encoding="UTF-8"?>\n<Order><Customer>acme</Customer></Order>"
       srv/orders/globex/batch-000002.xml: "<?xml version="1.0" encoding="UTF-8"?>\n<Order><Customer>globex</Customer></Order>"
   existing-file-fails:
-    case: 48900a2107
+    case: 12bb7ed130
     arrived: 1
     lines: |
       in/a.txt: untouched
@@ -190,18 +184,18 @@ cases:
       out/a.txt: untouched
       out/b.txt: "free"
   existing-file-replaced:
-    case: c384397355
+    case: 9eb19c5898
     arrived: 1
     lines: |
       out/a.txt: "new"
   files-claimed-with-checksum:
-    case: ae62343fd8
+    case: ebd512e801
     arrived: 2
     lines: |
       out/a.txt.sha256: "ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb  a.txt\n"
       out/a.txt: "a"
   files-in-subdirectories:
-    case: fd01547852
+    case: 6f85955f40
     arrived: 2
     lines: |
       done/{yyyy/mm/dd}/a.txt: "a"
@@ -210,7 +204,7 @@ cases:
       out/a.txt: "a"
       out/b.txt: "b"
   files-kept:
-    case: c3053cf850
+    case: bbbf6f6637
     arrived: 2
     lines: |
       in/a.txt: untouched
@@ -218,14 +212,14 @@ cases:
       out/{id}-a.txt: "a"
       out/{id}-b.txt: "b"
   files-office-leftovers:
-    case: 4ed0a64b2c
+    case: d223681727
     arrived: 1
     lines: |
       in/Thumbs.db: untouched
       in/~$prices.xlsx: untouched
       out/prices.xlsx: "prices"
   files-selected-by-pattern:
-    case: a82c440b77
+    case: 7a81bd0ede
     arrived: 4
     lines: |
       in/.f.csv: untouched
@@ -236,12 +230,12 @@ cases:
       out/a.csv: "a"
       out/empty.csv: ""
   fixed-to-json:
-    case: 53727f62a1
+    case: 7a7a2ed34f
     arrived: 1
     lines: |
       out/pay.json: "[\n{"account":"00042","amount":12.50},\n{"account":"43","amount":0.07}\n]\n"
   flat-null-in-required-field:
-    case: cce92408dd
+    case: 32058c5a11
     arrived: 2
     lines: |
       in/no-amount.json: untouched
@@ -249,7 +243,7 @@ cases:
       out/no-account.txt: "P     001250rent\n"
       out/no-note.txt: "P42   001250    \n"
   ftp-to-ftp:
-    case: b7f4d7efff
+    case: 31239766f7
     arrived: 2
     lines: |
       done/a.edi: "a\r\nb\n"
@@ -258,70 +252,58 @@ cases:
       out/b-{suffix}.edi: "new"
       out/b.edi: untouched
   hl7-overwritten-repeat:
-    case: e1d605a2f4
+    case: 6f6657d6ae
     arrived: 2
     lines: |
       in/repeated.hl7: untouched
       location in: 1 suspended
       out/other-field.hl7: "MSH|^~\\&|A|B|C|D|20260301||ADT^A08|1|P|2.5\rPID|1~2|X\r"
       out/single.hl7: "MSH|^~\\&|A|B|C|D|20260301||ADT^A08|1|P|2.5\rPID|1|X\r"
-  hl7-overwritten-repeat-defaults:
-    case: b43b69b9a2
-    arrived: 3
-    lines: |
-      out/other-field.hl7: "MSH|^~\\&|A|B|C|D|20260301||ADT^A08|1|P|2.5\rPID|1~2|X\r"
-      out/repeated.hl7: "MSH|^~\\&|A|B|C|D|20260301||ADT^A08|1|P|2.5\rPID|1|X~b\r"
-      out/single.hl7: "MSH|^~\\&|A|B|C|D|20260301||ADT^A08|1|P|2.5\rPID|1|X\r"
   hl7-undeclared-charset:
-    case: 24eac2fbf8
-    arrived: 2
-    lines: |
-      out/exceeds.hl7: "MSH|^~\\&|A|B|C|Plzeň|20260301||ADT^A08|2|P|2.5\rPID|Jörg\r"
-      out/fits.hl7: "MSH|^~\\&|A|B|C|Ulm|20260301||ADT^A08|1|P|2.5\rPID|Jörg\r"
-  hl7-undeclared-charset-defaults:
-    case: 45e4611f49
+    case: f58c3ac33a
     arrived: 1
     lines: |
       in/exceeds.hl7: untouched
       location in: 1 suspended
       out/fits.hl7: "MSH|^~\\&|A|B|C|Ulm|20260301||ADT^A08|1|P|2.5\rPID|J\xf6rg\r"
   http-answer-in-html:
-    case: 5fb0522662
+    case: 07caf340dc
     arrived: 1
     lines: |
       POST /orders (application/octet-stream): "{"id": 17}"
       in/order.json: untouched
       location in: 1 suspended
   http-answer-in-xml:
-    case: e47a905067
+    case: 607d8fbf26
     arrived: 1
     lines: |
       POST /orders (application/octet-stream): "{"id": 17}"
   http-compressed-request:
-    case: c752b67b0b
+    case: 0bd0e1ecdd
     arrived: 1
     lines: |
       out/{id}: "order 17"
       responses: [202]
   http-gzip-file:
-    case: f5ab19dd70
+    case: 7114ed7c60
     arrived: 1
     lines: |
       out/{id}: gzip of "order 17"
       responses: [202]
   http-page-for-browser:
-    case: d2f8df2ced
+    case: 809840a9ad
     arrived: 1
     lines: |
       POST /orders (application/octet-stream): "browser"
       responses: [200]
   http-page-relayed:
-    case: dceb3349a6
+    case: ad447f5529
     arrived: 2
     lines: |
       POST /orders (application/octet-stream): "browser"
       POST /orders (application/octet-stream): "curl"
-      responses: [200 200]
+      location in: 2 suspended
+      responses: [504 504]
   http-upload-without-name:
     case: 1e6395a1bc
     arrived: 2
@@ -334,30 +316,35 @@ cases:
     arrived: 1
     lines: |
       c/erp/{id}.xml: "<Order/>"
+  import-xml-pipelines:
+    case: a1020266f2
+    arrived: 1
+    lines: |
+      c/erp/{id}.xml: "<Order/>"
   init:
     case: 6067384b2f
     arrived: 1
     lines: |
       srv/app/out/order.csv: "item,quantity\npencil,10\neraser,20\n"
   json-array-item-source:
-    case: a8ffaa2bda
+    case: da6c43a931
     arrived: 1
     lines: |
       out/order.csv: "id,sku\n1,A\n"
   json-drop-other-fields:
-    case: 9a58c85bd0
+    case: a54527a20b
     arrived: 1
     lines: |
       in/other.json: untouched
       location in: 1 suspended
       out/good.csv: "id,qty\n1,2\n"
   json-nested-source:
-    case: 7af0f1abd7
+    case: 909464ef97
     arrived: 1
     lines: |
       out/order.csv: "id,sku\n1,A\n2,\n"
   json-split:
-    case: 266be2bebe
+    case: 540d1ee227
     arrived: 2
     lines: |
       in/returns.json: untouched
@@ -365,24 +352,24 @@ cases:
       out/plain-000001.json: "{"id": 1}"
       out/plain-000002.json: "{"id": 2.50}"
   json-to-csv:
-    case: 5e42a8804a
+    case: fda1c0950d
     arrived: 1
     lines: |
       out/orders.csv: "id,address.city,note,total\n1,Lyon,,\n2,,"a,b",12.50\n"
   json-to-csv-listed-columns:
-    case: 9caf361ab6
+    case: 7d43a10ba8
     arrived: 1
     lines: |
       out/a.csv: "42,7\n"
   json-to-fixed-null:
-    case: 7dcd1b2707
+    case: 5981abf830
     arrived: 1
     lines: |
       in/null.json: untouched
       location in: 1 suspended
       out/good.txt: "42   001250    \n"
   json-to-fixed-null-text:
-    case: 9db896ac6d
+    case: 7f3d64bf91
     arrived: 2
     lines: |
       out/full.txt: "Rear    5Oslo \n"
@@ -398,7 +385,7 @@ cases:
     lines: |
       out/journal.txt #0: "earlier\na\nb\nc\n"
   ordered-by-time:
-    case: 2201ba63b5
+    case: 7cddf515e0
     arrived: 4
     lines: |
       out/a.txt #2: "second"
@@ -406,7 +393,7 @@ cases:
       out/c.txt #1: "first"
       out/d.txt #3: "third"
   ordered-held-after-failure:
-    case: b71fc5cbd3
+    case: 7315d864fd
     arrived: 1
     lines: |
       in/2.json: untouched
@@ -414,7 +401,7 @@ cases:
       location in: 1 suspended
       out/1.json #1: "1"
   ordered-parts:
-    case: 1c94b43728
+    case: fd496c5b2c
     arrived: 5
     lines: |
       out/a-000001.txt #4: "4\n"
@@ -422,6 +409,16 @@ cases:
       out/b-000001.txt #1: "1\n"
       out/b-000002.txt #2: "2\n"
       out/b-000003.txt #3: "3\n"
+  ordered-with-stray-file:
+    case: f4777a5776
+    arrived: 1
+    lines: |
+      in/1.txt.done: untouched
+      in/1.txt: untouched
+      in/2.txt.done: untouched
+      in/2.txt: untouched
+      in/README.txt: untouched
+      out/0.txt #1: "order 0"
   parts-through-a-queue:
     case: 65a250436c
     arrived: 2
@@ -435,27 +432,27 @@ cases:
       out/a #1: "1\n"
       out/b #2: "2"
   port-below-location:
-    case: f314a89e25
+    case: bbf2005a18
     arrived: 1
     lines: |
       in/archive/order.csv: "a"
   port-beside-location:
-    case: 8062ce0c26
+    case: 0ed34c1583
     arrived: 1
     lines: |
       in/order.csv.bak: "a"
   port-feeds-next-location:
-    case: c1704b026f
+    case: 02f7399d98
     arrived: 1
     lines: |
       erp/order.csv: "a"
   port-in-excluded-subfolder:
-    case: b327041803
+    case: 0bbe8d4476
     arrived: 1
     lines: |
       in/archive/order.csv: "a"
   port-output-read-again:
-    case: b7475101c5
+    case: e737229328
     arrived: 4
     lines: |
       erp/{id}: "a"
@@ -463,7 +460,7 @@ cases:
       erp/{id}: "a"
       in/archive/order.csv.bak.bak.bak: "a"
   port-output-routed-elsewhere:
-    case: d034525f3b
+    case: 953341237b
     arrived: 1
     lines: |
       erp/order.csv.ready: "a"
@@ -651,7 +648,7 @@ cases:
     lines: |
       srv/edi/out/order.xml: "<?xml version="1.0" encoding="UTF-8"?>\n<Invoice order="17"><Customer>Müller</Customer><Item sku="A-1" amount="7.50"/></Invoice>\n"
   rename-compound-extension:
-    case: c2081d4227
+    case: 26fcbf49c7
     arrived: 2
     lines: |
       out/backup-{suffix}.tar.gz: "new"
@@ -659,7 +656,7 @@ cases:
       out/orders-{suffix}.json.gz: "new"
       out/orders.json.gz: untouched
   rename-simple-extension:
-    case: fd92a5beae
+    case: c0232e1e15
     arrived: 4
     lines: |
       out/README-{suffix}: "new"
@@ -670,23 +667,31 @@ cases:
       out/report.2026.01-{suffix}.csv: "new"
       out/report.2026.01.csv: untouched
   sql-destination-writes-back:
-    case: 729e4c54eb
+    case: c732beeb47
     arrived: 1
     lines: |
       POST /orders (application/json): "{"id":1,"status":"new","erp_number":null}"
       table orders: 1, sent, 5000
   sql-edited-then-deleted:
-    case: ca07a433bf
+    case: 15a1f2a4da
     arrived: 1
     lines: |
       POST /orders (application/json): "{"id":1,"total":10}"
       location in: 1 suspended
       table orders: 1, new, 20
   sql-edited-then-marked:
-    case: b59860ed14
+    case: b1c7f4c2e3
     arrived: 1
     lines: |
       POST /orders (application/json): "{"id":1,"total":10}"
+      location in: 1 suspended
+      table orders: 1, new, 20
+  sql-edited-with-version:
+    case: 117c3d0012
+    arrived: 2
+    lines: |
+      POST /orders (application/json): "{"id":1,"total":10}"
+      POST /orders (application/json): "{"id":1,"total":20}"
       table orders: 1, sent, 20
   sql-rows-marked-as-sent:
     case: 71c7c17f74
@@ -698,7 +703,7 @@ cases:
       table orders: 2, sent, 12.5, <nil>
       table orders: 3, sent, 7, Müller
   sql-two-export-flags:
-    case: 6afd6eeec5
+    case: 511900ddfa
     arrived: 2
     lines: |
       POST /crm (application/json): "{"id":1,"revision":1}"
@@ -706,7 +711,7 @@ cases:
       table crm_called: 1
       table orders: 1, 1, 1, 3
   sql-unordered-aggregate:
-    case: b16110a327
+    case: a3d7e5affd
     arrived: 1
     lines: |
       POST /orders (application/json): "{"id":1,"skus":"nut,bolt"}"
@@ -714,15 +719,17 @@ cases:
       table lines: 1, nut
       table orders: 1, sent
   transform-key-order:
-    case: 9e768c9b06
+    case: 0eca74c606
     arrived: 1
     lines: |
       out/order.json: 1087 bytes, SHA-256 3946e83e26f62fda
-  transform-lenient:
-    case: b7304576d6
+  transform-numbers-and-times:
+    case: 5cac08bc2c
     arrived: 1
     lines: |
-      out/payments.json: "[{"total":59.699999999999996,"twice":"1212","large":true,"invoice":"17","day":"270618","times":[1799191800.5,1799191800500,257027400,[2027,0,5,23,30,0.5,2,4],"2027-01-05T23:30:00Z",1799191800]}]\n"
+      in/text.json: untouched
+      location in: 1 suspended
+      out/numbers.json: "[{"total":59.70,"cents":1990,"twice":24,"large":false,"times":[981243000.5,981243000500.0,"2001-02-03T23:30:00Z",981243000]}]\n"
   whole-file-through-a-queue:
     case: a9cd42a43e
     arrived: 1
@@ -739,32 +746,32 @@ cases:
     lines: |
       out/17-2-true.xml: "<Order id="17"><Line/><Line/></Order>"
   xml-split:
-    case: 0959aeea11
+    case: f77959abbe
     arrived: 2
     lines: |
       out/orders-000001.xml: "<?xml version="1.0" encoding="UTF-8"?>\n<Order xmlns="urn:acme" id="1"/>"
       out/orders-000002.xml: "<?xml version="1.0" encoding="UTF-8"?>\n<Order xmlns="urn:acme" id="2">a &amp; b</Order>"
   xml-split-empty:
-    case: b5b9d2713e
+    case: 872b9d42f4
     arrived: 1
     lines: |
       in/misnamed.xml: untouched
       location in: 1 suspended
       out/orders-000001.xml: "<?xml version="1.0" encoding="UTF-8"?>\n<Order id="1"/>"
   xml-split-other-records:
-    case: "4474807501"
+    case: a7fa8207d5
     arrived: 1
     lines: |
       in/orders.xml: untouched
       location in: 1 suspended
       out/plain-000001.xml: "<?xml version="1.0" encoding="UTF-8"?>\n<Order id="4"/>"
   xml-to-csv:
-    case: 8b970cabf5
+    case: 5d822df190
     arrived: 1
     lines: |
       out/orders.csv: "id,sum.currency,sum\n1,EUR,5\n2,USD,7.10\n"
   xml-validate:
-    case: 52719af5f8
+    case: 135ad2dedc
     arrived: 2
     lines: |
       in/truncated.xml: untouched

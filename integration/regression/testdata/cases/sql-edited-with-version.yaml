@@ -1,0 +1,19 @@
+about: A row is edited during its delivery, and is then to be marked. Its total is a version column.
+location:
+  adapter: sql
+  endpoint:
+    directory: null
+    driver: sqlite
+    key: [id]
+    version: [total]
+    query: SELECT id, total FROM orders WHERE status = 'new'
+    after: UPDATE orders SET status = 'sent' WHERE id = :id
+port:
+  adapter: http
+  endpoint: {url: "http://erp.example/orders", directory: null, name: null, if_exists: null}
+sql: |
+  CREATE TABLE orders (id INTEGER PRIMARY KEY, status TEXT, total INTEGER);
+  INSERT INTO orders VALUES (1, 'new', 10);
+service:
+  /orders:
+    run: UPDATE orders SET total = 20
