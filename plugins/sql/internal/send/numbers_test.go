@@ -12,21 +12,32 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
+// pairedTypes declares the operands of :a + :b on the servers that do not use the type of the JSON value.
+func pairedTypes(db *sqltest.Database, names ...string) settings {
+	types := settings{}
+	if db.Driver == database.Postgres || db.Driver == database.SQLServer {
+		for _, name := range names {
+			types[name] = "decimal"
+		}
+	}
+	return types
+}
+
 func TestNumbersAreExactInEveryPosition(t *testing.T) {
 	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
 		createTables(t, db)
 		db.Run(t, "CREATE TABLE a (code varchar(30), id bigint, balance decimal(20,2), note varchar(40))")
-		check := func(statement, body, condition string) {
+		check := func(statement, body, condition string, paired ...string) {
 			t.Helper()
 			db.Run(t, "DELETE FROM a")
 			db.Run(t, "INSERT INTO a VALUES ('42', 9007199254740993, 100, '1.10'), ('0042', 9007199254740992, 0, '1.1')")
-			startPort(t, db, "out", settings{"statement": statement}).send(message(body))
+			startPort(t, db, "out", settings{"statement": statement, "types": pairedTypes(db, paired...)}).send(message(body))
 			wantColumn(t, db, "SELECT code FROM a WHERE "+condition, "42")
 		}
 		check("UPDATE a SET balance = balance - :n WHERE balance + 1 >= :n", `{"n": 5.50}`, "balance = 94.5")
 		check("UPDATE a SET balance = 1 WHERE balance + 1 BETWEEN :a AND COALESCE(:b, 0.0)", `{"a": 9.5, "b": 1.5e2}`, "balance = 1")
-		check("UPDATE a SET balance = :a + :b WHERE code = :code", `{"a": 1.5, "b": 2.25, "code": 42}`, "balance = 3.75")
-		check("UPDATE a SET balance = 2 WHERE :a > :b AND id = :id", `{"a": 10.5, "b": 9.5, "id": 9007199254740993}`, "balance = 2")
+		check("UPDATE a SET balance = :a + :b WHERE code = :code", `{"a": 1.5, "b": 2.25, "code": 42}`, "balance = 3.75", "a", "b")
+		check("UPDATE a SET balance = 2 WHERE :a > :b AND id = :id", `{"a": 10.5, "b": 9.5, "id": 9007199254740993}`, "balance = 2", "a", "b")
 		check("UPDATE a SET balance = 3 WHERE id IN (:id, :b)", `{"id": 9007199254740993, "b": 1}`, "balance = 3")
 		check("UPDATE a SET note = :n WHERE note = :was", `{"n": 12345678901234567890.50, "was": 1.10}`, "note = '12345678901234567890.50'")
 		if db.Driver != database.SQLite {
@@ -81,7 +92,10 @@ func TestXMLThatDeclaresAnEncodingIsStored(t *testing.T) {
 
 func TestStatementsWithUntypedParametersPassValidation(t *testing.T) {
 	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
-		statements := []string{"SELECT :id", "SELECT :a + :b"}
+		statements := []string{"SELECT :id"}
+		if db.Driver != database.Postgres { // see TestValidationAsksForUnknownTypes
+			statements = append(statements, "SELECT :a + :b")
+		}
 		if db.Driver == database.SQLServer {
 			statements = append(statements, "CREATE TABLE #lines (id int); INSERT INTO #lines VALUES (:id)")
 		}
