@@ -22,9 +22,7 @@ var excluded = map[string][]string{
 	"it acts only on items that predate the first deployment; integration/cluster tests it": {
 		`receive_locations\.\*\.start`,
 	},
-	"it takes effect when the file is parsed; runtime/config and integration/week test it": {
-		`defaults|send_ports\.\*\.(implicit_overwrite|batch\.own_format)`,
-	},
+	"it has no effect": {`defaults`},
 	"it only chooses who gets alerts; runtime/node tests it": {
 		`notify(\..*)?`,
 	},
@@ -57,9 +55,6 @@ var excluded = map[string][]string{
 	},
 	"it runs at most once a minute, and its moves are those that scenarios already request": {
 		`hosts\.\*\.drill(\..*)?`,
-	},
-	"it changes only the properties of a result, not where or how often it arrives": {
-		`send_ports\.\*\.response_keeps`,
 	},
 	"it only narrows the location's on_failure, which scenarios use": {
 		`send_ports\.\*\.on_failure`,
@@ -96,7 +91,7 @@ var excluded = map[string][]string{
 	"it only names a feed, as mllp does": {`http\.receive\.caller_order`, `http\.receive\.upload_order`},
 	"it adapts to a peer's dialect of HTTP or HL7; the test's peers use the defaults": {
 		`http\.receive\.(methods|idempotency\.header|accepted_status|reply_headers)`,
-		`http\.send\.(headers|idempotency_header|on_status(\..*)?|soap|soap_action|retry_faults|relay_pages)`,
+		`http\.send\.(headers|idempotency_header|on_status(\..*)?|soap|soap_action|retry_faults)`,
 		`mllp\.\w+\.(ack|on_error|on_reject|on_close|application_ack|error_wait)`,
 		`http\.receive\.(challenge|verify_token|token_in|cors|replies|compress_replies|decompress|multipart|idempotency\.field)(\..*)?`,
 		`http\.send\.(body|compress|form|expect|signature|health_path|raw_placeholders)(\..*)?`,
@@ -106,8 +101,8 @@ var excluded = map[string][]string{
 		`sql\.receive\.channel`,
 	},
 	"it is another way to read or write rows; scenarios mark each row and carry its content in one column": {
-		`sql\.receive\.(outbox|procedure|repeat|skip_null_result|message|cursor|cursor_type|commit_delay|consumer|start|format|properties|version|volatile|on_change|max_rows|column_types(\..*)?)`,
-		`sql\.send\.(rows|optional|max_row_size|id_table|format|if_no_rows|strict_sql|column_types(\..*)?)`,
+		`sql\.receive\.(outbox|procedure|repeat|message|cursor|cursor_type|commit_delay|consumer|start|format|properties|version|volatile|on_change|max_rows|column_types(\..*)?)`,
+		`sql\.send\.(rows|optional|max_row_size|id_table|format|if_no_rows|column_types(\..*)?)`,
 	},
 	"it adapts to a kind of FTP server that the test does not run": {
 		`ftp\.\w+\.(server_time_zone|encoding|transfer|commands_before|commands_after)`,
@@ -119,7 +114,7 @@ var excluded = map[string][]string{
 		`queue\.receive\.(ack_wait|dead_letter_subject|dead_letter_queue|partitions|batch(\..*)?|sessions|session_idle|message_id_header|body)`,
 		`queue\.send\.(exchange|routing_key|group_id|keep_message_id|duplicate_window|split(\..*)?)`,
 		`queue\.send\.(key|set_headers|header_types|properties|body|reply_addresses|deduplicate)(\..*)?`,
-		`queue\.\w+\.(destinations|jms_names|omit_credentials|untyped_parts)(\..*)?`,
+		`queue\.\w+\.destinations(\..*)?`,
 	},
 	"it selects or rewrites mails before delivery starts; the oracle knows only attachments in INBOX": {
 		`imap\.receive\.(mailboxes|copy_to|search_(from|subject|flag|days)|content|body_index|body_type|text_charset)`,
@@ -136,10 +131,6 @@ var excluded = map[string][]string{
 	},
 	"it only applies without stable_for, which every location sets": {
 		`(file|ftp|azureblob)\.receive\.max_write_pause`,
-		`file\.receive\.closed_skips_pause`,
-	},
-	"it only adds to a name that is unique without it": {
-		`(file|ftp|s3|azureblob)\.send\.attachment_names`,
 	},
 	"the producer does not preserve modification times": {
 		`(file|ftp|s3|azureblob)\.receive\.done_file_time`,
@@ -257,13 +248,8 @@ func generatedKeys() map[string]bool {
 			walk(value, prefix+key+".")
 		}
 	}
-	for seed := range uint64(20) {
-		for _, port := range get[tree](generate(chainSeeds+seed).Deployment, ports) {
-			walk(port, ports+".*.")
-		}
-	}
 	var seeds []uint64
-	for first, count := range map[uint64]uint64{basicSeeds: coverageSeeds, batchSeeds: 50, objectSeeds: 1000, counterSeeds: 20, versionSeeds: 20, lookupSeeds: 3, restoreSeeds: 20} {
+	for first, count := range map[uint64]uint64{basicSeeds: coverageSeeds, batchSeeds: 50, chainSeeds: 20, objectSeeds: 1000, counterSeeds: 20, versionSeeds: 20, lookupSeeds: 3, restoreSeeds: 20} {
 		for i := range count {
 			seeds = append(seeds, first+i)
 		}

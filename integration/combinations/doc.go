@@ -42,6 +42,9 @@
 //
 // # Extending
 //
+// TestDeploymentsAreValid validates the deployments of the first FAIRLEAD_SEEDS seeds of every range
+// without running them.
+//
 // The coverage tests fail for a deployment key, or a property of one of usedAdapters, that is neither
 // generated nor excluded. To add:
 //

@@ -42,6 +42,9 @@ func generateChains(seed uint64) scenario {
 	if hasListener(source) {
 		l["reply_from"] = g.f.ports[len(g.f.ports)-1]
 		set(l, "endpoint.timeout", pick(g.generator, "3s", "10s"))
+		if seed%2 == 0 {
+			l["settle_after"] = "call"
+		}
 	}
 	g.s.Deployment = clone(g.d)
 	g.addEpisodes()
@@ -98,7 +101,6 @@ func generateLookups(seed uint64) scenario {
 	g.source = text(l, "at")
 	l["to"] = list(g.f.ports[0])
 	if hasListener(source) {
-		l["settle_after"] = "chain"
 		g.maybe(60, l, "reply_from", last)
 		set(l, "endpoint.timeout", "3s")
 	} else if !g.maybe(25, l, "ordered", true) {
@@ -139,7 +141,7 @@ func chainFrom(d, location tree, call target) (targets []target) {
 	if !isLookup(call.port) {
 		targets = append(targets, call)
 	}
-	settlesEarly := isSender(text(location, "at")) && location["settle_after"] != "chain"
+	settlesEarly := location["settle_after"] == "call"
 	to := texts(call.port, "response_to")
 	for _, route := range get[[]any](call.port, "response_routes") {
 		to = append(to, texts(route.(tree), "to")...)

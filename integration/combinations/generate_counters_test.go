@@ -71,6 +71,7 @@ func (g *batchGenerator) numberFiles() {
 			continue
 		}
 		set(p, "endpoint.name", key+"_{{counter.file}}.numbered")
+		set(p, "endpoint.if_exists", "replace")
 		if p["batch"] != nil {
 			p = get[tree](p, "batch")
 		}

@@ -41,7 +41,7 @@ func (g *generator) addObjectPort(f *flow, adapter string) string {
 	id, p := g.add(ports, adapter, "out")
 	g.portSettings(f, p)
 	if !f.splits && g.maybe(55, p, "endpoint.name", sourceName(f.adapter)) {
-		g.maybe(70, p, "endpoint.if_exists", "replace", "rename", "fail")
+		g.resolveConflicts(70, p)
 	}
 	if isBucket(adapter) {
 		g.maybe(30, p, "endpoint.content_type", "text/plain")

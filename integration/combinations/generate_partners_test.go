@@ -161,8 +161,8 @@ func (g *partnerGenerator) addPortAt(place string) string {
 	switch {
 	case isFolder(adapter):
 		set(p, "endpoint.name", "{{fairlead.id}}_{{filename}}")
-		if !g.has(reusedName) {
-			g.maybe(50, p, "endpoint.name", "{{filename}}")
+		if !g.has(reusedName) && g.maybe(50, p, "endpoint.name", "{{filename}}") {
+			set(p, "endpoint.if_exists", "replace")
 		}
 		g.maybe(15, p, "endpoint.temporary_names", "visible", "short")
 	case adapter == "http":

@@ -59,7 +59,7 @@ func (g *restoreGenerator) prependCall() {
 func (g *restoreGenerator) prependQueue() {
 	id, p := g.add(ports, "queue", "to")
 	reader := tree{"at": p["at"], "to": list(g.first), "max_in_flight": 2} // so that most messages have no fate
-	g.maybe(60, reader, "endpoint.stable_ids", true)
+	g.maybe(60, reader, "endpoint.prefetch", 4)
 	set(g.d, locations+"."+g.name("from"), reader)
 	g.first = id
 }

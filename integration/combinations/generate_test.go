@@ -175,7 +175,7 @@ func (g *generator) addLocation(f *flow) string {
 	g.maybe(20, l, "host", pick(g, g.hosts...))
 	g.maybe(25, l, "delivery", "at-least-once", "at-least-once", "exactly-once")
 	g.maybe(15, l, "track", "none", "content")
-	g.maybe(10, l, "keep", "suspended", "suspended", "cluster")
+	g.maybe(10, l, "keep", "none", "none", "cluster")
 	g.maybe(20, l, "attention_after", "3s")
 	g.maybe(5, l, "source", "partner://"+id)
 	if g.maybe(12, l, "schedule.cron", distantCron) {
@@ -227,7 +227,7 @@ func (g *generator) folderProperties(f *flow, l tree) {
 	g.connectionProperties(l)
 	g.maybe(8, l, "endpoint.regexp", `.*\.(csv|xml)`)
 	g.maybe(8, l, "endpoint.exclude", list("*.bak"))
-	g.maybe(8, l, "endpoint.ignore_case", true)
+	g.maybe(8, l, "endpoint.ignore_case", false)
 	g.maybe(8, l, "endpoint.min_age", "1s")
 	g.maybe(8, l, "endpoint.max_size", 64<<20)
 	if f.ordered || g.chance(15) {
@@ -332,7 +332,7 @@ func (g *generator) fileProperties(f *flow, p tree, direct bool) {
 		return
 	}
 	if direct && g.maybe(60, p, "endpoint.name", sourceName(f.adapter)) {
-		g.maybe(50, p, "endpoint.if_exists", "replace", "rename", "fail")
+		g.resolveConflicts(50, p)
 	}
 	if g.chance(30) {
 		g.s.Lazy = append(g.s.Lazy, text(p, "at"))
@@ -354,6 +354,13 @@ func (g *generator) fileProperties(f *flow, p tree, direct bool) {
 		g.maybe(10, p, "endpoint.mode", "0640")
 		g.maybe(10, p, "endpoint.keep_time", true)
 	}
+}
+
+// resolveConflicts sets if_exists, which a port needs if its names can repeat. It picks any policy
+// with the given probability, and otherwise replace.
+func (g *generator) resolveConflicts(percent int, p tree) {
+	set(p, "endpoint.if_exists", "replace")
+	g.maybe(percent, p, "endpoint.if_exists", "replace", "rename", "fail")
 }
 
 // addQueue adds a port to an embedded queue, and the locations and ports behind the queue.

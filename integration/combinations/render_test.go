@@ -3,6 +3,7 @@
 package combinations
 
 import (
+	"encoding/base64"
 	"fmt"
 	"strings"
 	"time"
@@ -182,7 +183,8 @@ func addressOf(place, dir, server string) tree {
 	case "sftp":
 		return tree{"address": server, "user": user, "password": sftpPassword, "insecure_ignore_host_key": true, "directory": dataDir}
 	case "s3", "azureblob":
-		return (&servers.ObjectStore{Server: &servers.Server{}, Adapter: adapterOf(place)}).Properties(server, dir)
+		account := &servers.Server{Info: map[string]string{"user": user, "password": password, "key": base64.StdEncoding.EncodeToString([]byte(password))}}
+		return (&servers.ObjectStore{Server: account, Adapter: adapterOf(place)}).Properties(server, dir)
 	case "nats":
 		return tree{"broker": "nats://" + server, "stream": streamName, "subject": subjectPrefix + sectionOf(place)}
 	case "imap", "pop3":

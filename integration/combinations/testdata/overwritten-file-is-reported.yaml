@@ -6,7 +6,7 @@ deployment:
   routes:
     - {name: csv, to: [out1], when: 'context["file.name"].endsWith(".csv")'}
   send_ports:
-    out1: {at: file-out1, endpoint: {name: '{{file.name}}'}}
+    out1: {at: file-out1, endpoint: {if_exists: replace, name: '{{file.name}}'}}
 events:
   - {do: put, at: file-in2, count: 3, repeat: true}
   - {do: put, at: file-in2, count: 3, repeat: true}
