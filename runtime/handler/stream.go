@@ -65,27 +65,6 @@ func isTooLarge(m *adapterpb.ToAdapter) bool {
 	return protocol.SizeHint(m) > protocol.MaxMessageBytes/2 && proto.Size(m) > protocol.MaxMessageBytes
 }
 
-// Offer queues a Send, Publish or Release without blocking, and reports whether it succeeded. If
-// it did not, call Send to get the reason.
-//
-// Deprecated: Use Send.
-func (h *Handler) Offer(m *adapterpb.ToAdapter) bool {
-	select {
-	case <-h.gone: // first, because the queue may still have room
-		return false
-	default:
-	}
-	if m.GetSend() == nil && m.GetPublish() == nil && m.GetRelease() == nil || isTooLarge(m) {
-		return false
-	}
-	select {
-	case h.content <- m:
-		return true
-	default:
-		return false
-	}
-}
-
 func (h *Handler) exited() error {
 	return fmt.Errorf("adapter %s: %w", h.spec.Binary.Name, ErrExited)
 }

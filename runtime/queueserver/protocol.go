@@ -29,8 +29,6 @@ type Settings struct {
 	Revoked map[string]time.Time
 	// Members are the names of all servers in the cluster, running or not. It is empty if unknown.
 	Members []string
-	// Deprecated: Removed is not used. The servers follow Members.
-	Removed []string
 	// Witnesses are the names of the servers that lead only while no other server can.
 	Witnesses []string
 	// FastElections shortens the election timeouts. It is read at startup.

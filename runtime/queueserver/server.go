@@ -62,8 +62,6 @@ type Config struct {
 	// in the cluster, running or not, or nil if unknown.
 	Peers   func() []Peer
 	Members func() []string
-	// Deprecated: Removed is not used. The servers follow Members.
-	Removed func() []string
 	// Witnesses returns the sorted names of the servers that run on witnesses. Optional.
 	Witnesses func() []string
 	// Revoked returns when each removed node was removed. Optional.

@@ -49,7 +49,7 @@ func init() {
 	must(json.NewEncoder(os.Stdout).Encode(map[string]any{
 		"lines": lines, "metrics": metrics.Body.String(),
 		"node": json.RawMessage(node), "deployment": json.RawMessage(deployment),
-		"verbs": slices.Concat(api.NodeOrders, api.HostOrders, api.LocationOrders, api.PortOrders),
+		"verbs": slices.Concat(api.NodeCommands, api.HostCommands, api.LocationCommands, api.PortCommands),
 	}))
 	os.Exit(0)
 }

@@ -40,10 +40,6 @@ type Config struct {
 	Seeds []string
 	// GossipAddress, if not nil, asks the node at a cluster address for its gossip address.
 	GossipAddress func(ctx context.Context, clusterAddress string) (string, error)
-	// GiveUp is never called.
-	//
-	// Deprecated: A node reports a copy of its cluster and keeps running.
-	GiveUp func(error)
 	// Lifetime is canceled when the node stops.
 	Lifetime context.Context //nolint:containedctx // the node's own
 	Log      *slog.Logger

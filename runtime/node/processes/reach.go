@@ -19,16 +19,6 @@ import (
 // reachTimeout is the timeout for one attempt to connect to a server.
 const reachTimeout = 3 * time.Second
 
-// Reach is Probe for a receive location. On failure it also returns the reason.
-//
-// Deprecated: Use [Launcher.Probe].
-func (l *Launcher) Reach(ctx context.Context, location string) (bool, string) {
-	if err := l.Probe(ctx, location, true); err != nil {
-		return false, err.Error()
-	}
-	return true, ""
-}
-
 // Probe opens and closes a TCP connection to an endpoint's server. It never logs in, and sends the server
 // nothing. A location with keep: cluster also needs this node's queue server.
 func (l *Launcher) Probe(ctx context.Context, name string, receive bool) error {
