@@ -87,13 +87,10 @@ type sideCheck struct {
 	adaptertest.Check
 }
 
-// formerCheckNames lets scripts select a renamed check by its released name.
-var formerCheckNames = map[string]string{"rejects partial reads": "takes no half for a whole"}
-
 // selectChecks returns the checks whose printed name contains only.
 func selectChecks(side string, checks []adaptertest.Check, only string) (all []sideCheck) {
 	for _, check := range checks {
-		if strings.Contains(side+": "+check.Name, only) || strings.Contains(formerCheckNames[check.Name], only) {
+		if strings.Contains(side+": "+check.Name, only) {
 			all = append(all, sideCheck{side, check})
 		}
 	}

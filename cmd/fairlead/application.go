@@ -2,9 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -65,9 +63,6 @@ func (s *applicationScope) wrap(cmd *cobra.Command) *cobra.Command {
 // deployedApplications returns the names of the applications that the user can see.
 func deployedApplications(ctx context.Context, n *api.Client) (names []string, err error) {
 	all, err := n.Applications(ctx)
-	if p := (*api.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusNotFound {
-		return nil, nil // the node is from before applications
-	}
 	for _, a := range all {
 		names = append(names, a.Name)
 	}
@@ -92,48 +87,17 @@ func severalApplications(names []string, command string) error {
 	return api.NotFound("there are several applications (%s); name one: `fairlead application %s`", strings.Join(names, ", "), command)
 }
 
-// rollbackVersion returns the version to restore. Version numbers are unique in the cluster, so a
-// version needs no name. Without either, it selects default, or else the only application.
+// rollbackVersion returns the version to restore. Without a name that is 0, for which the node selects
+// default, or else the only application.
 func (s *applicationScope) rollbackVersion(ctx context.Context, n *api.Client, version uint64) (uint64, error) {
-	if s.name != "" || version != 0 {
+	if s.name != "" {
 		return s.version(ctx, n, version, 1)
 	}
 	names, err := deployedApplications(ctx, n)
-	switch {
-	case err != nil:
-		return 0, err
-	case len(names) == 0, slices.Contains(names, appname.Default):
-		return 0, nil
-	case len(names) > 1:
+	if len(names) > 1 && !slices.Contains(names, appname.Default) {
 		return 0, severalApplications(names, "rollback NAME [VERSION]")
 	}
-	return previousVersion(ctx, n, names[0])
-}
-
-// previousVersion returns the version that rolls back the only application. That is normally 0, which
-// lets the node refuse if another application was just removed. On a 0.4 node, 0 always means default.
-func previousVersion(ctx context.Context, n *api.Client, application string) (uint64, error) {
-	preview, err := n.Restore(ctx, 0, true)
-	if p, ok := errors.AsType[*api.Problem](err); ok && p.Status == http.StatusConflict {
-		return 0, err
-	}
-	if err == nil && preview.Application == application {
-		return 0, nil
-	}
-	// Choose as a newer node would. The rollback itself reports any other failure of the dry run.
-	status, err := n.Status(ctx)
-	if err != nil {
-		return 0, err
-	}
-	newest, err := n.DeploymentFile(ctx, status.Cluster.Deployment)
-	switch p, _ := errors.AsType[*api.Problem](err); {
-	case p != nil && p.Status == http.StatusForbidden: // another team's change
-	case err != nil:
-		return 0, err
-	case newest.Removed:
-		return 0, api.Conflict("the last change removed another application; nothing was changed: run `fairlead application rollback NAME`")
-	}
-	return (&applicationScope{name: application}).version(ctx, n, 0, 1)
+	return 0, err
 }
 
 // version checks that a version belongs to the application. For version 0, it counts back from the
@@ -174,10 +138,8 @@ func (s *applicationScope) imply(ctx context.Context, c *cli, n *api.Client, usa
 }
 
 func (s *applicationScope) file(ctx context.Context, c *cli, n *api.Client, version uint64) (*api.DeploymentFile, error) {
-	if version == 0 {
-		if err := s.imply(ctx, c, n, "show NAME"); err != nil {
-			return nil, err
-		}
+	if err := s.imply(ctx, c, n, "show NAME"); err != nil {
+		return nil, err
 	}
 	version, err := s.version(ctx, n, version, 0)
 	if err != nil {

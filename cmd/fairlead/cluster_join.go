@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport"
 )
 
-// newClusterTokenCommand also creates a token without its subcommand, as in earlier releases.
+// newClusterTokenCommand also creates a token without its subcommand.
 func newClusterTokenCommand(c *cli) *cobra.Command {
 	cmd := renamed(newClusterTokenCreateCommand(c), "token")
 	cmd.Short = "Create join tokens for new nodes"

@@ -13,7 +13,7 @@ import (
 
 // removingCommands maps the commands that can remove endpoints to their arguments.
 var removingCommands = map[string]string{
-	"fairlead deploy": ".", "fairlead deployment rollback": "6", "fairlead application rollback": "billing", "fairlead application remove": "billing",
+	"fairlead deploy": ".", "fairlead application rollback": "billing", "fairlead application remove": "billing",
 }
 
 func TestRemovalsAreShownAndConfirmedOnATerminal(t *testing.T) {

@@ -13,53 +13,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// newDeploymentCommand has the released spellings of the application commands, which take no name.
-func newDeploymentCommand(c *cli) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "deployment",
-		Short: "List, compare, draw and roll back deployments",
-		Long: `List, compare, draw and roll back the deployments of a cluster with one application.
-If there are several, name one with the 'fairlead application' commands.`,
-		Example: "  fairlead application rollback billing --dry-run",
-	}
-	groupOnly(cmd)
-	scope := &applicationScope{}
-	cmd.AddCommand(deploymentList(c), deploymentShow(c, scope), deploymentDiff(c, scope), deploymentRollback(c, scope), deploymentGraph(c, scope))
-	return cmd
-}
-
-func deploymentList(c *cli) *cobra.Command {
-	return &cobra.Command{
-		Use:     "list",
-		Short:   "List the deployments of the only application (or of default), newest first",
-		Example: "  fairlead application history -o json",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			var application string
-			var implied bool
-			return callNode(c, cmd, readTimeout, func(ctx context.Context, n *api.Client) ([]api.Deployment, error) {
-				names, err := deployedApplications(ctx, n)
-				if err != nil {
-					return nil, err
-				}
-				if application, implied = c.impliedApplication(names); application != "" {
-					return n.ApplicationHistory(ctx, application)
-				}
-				return n.Deployments(ctx)
-			}, func(p *page, all []api.Deployment) {
-				if !implied {
-					p.linef(plain, "There are several applications. Run `fairlead application list` or `fairlead application history NAME`.")
-					return
-				}
-				if application != "" {
-					p.linef(plain, "Application %s", application)
-				}
-				renderHistory(p, all)
-			})
-		},
-	}
-}
-
 func renderHistory(p *page, all []api.Deployment) {
 	columns := []string{"VERSION", "DEPLOYED", "FILE", "BY", "ROLLBACK-TO"}
 	if slices.ContainsFunc(all, func(d api.Deployment) bool { return d.Commit+d.Note != "" }) {

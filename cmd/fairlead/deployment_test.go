@@ -12,19 +12,19 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-func TestDeploymentCommandsWithoutAName(t *testing.T) {
+func TestApplicationCommandsWithoutAName(t *testing.T) {
 	for _, test := range []struct {
 		applications, command, want string
 		restores                    bool
 	}{
 		{"default", "rollback", "Rollback of application default", true},
 		{"orders", "rollback", "Rollback of application orders", true},
-		{"orders", "rollback 6", "Rollback of application orders", true},
+		{"orders", "rollback orders 6", "Rollback of application orders", true},
 		{"default orders", "rollback", "Rollback of application", true},
 		{"hr orders", "rollback", "several applications (hr, orders)", false},
-		{"default orders", "rollback 6", "Rollback of application orders", true},
-		{"orders", "list", "orders.yaml", false},
-		{"default orders", "list", "showing application default", false},
+		{"default orders", "rollback orders 6", "Rollback of application orders", true},
+		{"orders", "history", "orders.yaml", false},
+		{"default orders", "history", "showing application default", false},
 		{"orders", "show", "the file of orders", false},
 		{"hr orders", "show", "several applications (hr, orders)", false},
 	} {
@@ -52,31 +52,10 @@ func TestDeploymentCommandsWithoutAName(t *testing.T) {
 			}
 		}))
 		env := environment{in: strings.NewReader(""), getenv: func(name string) string { return map[string]string{addressEnv: node.URL}[name] }}
-		r := fairleadContext(t.Context(), env, strings.Fields("deployment "+test.command)...)
+		r := fairleadContext(t.Context(), env, strings.Fields("application "+test.command)...)
 		node.Close()
 		if !strings.Contains(r.out+r.err, test.want) || restored.Load() != test.restores {
 			t.Errorf("%s with %s: restored %t, result %+v; want %q", test.command, test.applications, restored.Load(), r, test.want)
 		}
-	}
-}
-
-func TestRollbackWithoutANameOnAnOlderNode(t *testing.T) {
-	for newest, want := range map[string]int{`{}`: exitOK, `{"removed": true}`: exitFailed} {
-		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set("Content-Type", "application/json")
-			answer, ok := map[string]string{
-				"/v1/status":                          `{"cluster": {"deployment": 8}}`,
-				"/v1/applications":                    `[{"name": "orders"}]`,
-				"/v1/applications/orders/deployments": `[{"version": 7}, {"version": 6}]`,
-				"/v1/deployments/8":                   newest,
-				"/v1/deployments/6/restore":           `{}`,
-			}[r.URL.Path]
-			if !ok {
-				w.WriteHeader(http.StatusNotFound)
-			}
-			fmt.Fprint(w, answer)
-		}))
-		fairlead(t, "application", "rollback", "--address", node.URL).expect(t, want)
-		node.Close()
 	}
 }

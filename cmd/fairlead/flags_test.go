@@ -82,10 +82,8 @@ func TestEveryFlagHasACase(t *testing.T) {
 	visit(newRootCommand(&cli{}))
 }
 
-// sameCommand maps released spellings to the commands that the same function builds.
-var sameCommand = map[string]string{
-	"route test": "test route", "step test": "test step", "deployment graph": "application graph", "cluster token": "cluster token create",
-}
+// sameCommand maps a command to another one that the same function builds.
+var sameCommand = map[string]string{"cluster token": "cluster token create"}
 
 // flagsTestedElsewhere are covered by TestRunFlagsTakeEffect, TestGeneratedPythonStep and the tests of prompts.
 // All commands share the --coverage of message export.

@@ -28,7 +28,6 @@ func main() {
 func run(ctx context.Context, args []string, env environment) error {
 	c := &cli{env: env}
 	root := newRootCommand(c)
-	preferTestDirectory(root, args)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
 	c.stopProgress()

@@ -31,7 +31,6 @@ var progressLabels = map[string]string{
 	"cluster recover":      "Reading the ledger",
 	"cluster rotate-keys":  "Rotating certificates and keys",
 	"deploy":               "Deploying",
-	"deployment rollback":  "Rolling back",
 	"doctor":               "Running checks",
 	"host drill":           "Running the drill",
 	"host move":            "Moving the host",

@@ -136,7 +136,6 @@ Exit status: ` + exitSummary() + ".",
 	f.DurationVar(&c.timeout, "timeout", 0, "maximum time to wait for the node (default 2m, with at most 40s for each answer to a read)")
 	must(root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(outputs, cobra.ShellCompDirectiveNoFileComp)))
 	addCommands(root, c)
-	addMovedCommands(root, c)
 	addToolsTopic(root)
 	addAliases(root)
 	c.acceptShortNames(root, nil)

@@ -28,7 +28,7 @@ func TestRouteTestRequest(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			node := healthyNode()
 			env := environment{in: strings.NewReader("hosts: {}")}
-			r := fairleadIn(t, env, append([]string{"route", "test", "--address", serve(t, node)}, tt.args...)...)
+			r := fairleadIn(t, env, append([]string{"test", "route", "--address", serve(t, node)}, tt.args...)...)
 			if r.code != exitOK || len(node.tested) != 1 {
 				t.Fatalf("exit status %d (%s), asked %d times", r.code, r.err, len(node.tested))
 			}
@@ -51,7 +51,7 @@ func TestEndpointAndMessageCompletion(t *testing.T) {
 		{[]string{"message", "discard", suspendedID, ""}, suspendedID},
 		{[]string{"message", "resume", "--to", ""}, "erp"},
 		{[]string{"message", "list", "--location", ""}, "supplier-orders"},
-		{[]string{"route", "test", "--message", ""}, suspendedID},
+		{[]string{"test", "route", "--message", ""}, suspendedID},
 		{[]string{"events", "--kind", ""}, "items-resumed"},
 	} {
 		r := fairlead(t, append([]string{"__complete", "--address", address}, tt.args...)...)

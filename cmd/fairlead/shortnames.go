@@ -33,7 +33,6 @@ var nameFlags = map[string]map[string]string{
 	"node pprof":        {"host": "host"},
 	"application graph": {"host": "host"},
 	"test route":        {"location": "location"},
-	"route test":        {"location": "location"},
 }
 
 // acceptShortNames makes cmd and its subcommands resolve short names before they run.

@@ -6,8 +6,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// aliases lists the alternative names of commands. Most are names from earlier releases, which
-// scripts still use.
+// aliases lists the alternative names of commands.
 var aliases = map[string][]string{
 	"fairlead alert":          {"alerts"},
 	"fairlead token create":   {"make"},
@@ -33,20 +32,6 @@ func addAliases(cmd *cobra.Command) {
 	}
 }
 
-// addMovedCommands keeps commands at the places where earlier releases had them, but hidden.
-func addMovedCommands(root *cobra.Command, c *cli) {
-	route := &cobra.Command{Use: "route", Short: "Test how messages are routed"}
-	groupOnly(route)
-	route.AddCommand(renamed(newRouteTestCommand(c), "test"))
-	root.AddCommand(hidden(route), hidden(newDeploymentCommand(c)), hidden(newBatchCommand(c)))
-	commandAt(root, "step").AddCommand(hidden(renamed(newStepTestCommand(c), "test")))
-}
-
-func hidden(cmd *cobra.Command) *cobra.Command {
-	cmd.Hidden = true
-	return cmd
-}
-
 func renamed(cmd *cobra.Command, name string) *cobra.Command {
 	cmd.Use = name + strings.TrimPrefix(cmd.Use, cmd.Name())
 	return cmd
@@ -61,18 +46,3 @@ func commandAt(root *cobra.Command, path string) *cobra.Command {
 
 // pathOf is the inverse of commandAt.
 func pathOf(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "fairlead ") }
-
-// preferTestDirectory lets `fairlead test route` run the tests of a directory named route, as it did
-// before test had subcommands. Each subcommand needs a flag that test lacks, so no valid command
-// line has both meanings.
-func preferTestDirectory(root *cobra.Command, args []string) {
-	test := commandAt(root, "test")
-	cmd, rest, err := root.Find(args)
-	if err != nil || cmd.Parent() != test || !mayExist(cmd.Name()) {
-		return
-	}
-	// Parsing sets the flags, so it needs its own command tree.
-	if commandAt(newRootCommand(&cli{}), "test").ParseFlags(rest) == nil {
-		test.RemoveCommand(cmd)
-	}
-}

@@ -41,10 +41,10 @@ func stepCheck(t *testing.T, wantCode int, want, binary, caseFile, only string) 
 func checkGeneratedStep(t *testing.T, dir, binary string) {
 	t.Helper()
 	stepCheck(t, 0, "0 failed, 1 skipped", binary, filepath.Join(dir, "case.yaml"), "") // it has no secrets
-	r := fairleadWithin(t, time.Minute, environment{}, "step", "test", "--adapters", filepath.Dir(binary),
+	r := fairleadWithin(t, time.Minute, environment{}, "test", "step", "--adapters", filepath.Dir(binary),
 		"-f", filepath.Join(dir, "app.yaml"), "--location", "in", filepath.Join(dir, "sample.txt"))
 	if r.code != 0 || !strings.Contains(r.out, "tidy.removed") || !strings.Contains(r.out, "order 17") || strings.Contains(r.out, "Monday") {
-		t.Errorf("step test: exit status %d:\n%s%s", r.code, r.out, r.err)
+		t.Errorf("test step: exit status %d:\n%s%s", r.code, r.out, r.err)
 	}
 }
 

@@ -85,7 +85,7 @@ func (s stepRunner) expect(line, input string, code int, texts ...string) result
 	return r
 }
 
-const trialOfOrders = "step test - -f DIR/app.yaml --adapters DIR --location orders "
+const trialOfOrders = "test step - -f DIR/app.yaml --adapters DIR --location orders "
 
 func testStepListAndDescribe(_ *testing.T, s stepRunner) {
 	s.expect("step list --adapters DIR", "", exitOK, "drop   trial   1.2.3    Drops the message.\nlines ")
@@ -132,7 +132,7 @@ func testTrialOfParts(t *testing.T, s stepRunner) {
 }
 
 func testTrialWithNodeFile(_ *testing.T, s stepRunner) {
-	s.expect("step test DIR/good.csv -f DIR/app.yaml -c DIR/node.yaml --location orders", "", exitOK, "2 to bank", "custom.commands = "+filepath.Join(s.dir, "programs"))
+	s.expect("test step DIR/good.csv -f DIR/app.yaml -c DIR/node.yaml --location orders", "", exitOK, "2 to bank", "custom.commands = "+filepath.Join(s.dir, "programs"))
 }
 
 func testTrialOfFailedItem(_ *testing.T, s stepRunner) {
@@ -153,16 +153,16 @@ func testTrialOfHostileText(t *testing.T, s stepRunner) {
 }
 
 func testTrialOfPort(_ *testing.T, s stepRunner) {
-	const trial = "step test DIR/good.csv -f DIR/app.yaml -c DIR/node.yaml --port bank "
+	const trial = "test step DIR/good.csv -f DIR/app.yaml -c DIR/node.yaml --port bank "
 	s.expect(trial+"--secret key=DIR/key", "", exitOK, "| s3cret|stamped|pay,first.xml", "would be sent to bank")
 	s.expect(trial, "", exitInvalid, "step 1 (stamp)", "add --secret key=FILE")
 	s.expect(trial+"--secret key=hunter2", "", exitInvalid, "not the value itself", "!hunter2")
 }
 
 func testTrialOfInvalidInput(_ *testing.T, s stepRunner) {
-	s.expect("step test DIR -f DIR/app.yaml --location orders", "", exitInvalid, "is a directory")
-	s.expect("step test - -f - --location orders", "", exitInvalid, "not both")
-	s.expect("step test DIR/good.csv -f - --adapters DIR --location orders", strings.Replace(trialDeployment, "[stamp.txt]", "[../stamp.txt]", 1), exitInvalid, "stdin.yaml:20:")
-	s.expect("step test DIR/good.csv -f - --adapters DIR --location orders", strings.NewReplacer("files: [stamp.txt], ", "", "step: lines", "step: line").Replace(trialDeployment),
+	s.expect("test step DIR -f DIR/app.yaml --location orders", "", exitInvalid, "is a directory")
+	s.expect("test step - -f - --location orders", "", exitInvalid, "not both")
+	s.expect("test step DIR/good.csv -f - --adapters DIR --location orders", strings.Replace(trialDeployment, "[stamp.txt]", "[../stamp.txt]", 1), exitInvalid, "stdin.yaml:20:")
+	s.expect("test step DIR/good.csv -f - --adapters DIR --location orders", strings.NewReplacer("files: [stamp.txt], ", "", "step: lines", "step: line").Replace(trialDeployment),
 		exitInvalid, "step line not found", "lines")
 }

@@ -13,7 +13,8 @@ func addToolsTopic(root *cobra.Command) {
 	topic := &cobra.Command{Use: "tools", Short: "Write adapters and steps, profile a node, or run the demo"}
 	topic.Long = topic.Short + ":\n"
 	for _, path := range tools {
-		cmd := hidden(commandAt(root, path))
+		cmd := commandAt(root, path)
+		cmd.Hidden = true
 		topic.Long += fmt.Sprintf("\n  %-16s%s", path, cmd.Short)
 		if group := cmd.Parent(); group != root {
 			group.Long = group.Short + ".\n\nFor developers' commands, see 'fairlead help tools'."

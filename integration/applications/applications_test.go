@@ -129,12 +129,12 @@ func TestTeamsUseOneRecipeIndependently(t *testing.T) {
 		a.deliver()
 	}
 	wantText(t, cli.Run("location", "list"), "hr.in", "billing.in")
-	wantText(t, cli.Run("deployment", "show"), "application: default")
+	wantText(t, cli.Run("application", "show"), "application: default")
 	cli.Run("application", "diff", "hr", hr.dir(0), "--exit-code")
-	wantFailure(t, cli, "attempts", "deployment", "diff", hr.dir(1), "--exit-code")
+	wantFailure(t, cli, "attempts", "application", "diff", hr.dir(1), "--exit-code")
 	wantFailure(t, cli, "the file is for billing", "application", "diff", "hr", billing.dir(0))
 	wantFailure(t, cli, "has no deployment 2", "application", "rollback", "hr", "2")
-	wantFailure(t, cli, "different applications", "deployment", "diff", "1", "2")
+	wantFailure(t, cli, "different applications", "application", "diff", "hr", "1", "2")
 
 	wantText(t, cli.Run("application", "remove", "hr"), "send port out: removed")
 	for i := range 30 {

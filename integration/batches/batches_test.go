@@ -62,7 +62,7 @@ func (s *site) awaitBatches(want ...int) []apitypes.Batch {
 	s.t.Helper()
 	var list apitypes.BatchList
 	await.Success(s.t, await.Limit, func() error {
-		s.must(json.Unmarshal([]byte(s.AwaitSuccess("batch", "list", "-o", "json")), &list))
+		s.must(json.Unmarshal([]byte(s.AwaitSuccess("port", "batch", "list", "-o", "json")), &list))
 		if !slices.EqualFunc(list.Batches, want, func(b apitypes.Batch, n int) bool { return b.Messages == n }) {
 			return fmt.Errorf("batches: %+v, want %v messages", list, want)
 		}
@@ -112,9 +112,9 @@ func TestDailyFileRecipe(t *testing.T) {
 	batch := s.awaitBatches(100)[0].ID
 	s.AwaitOutput("does not match the batch's columns", "message", "show", s.awaitMessage("--state", "suspended"))
 	s.AwaitOutput("batch "+batch, "message", "show", s.awaitMessage("--find", "142.json"))
-	s.AwaitOutput("open until", "batch", "list", "daily")
+	s.AwaitOutput("open until", "port", "batch", "list", "daily")
 
-	s.Run("batch", "close", "daily")
+	s.Run("port", "batch", "close", "daily")
 	lines := strings.Fields(s.awaitFile("out/orders-*-02-29.csv"))
 	if slices.Sort(lines[1:]); lines[0] != "id,qty" || !slices.Equal(lines[1:], want) {
 		t.Errorf("the file has %q", lines)
@@ -158,7 +158,7 @@ func TestOperations(t *testing.T) {
 	s.put("in/b", strings.Repeat("b", 1<<20))
 	s.put("in/c", strings.Repeat("c", 1<<20))
 	s.awaitBatches(1, 2)
-	s.refuses("no open batch", "batch", "close", "second", "*")
+	s.refuses("no open batch", "port", "batch", "close", "second", "*")
 	s.refuses("only copies", "location", "release", "second-batches", "--as", "delivered", "--yes")
 
 	c := openapitest.NewClient(t, s.cluster.Nodes[0].Socket())
@@ -166,7 +166,7 @@ func TestOperations(t *testing.T) {
 	c.Must("GET /v1/ports/second/batches", "")
 	s.Run("port", "stop", "second")
 	c.Must("POST /v1/ports/second/batches/close", `{"id": "`+first+`"}`)
-	s.AwaitOutput("closed by operator", "batch", "list")
+	s.AwaitOutput("closed by operator", "port", "batch", "list")
 	s.AwaitOutput("stopped", "port", "show", "second-send")
 	s.Run("port", "start", "second")
 	if got := s.awaitFile("out/all"); strings.Count(got, "PK\x03\x04") != 1 {
@@ -175,11 +175,11 @@ func TestOperations(t *testing.T) {
 	s.awaitBatches(2)
 
 	// The name is taken, so the next batches are suspended.
-	s.Run("batch", "close", "second")
+	s.Run("port", "batch", "close", "second")
 	suspended := s.awaitMessage("--state", "suspended")
 	s.put("in/d", "d")
 	last := s.awaitBatches(2, 1)[1].ID
-	s.Run("batch", "close", "second", last)
+	s.Run("port", "batch", "close", "second", last)
 	s.Run("message", "discard", s.awaitMessage("--state", "suspended", "--find", last), "--yes")
 	s.awaitBatches(2)
 	s.must(os.Remove(s.path("out/all")))
@@ -226,11 +226,11 @@ func TestApplicationsHaveTheirOwnBatches(t *testing.T) {
 	asTeam := func(args ...string) []string {
 		return append(args, "--address", s.cluster.Nodes[0].Console(), "--token", token.Secret)
 	}
-	if out := s.Run(asTeam("batch", "list")...); strings.Count(out, "first") != 1 || !strings.Contains(out, "hr.first") {
+	if out := s.Run(asTeam("port", "batch", "list")...); strings.Count(out, "first") != 1 || !strings.Contains(out, "hr.first") {
 		t.Errorf("the team of hr sees:\n%s", out)
 	}
-	s.refuses("needs the right", asTeam("batch", "close", "other.first")...)
-	s.Run(asTeam("batch", "close", "first")...) // its own port, not that of default
+	s.refuses("needs the right", asTeam("port", "batch", "close", "other.first")...)
+	s.Run(asTeam("port", "batch", "close", "first")...) // its own port, not that of default
 	if got := s.awaitFile("out/hr"); got != "hr\n" {
 		t.Errorf("the file is %q", got)
 	}
@@ -246,7 +246,7 @@ func TestMembersKeepTheirProofWhenThePortIsRenamed(t *testing.T) {
 		s.put("in/via-"+port, port)
 		s.awaitBatches(i + 1)
 	}
-	s.Run("batch", "close", "third")
+	s.Run("port", "batch", "close", "third")
 	s.awaitFile("out/all")
 	for _, name := range []string{"via-third", "via-second", "via-first"} {
 		s.awaitMessage("--find", name, "--outcome", "delivered")

@@ -9,6 +9,7 @@
 // TestSurface compares commands, flags, configuration keys, HTTP routes, JSON fields, metrics and
 // exit codes with the file in testdata/surface. It builds its own fairlead program, and needs
 // nothing in bin/. TestAdapterKeys compares the properties of the adapters in bin/ with the same file.
+// Accepted removals are listed in testdata/surface-allowed.txt.
 //
 // After adding a release, record it, and delete the files of the previous one:
 //

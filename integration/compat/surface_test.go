@@ -9,6 +9,8 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
+const allowedSurfaceFile = "testdata/surface-allowed.txt"
+
 // surfaceOf builds a release, and returns the content of its surface file.
 func surfaceOf(t *testing.T, r released.Release) string {
 	t.Helper()
@@ -39,10 +41,12 @@ func isAdapterKey(line string) bool { return strings.HasPrefix(line, adapterKeyP
 // wantReleasedLines checks that the current surface offers the selected lines of the latest release.
 func wantReleasedLines(t *testing.T, current []string, selected func(line string) bool) {
 	t.Helper()
+	allowed := listedFindings(t, allowedSurfaceFile)
 	for line := range strings.Lines(readFile(t, surfaceFile(released.Latest()))) {
 		line = strings.TrimSpace(line)
-		if !strings.HasPrefix(line, "#") && selected(line) && !offers(current, line) {
-			t.Errorf("the release offers this, but the current tree does not: %s", line)
+		isAllowed := slices.ContainsFunc(allowed, func(words string) bool { return strings.HasPrefix(line+" ", words+" ") })
+		if !strings.HasPrefix(line, "#") && selected(line) && !offers(current, line) && !isAllowed {
+			t.Errorf("the release offers this; restore it, or add it with a reason to %s: %s", allowedSurfaceFile, line)
 		}
 	}
 }

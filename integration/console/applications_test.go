@@ -172,9 +172,6 @@ func letsATeamEdit(u user, n *node) {
 }
 
 func editsImpliedSettings(u user, n *node) {
-	if out := n.Run("deployment", "list"); !strings.Contains(out, "fairlead application list") {
-		u.t.Errorf("the list does not mention the named applications: %s", out)
-	}
 	n.mustDeploy(fmt.Sprintf(`application: billing
 variables: {target: {directory: %q}}
 send_ports: {accounting: {adapter: file, endpoint: "${var:target}"}}

@@ -56,8 +56,8 @@ func TestCredentialsAreHiddenButDelivered(t *testing.T) {
 	source := fmt.Sprintf(relayWithCredentials, port, erp.URL)
 	c.MustDeploy(t, source, "h")
 	c.MustDeploy(t, strings.ReplaceAll(source, "canary-old", "canary-new"), "h")
-	cli.Run("deployment", "rollback", "1")
-	if got := cli.Run("deployment", "show"); !strings.Contains(got, strings.TrimSpace(source)) {
+	cli.Run("application", "rollback", "default", "1")
+	if got := cli.Run("application", "show"); !strings.Contains(got, strings.TrimSpace(source)) {
 		t.Errorf("the file after a rollback is %s", got)
 	}
 	var id string

@@ -137,7 +137,7 @@ func (n *node) mustDeploy(source string, flags ...string) {
 
 func (n *node) runs(want string) {
 	n.t.Helper()
-	if got := n.Run("deployment", "show"); got != want {
+	if got := n.Run("application", "show"); got != want {
 		n.t.Fatalf("the deployed file is\n%s\nwant\n%s", got, want)
 	}
 }
@@ -234,7 +234,7 @@ func editsRoutes(u user, n *node) {
 	u.click("Save to draft")
 	u.click("Deploy version 8")
 	u.sees("Version 8 is deployed")
-	if file := n.Run("deployment", "show"); !strings.Contains(file, "routes:\n  - name: all\n    to: [outbox]\n") || strings.Count(file, "[outbox]") != 1 {
+	if file := n.Run("application", "show"); !strings.Contains(file, "routes:\n  - name: all\n    to: [outbox]\n") || strings.Count(file, "[outbox]") != 1 {
 		u.t.Errorf("the route does not replace the location's ports:\n%s", file)
 	}
 	u.Open(n.url + "/events")
@@ -261,7 +261,7 @@ func storesPasswordsAsSecrets(u user, n *node) {
 	u.click("Save to draft")
 	u.click("Deploy version 10")
 	u.sees("Version 10 is deployed")
-	if file := n.Run("deployment", "show"); strings.Contains(file, "-pass") || !strings.Contains(file, `password: "${secret:partner.password.`) {
+	if file := n.Run("application", "show"); strings.Contains(file, "-pass") || !strings.Contains(file, `password: "${secret:partner.password.`) {
 		u.t.Errorf("want a reference instead of the password:\n%s", file)
 	}
 

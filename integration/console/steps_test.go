@@ -24,7 +24,7 @@ func withSteps(n *node) string {
 func (n *node) storesFile(want string) {
 	n.t.Helper()
 	dir := n.t.TempDir()
-	n.Run("deployment", "show", "--dir", dir)
+	n.Run("application", "show", "--dir", dir)
 	if got, err := os.ReadFile(filepath.Join(dir, "maps", "order.xsl")); string(got) != want {
 		n.t.Fatalf("the stored file is %q, %v; want %q", got, err, want)
 	}
@@ -41,7 +41,7 @@ func storesTheFilesOfSteps(u user, n *node) {
 	must(u.t, os.WriteFile(stylesheet, []byte("first"), 0o600))
 	n.mustDeploy(withSteps(n))
 	must(u.t, os.WriteFile(stylesheet, []byte("second"), 0o600))
-	if out := n.Run("deployment", "diff", "app.yaml"); out != "file maps/order.xsl: content has changed (6 bytes, was 5)\n  - first\n  + second\n" {
+	if out := n.Run("application", "diff", "app.yaml"); out != "file maps/order.xsl: content has changed (6 bytes, was 5)\n  - first\n  + second\n" {
 		u.t.Errorf("got the differences %q", out)
 	}
 	n.mustDeploy(withSteps(n))
@@ -52,7 +52,7 @@ func storesTheFilesOfSteps(u user, n *node) {
 		}
 	}
 	n.storesFile("second")
-	n.Run("deployment", "rollback")
+	n.Run("application", "rollback")
 	n.storesFile("first")
 }
 
@@ -79,7 +79,7 @@ func editsSteps(u user, n *node) {
 	u.Run(`[...document.querySelectorAll("button")].find((b) => b.textContent.startsWith("Deploy version")).click()`)
 	u.sees("is deployed.")
 	want := strings.Replace(withSteps(n), `location == "other"`, `"false"`, 1)
-	if got := n.Run("deployment", "show"); !strings.Contains(got, want) {
+	if got := n.Run("application", "show"); !strings.Contains(got, want) {
 		u.t.Errorf("the deployed file is\n%s\nwant\n%s", got, want)
 	}
 	n.storesFile("first")

@@ -119,7 +119,7 @@ func TestTheReadmesFirstFlow(t *testing.T) {
 	stop := p.dev("")
 	p.await("dev.log", "watching   inbox: drop files into in/")
 	socket := regexp.MustCompile(`unix:[^"]+`).FindString(p.read("dev.log"))
-	p.run("deployment show --address "+socket, 0, "every: 250ms")
+	p.run("application show --address "+socket, 0, "every: 250ms")
 	p.run("dev", 1, "already running")
 
 	p.edit("app.yaml", "[outbox]", "[outbx]")

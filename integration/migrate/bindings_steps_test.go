@@ -73,7 +73,7 @@ func (d importDir) fairlead(wantCode int, input string, args ...string) string {
 // try runs an endpoint's steps, and checks the output's state, name, ports and reason.
 func (d importDir) try(endpoint, message string, wantCode int, want string) {
 	d.t.Helper()
-	out := d.fairlead(wantCode, message, "step", "test", "-f", "app.yaml", endpoint, "--name", "a.1.xml", "-o", "json", "-")
+	out := d.fairlead(wantCode, message, "test", "step", "-f", "app.yaml", endpoint, "--name", "a.1.xml", "-o", "json", "-")
 	var report struct {
 		Outputs []struct {
 			State, Name, Reason string

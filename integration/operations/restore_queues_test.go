@@ -238,7 +238,7 @@ func TestRecoverKeepsTheQueues(t *testing.T) {
 		t.Errorf("the survivor's log lacks %q", end)
 	}
 	m.Run("location", "start", "reader")
-	m.AwaitSuccess("batch", "close", "daily") // the queue servers do not answer during an election
+	m.AwaitSuccess("port", "batch", "close", "daily") // the queue servers do not answer during an election
 	out.hasLines(4)
 	daily.hasLines(4)
 }
