@@ -45,6 +45,8 @@ func (tb *table) noisyEndpoint() tree {
 	}
 	if tb.mode == noisy {
 		e["version"] = []string{"payload"}
+	} else {
+		e["on_change"] = "alert" // by default, the noise would suspend every row
 	}
 	return e
 }

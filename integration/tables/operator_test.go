@@ -45,7 +45,7 @@ func (r *run) observe(ctx context.Context, c *api.Client) error {
 }
 
 // resumeExpected handles the only suspensions that may hold a row back: the row was deleted in flight
-// and its key is in use again, it was edited during consecutive deliveries, or after would destroy an edit.
+// and its key is in use again, it was edited during consecutive deliveries, or it was edited without version columns.
 func (r *run) resumeExpected(ctx context.Context, c *api.Client) error {
 	list, err := c.Messages(ctx, api.MessageFilter{Limit: api.MaxMessages})
 	if err != nil {
@@ -57,7 +57,7 @@ func (r *run) resumeExpected(ctx context.Context, c *api.Client) error {
 			if _, err := fmt.Sscanf(m.Key, cmp.Or(tb.twinOf, tb.name)+":id=%d", &id); err != nil || m.State != api.MessageSuspended || len(r.alertsOf(tb)) == 0 {
 				continue
 			}
-			edited := strings.Contains(m.Reason, "changed during every delivery") || tb.mode == purging && strings.Contains(m.Reason, "would destroy")
+			edited := strings.Contains(m.Reason, "changed during every delivery") || tb.mode == purging && strings.Contains(m.Reason, "changed during delivery")
 			if m.Location != tb.location() || !tb.recreated(id) && !edited {
 				continue
 			}
