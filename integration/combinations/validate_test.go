@@ -76,7 +76,7 @@ func validate(t *testing.T, bin string, scenarios map[string]scenario) {
 	if out, err := cli.Command(args...).CombinedOutput(); err != nil {
 		t.Errorf("fairlead validate: %v", err)
 		for line := range strings.Lines(string(out)) {
-			if !strings.Contains(line, "warning: ") && !strings.Contains(line, " valid") {
+			if !strings.Contains(line, "warning: ") && !strings.Contains(line, ": ok (") {
 				t.Log(strings.TrimSpace(line))
 			}
 		}
