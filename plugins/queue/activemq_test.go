@@ -120,7 +120,7 @@ func (b activeMQ) keepsParts(t *testing.T) {
 		mustSend(t, port, messageWith(t, part, batch.Context))
 	}
 	got := app.Browse(t, "parts")
-	if len(got) != 2 || got[0].ID == got[1].ID || got[1].Properties["Fairlead-Original-Duplicate-Id"].Text != "batch" {
+	if len(got) != 2 || got[0].ID == got[1].ID || got[1].Properties["Fairlead_Original_Duplicate_Id"].Text != "batch" {
 		t.Errorf("the queue has %+v, want both parts, each with an ID of its own", got)
 	}
 }
@@ -135,7 +135,7 @@ func (b activeMQ) dropsRepeats(t *testing.T) {
 		}
 	}
 	got := b.Connect(t, servers.Core).Browse(t, "once")
-	if bodies(got) != "a b c" || got[2].Properties["Fairlead-Original-Duplicate-Id"].Text != "1" {
+	if bodies(got) != "a b c" || got[2].Properties["Fairlead_Original_Duplicate_Id"].Text != "1" {
 		t.Errorf("the queue has %+v, want a, b and c", got)
 	}
 }
