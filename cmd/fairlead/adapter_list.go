@@ -2,9 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -29,10 +27,7 @@ func (c *cli) listAdapters(cmd *cobra.Command) error {
 		if described, err = n.Adapters(ctx); err != nil {
 			return nil, err
 		}
-		versions, err = n.AdapterVersions(ctx)
-		var problem *api.Problem
-		olderNode := errors.As(err, &problem) && problem.Status == http.StatusNotFound
-		if err != nil && !olderNode {
+		if versions, err = n.AdapterVersions(ctx); err != nil {
 			return nil, err
 		}
 		all := []listedAdapter{}

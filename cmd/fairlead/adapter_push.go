@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -76,9 +75,6 @@ func (c *cli) pushAdapter(cmd *cobra.Command, path, expected string) error {
 	err = callNode(c, cmd, pushTimeout, func(ctx context.Context, n *api.Client) (*apitypes.AdapterVersion, error) {
 		c.startProgress(ctx, "Pushing", func(ctx context.Context) string { return progress.describe(ctx, n) })
 		pushed, err := n.PushAdapter(ctx, upload)
-		if problem := (*api.Problem)(nil); errors.As(err, &problem) && problem.Status == http.StatusUnsupportedMediaType {
-			return nil, errors.New("the node runs an older version of Fairlead that cannot store adapters; upgrade every node first")
-		}
 		incomplete = slices.ContainsFunc(pushed.Missing, func(gap apitypes.AdapterGap) bool { return gap.State != apitypes.AdapterDisallowed })
 		return pushed, err
 	}, renderPush)

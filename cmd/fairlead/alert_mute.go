@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -54,12 +53,10 @@ func listAlerts(ctx context.Context, n *api.Client) (*alertList, error) {
 		return nil, err
 	}
 	list, err := n.ListMutes(ctx)
-	if p, ok := errors.AsType[*api.Problem](err); ok && p.Status == http.StatusNotFound {
-		list = &apitypes.MuteList{Mutes: []apitypes.Mute{}} // an older node
-	} else if err != nil {
+	if err != nil {
 		return nil, err
 	}
-	return &alertList{Alerts: alerts.WithoutSymptoms(alertsOf(s)), Mutes: list.Mutes}, nil
+	return &alertList{Alerts: alerts.WithoutSymptoms(s.Attention), Mutes: list.Mutes}, nil
 }
 
 func renderAlertList(p *page, list *alertList) {

@@ -1,15 +1,11 @@
 package main
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
-
-// alertsOf returns the alerts in a status.
-func alertsOf(s *api.Status) []api.Attention { return alerts.Listed(s) }
 
 // renderAlerts prints the headline and the alerts. Piped output has one line per alert, for grep.
 func renderAlerts(p *page, all []api.Attention) {
@@ -37,8 +33,7 @@ func renderAlerts(p *page, all []api.Attention) {
 // renderAlert prints an alert's title, cause, action and command, each starting on a new line. The
 // command is never wrapped, so that it can be copied.
 func renderAlert(p *page, a *api.Attention) {
-	// Older nodes send only Text, which usually ends with the command.
-	title := cmp.Or(a.Title, strings.TrimSuffix(a.Text, ": "+a.Order))
+	title := a.Title
 	if a.Since != nil && !strings.Contains(a.Text, " since ") {
 		title += " (since " + localTime(a.Since) + ")"
 	}

@@ -13,7 +13,7 @@ func TestAlertsWrapWithoutBreakingCommands(t *testing.T) {
 			Title: "port erp is down", Cause: "the server refused the connection; check it with `fairlead port show erp` first",
 			Action: "list the messages", Order: "fairlead message list --port erp --state suspended",
 		},
-		{Text: "from an older node: fairlead host show intake", Order: "fairlead host show intake"},
+		{Title: "host intake is unowned", Order: "fairlead host show intake"},
 	})
 	want := `2 things need attention:
 
@@ -24,7 +24,7 @@ func TestAlertsWrapWithoutBreakingCommands(t *testing.T) {
     List the messages:
       fairlead message list --port erp --state suspended
 
-  from an older node
+  host intake is unowned
       fairlead host show intake
 `
 	if p.String() != want {

@@ -84,7 +84,7 @@ func fetchBundleParts(ctx context.Context, n *api.Client) []doctor.Part {
 	parts = append(parts, jsonPart("adapters.json", adapters, err))
 	deployment, err := redactedDeployment(ctx, n, 0, adapters)
 	parts = append(parts, doctor.Part{Name: "deployment.yaml", Data: deployment, Err: err})
-	applications, _ := n.Applications(ctx) // older nodes have none, and the other parts report an outage
+	applications, _ := n.Applications(ctx) // the other parts report an outage
 	for _, a := range applications {
 		if a.Name != appname.Default {
 			deployment, err := redactedDeployment(ctx, n, a.Version, adapters)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -150,21 +149,15 @@ func (o *eventsCommand) list(cmd *cobra.Command, fromJournal bool) error {
 	return c.followEvents(cmd.Context(), client, o.filter, after)
 }
 
-// fetch falls back on the ledger's latest events if the node has no journal.
 func (o *eventsCommand) fetch(ctx context.Context, client *api.Client, fromJournal bool) ([]api.Event, error) {
-	if fromJournal {
-		list, err := client.SearchEvents(ctx, o.filter.EventFilter)
-		if err == nil {
-			return list.Events, o.coverage.check(api.MessageFilter{}, list.Coverage)
-		}
-		if p := (*api.Problem)(nil); !errors.As(err, &p) || p.Status != http.StatusNotFound {
-			return nil, err
-		}
-		if o.coverage.required {
-			return nil, errors.New("the node has no journal, so it keeps only the latest events; upgrade it, or omit --require-complete")
-		}
+	if !fromJournal {
+		return client.Events(ctx, o.filter.after)
 	}
-	return client.Events(ctx, o.filter.after)
+	list, err := client.SearchEvents(ctx, o.filter.EventFilter)
+	if err != nil {
+		return nil, err
+	}
+	return list.Events, o.coverage.check(api.MessageFilter{}, list.Coverage)
 }
 
 // followEvents prints new events. If the connection breaks, it reconnects and continues where it

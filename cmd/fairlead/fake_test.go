@@ -13,9 +13,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/testkit/leaks"
 	"github.com/fairlead-io/fairlead/internal/testkit/testlog"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files and docs/reference/cli.md")
@@ -29,6 +31,7 @@ func TestMain(m *testing.M) {
 
 // fakeNode returns the values that a test sets. If err is set, every call returns it.
 type fakeNode struct {
+	facts    alerts.Facts
 	status   api.Status
 	host     api.HostStatus
 	messages []api.Message
@@ -61,7 +64,14 @@ var (
 	_ api.Exchange = (*fakeNode)(nil)
 )
 
-func (f *fakeNode) Status(context.Context) (*api.Status, error) { return &f.status, f.err }
+// Status derives the alerts as a node does, unless the test has listed some.
+func (f *fakeNode) Status(context.Context) (*api.Status, error) {
+	s := f.status
+	if s.Attention == nil {
+		s.Attention = alerts.With(&s, f.facts)
+	}
+	return &s, f.err
+}
 
 func (f *fakeNode) Host(_ context.Context, name string) (*api.HostStatus, error) {
 	if name != f.host.Name {
@@ -196,6 +206,10 @@ func (f *fakeNode) TestRoute(_ context.Context, r api.RouteRequest) (*api.RouteR
 
 func (f *fakeNode) Adapters(context.Context) ([]api.Adapter, error) { return f.adapters, f.err }
 
+func (f *fakeNode) AdapterVersions(context.Context) ([]apitypes.AdapterVersion, error) {
+	return nil, f.err
+}
+
 func (f *fakeNode) Adapter(_ context.Context, name string) (*api.Adapter, error) {
 	for i := range f.adapters {
 		if f.adapters[i].Name == name {
@@ -208,6 +222,19 @@ func (f *fakeNode) Adapter(_ context.Context, name string) (*api.Adapter, error)
 func (f *fakeNode) Deploy(_ context.Context, r api.DeployRequest) (*api.DeployReply, error) {
 	f.deployed = append(f.deployed, r)
 	return &f.reply, f.err
+}
+
+func (f *fakeNode) ExportEvents(_ context.Context, _ apitypes.EventFilter, emit func(api.Event) error) error {
+	for _, e := range slices.Backward(f.events) {
+		if err := emit(e); err != nil {
+			return err
+		}
+	}
+	return f.err
+}
+
+func (f *fakeNode) EventCoverage(context.Context, apitypes.EventFilter) *apitypes.Coverage {
+	return &apitypes.Coverage{Gaps: []string{"the journal is short"}}
 }
 
 func (f *fakeNode) Events(_ context.Context, after uint64) ([]api.Event, error) {
@@ -332,7 +359,7 @@ func unhealthyNode() *fakeNode {
 	l.State, l.Node, l.InDoubt, l.Suspended, l.LastError = "backing-off", "", 2, 1, "530 login incorrect\x1b[31m\nsecond line"
 	l.Settling, l.Held, l.NextPoll, l.Window = 3, 5, at(1763812890), "closes at 22:00 (Europe/Paris)"
 	p := &f.status.SendPorts[0]
-	p.State, p.Retrying, p.LastError = "backing-off", 3, "dial tcp 10.0.0.21:4222: connection refused"
+	p.State, p.Retrying, p.Waiting, p.LastError = "backing-off", 3, 3, "dial tcp 10.0.0.21:4222: connection refused"
 	p.Down, p.DownSince, p.RetryAt, p.Rate = true, at(1763812800), at(1763812860), "50/s"
 	return f
 }

@@ -96,7 +96,7 @@ var flagCases = []flagCase{
 	}},
 	{command: "events", effects: map[string]string{
 		"--after=12": "after=12", "--group=edi": "!deployment 7", "--node=node-a": "!deployment 7", "--kind=deployed": "!lease expired", "--since=1h": "!deployment 7",
-		"--until=2001-01-02": "!deployment 7", "--csv": "/v1/events/export", "--require-complete": "has no journal",
+		"--until=2001-01-02": "!deployment 7", "--csv": "/v1/events/export", "--require-complete": "exit 1",
 	}},
 	{command: "events", limit: time.Second, effects: map[string]string{"--follow": "follow"}},
 	{command: "deploy", args: "hosts.yaml", effects: effects(overrideEffects, map[string]string{"--dry-run": `"dry_run":true`, "--base=6": `"base":6`})},

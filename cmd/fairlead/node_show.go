@@ -58,7 +58,7 @@ func renderNode(p *page, n *api.NodeStatus) {
 	}
 	p.WriteByte('\n')
 	if n.Readiness == nil {
-		p.linef(warn, "Failover readiness is unknown: the cluster has no quorum, or the answering node runs an older version.")
+		p.linef(warn, "Failover readiness is unknown: the cluster has no quorum.")
 		return
 	}
 	renderReadiness(p, "If "+n.Name+" fails now", n.Readiness)

@@ -116,7 +116,7 @@ func renderPort(p *page, s *api.PortStatus) {
 	p.linef(stateStyle(s.State), "%s", portLine(s))
 	p.facts([]fact{
 		{"window", s.Window}, {"rate", s.Rate}, {"sent", fmt.Sprint(s.Sent)}, {"retrying", fmt.Sprint(s.Retrying)},
-		{"waiting", humanize.Backlog(fmt.Sprint(cmp.Or(s.Waiting, s.Retrying)), s.BacklogUnknown)},
+		{"waiting", humanize.Backlog(fmt.Sprint(s.Waiting), s.BacklogUnknown)},
 		{"description", s.Description},
 	})
 	renderStepProblems(p, s.Steps)

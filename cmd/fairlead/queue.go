@@ -60,7 +60,6 @@ func (c *cli) listQueues(cmd *cobra.Command) error {
 	return callNode(c, cmd, readTimeout, list, func(p *page, queues []api.QueueDetail) {
 		renderQueueList(p, queues)
 		switch {
-		case exitCode(batchErr) == exitNotFound: // the node predates batches
 		case batchErr != nil:
 			p.linef(warn, "Cannot list the batches: %v", batchErr)
 		case batches != nil && len(batches.Batches) > 0:

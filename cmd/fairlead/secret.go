@@ -78,7 +78,7 @@ func (c *cli) readSecret(args []string) (string, error) {
 		in = strings.NewReader(string(typed))
 	}
 	data, err := io.ReadAll(io.LimitReader(in, secrets.MaxValue+2))
-	value := credential.TrimNewline(certificates.AsText(data)) // nodes before 0.7.0 reject trim_newline
+	value := credential.TrimNewline(certificates.AsText(data))
 	switch {
 	case err != nil:
 		return "", fmt.Errorf("read the value: %w", err)

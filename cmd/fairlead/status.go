@@ -117,7 +117,7 @@ func renderStatus(p *page, s *api.Status) {
 	if text := s.Cluster.QuorumText; text != "" {
 		p.paragraph(bad, "", text)
 	}
-	renderAlerts(p, alertsOf(s))
+	renderAlerts(p, s.Attention)
 	renderPendingUpgrade(p, s.Cluster)
 
 	rows := make([][]cell, 0, len(s.Nodes))
@@ -143,7 +143,7 @@ func renderStatus(p *page, s *api.Status) {
 	rows = nil
 	for _, l := range foldPorts(s) {
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, state(l.State),
-			count(l.Sent, plain), count(l.Retrying, warn), {l.LastError, warn}, backlogCell(cmp.Or(l.Waiting, l.Retrying), l.BacklogUnknown)})
+			count(l.Sent, plain), count(l.Retrying, warn), {l.LastError, warn}, backlogCell(l.Waiting, l.BacklogUnknown)})
 	}
 	p.section("SEND PORTS", []string{"NAME", "HOST", "ADAPTER", "STATE", "SENT", "RETRYING", "LAST-ERROR", "WAITING"}, rows)
 }

@@ -19,7 +19,7 @@ func (f statusFilter) get(ctx context.Context, client *api.Client) (*api.Status,
 		return s, err
 	}
 	isOther := func(name string) bool { return appname.Of(name) != f.application }
-	s.Attention = slices.DeleteFunc(alertsOf(s), func(a api.Attention) bool { return !alerts.Affects(a, f.application) })
+	s.Attention = slices.DeleteFunc(s.Attention, func(a api.Attention) bool { return !alerts.Affects(a, f.application) })
 	s.Hosts = slices.DeleteFunc(s.Hosts, func(h api.HostStatus) bool { return isOther(h.Name) })
 	s.ReceiveLocations = slices.DeleteFunc(s.ReceiveLocations, func(l api.LocationStatus) bool { return isOther(l.Name) })
 	s.SendPorts = slices.DeleteFunc(s.SendPorts, func(p api.PortStatus) bool { return isOther(p.Name) })

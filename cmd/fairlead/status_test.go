@@ -9,7 +9,7 @@ import (
 )
 
 func attentionLines(s *api.Status) (lines []string) {
-	for _, a := range alertsOf(s) {
+	for _, a := range alerts.With(s, alerts.Facts{}) {
 		lines = append(lines, alerts.Line(&a))
 	}
 	return lines

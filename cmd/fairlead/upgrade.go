@@ -23,8 +23,8 @@ func newUpgradeFinishCommand(c *cli) *cobra.Command {
 		Long: `Raise the ledger's version, once every node runs the new release. Until then, you can put the
 previous release back on any node. Afterward, the cluster rejects it.
 
-An upgrade also finishes when a deployment needs the new version, or one week after the last node
-was upgraded. An upgrade from 0.6.0 keeps the ledger's version, so it has nothing to finish.`,
+An upgrade also finishes one week after the last node was upgraded. An upgrade that keeps the
+ledger's version has nothing to finish.`,
 		Example: "  fairlead upgrade finish",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

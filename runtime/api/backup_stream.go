@@ -123,7 +123,7 @@ func (c *Client) WriteBackupWith(ctx context.Context, q BackupRequest, w io.Writ
 	}
 	trailer := resp.Trailer.Get(backupTrailer)
 	if trailer == "" {
-		report.Warnings = []string{"The backup may lack the embedded queues: the node runs an older version, or a proxy dropped its report"}
+		report.Warnings = []string{"The backup may lack the embedded queues: a proxy dropped the node's report"}
 		return report, nil
 	}
 	err = json.Unmarshal([]byte(trailer), &report)

@@ -304,10 +304,6 @@ func (c *Client) content(ctx context.Context, id string, query url.Values) (*Con
 		_ = resp.Body.Close()
 		return nil, fmt.Errorf("%s did not return message content; check that it is a Fairlead node of a compatible version", c.address)
 	}
-	if query.Has("port") && h.Get("Fairlead-Content-Port") == "" { // it has returned the input
-		_ = resp.Body.Close()
-		return nil, fmt.Errorf("%s runs an older version, which cannot show a port's output; use an upgraded node", c.address)
-	}
 	found := &Content{Parts: parts, Size: resp.ContentLength, Masked: h.Get("Fairlead-Content-Masked") == "true", Body: resp.Body}
 	found.From, _ = url.PathUnescape(h.Get("Fairlead-Content-From"))
 	found.Type, _ = url.PathUnescape(h.Get("Fairlead-Content-Type"))

@@ -130,16 +130,3 @@ func TestContentRange(t *testing.T) {
 		}
 	}
 }
-
-func TestClientDoesNotTakeAnOlderNodesInputForOutput(t *testing.T) {
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Fairlead-Content-Parts", "1") }))
-	defer s.Close()
-	c, err := Dial(s.URL)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	if _, err := c.Output(t.Context(), heldID, OutputSelector{Port: "erp"}); err == nil || !strings.Contains(err.Error(), "older version") {
-		t.Errorf("got %v, want an error about the version", err)
-	}
-}

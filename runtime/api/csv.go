@@ -201,7 +201,7 @@ func csvText(text string) string {
 // Export is a CSV file that a node is sending. The caller must close it. Reading fails if it is cut off.
 type Export struct {
 	io.ReadCloser
-	// Coverage is nil if the node runs version 0.6.0 or earlier.
+	// Coverage is nil if a proxy dropped its header.
 	Coverage *apitypes.Coverage
 }
 

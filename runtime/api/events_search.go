@@ -124,7 +124,7 @@ func eventQuery(f apitypes.EventFilter) url.Values {
 	return q
 }
 
-// SearchEvents returns the matching events in the journal. Version 0.7.0 and earlier answer with status 404.
+// SearchEvents returns the matching events in the journal.
 func (c *Client) SearchEvents(ctx context.Context, f apitypes.EventFilter) (*apitypes.EventList, error) {
 	return get[*apitypes.EventList](ctx, c, searchEvents.path(), eventQuery(f))
 }

@@ -4377,7 +4377,7 @@ components:
           description: '`kind` is cluster, node, application, host, location or port. `name` is the name of that object.'
         applications:
           $ref: '#/components/schemas/Audience'
-          description: '`applications` lists the applications that the alert concerns. "*" stands for all. It is absent if the alert is only for the cluster''s operators, and in responses from older nodes.'
+          description: '`applications` lists the applications that the alert concerns. "*" stands for all. It is absent if the alert is only for the cluster''s operators.'
         last_failure:
           type: string
           format: date-time
@@ -4406,10 +4406,10 @@ components:
           description: '`caused_by` is the key of the outage that explains this alert, if any. That outage''s alert mentions this one, which is not displayed or sent by itself.'
         type:
           type: string
-          description: '`type` names the condition, such as "node-dead". docs/reference/alerts.md has an entry for each type. `type`, `title`, `cause` and `action` are empty in responses from older nodes: show `text` then.'
+          description: '`type` names the condition, such as "node-dead". docs/reference/alerts.md has an entry for each type.'
         severity:
           type: string
-          description: '`severity` is critical, warning or info. An info alert needs no action, and sends no notification. It is empty in responses from older nodes.'
+          description: '`severity` is critical, warning or info. An info alert needs no action, and sends no notification.'
         description:
           type: string
           description: '`description` is the deployment''s note for operators about the location or port.'
@@ -4854,7 +4854,7 @@ components:
           type: boolean
           description: '`repeat` means that the destination may also have the message from an earlier attempt.'
       type: object
-      description: DeliveryReceipt records one delivery to a send port. A receipt from version 0.6.0 or earlier has only the time, node and name.
+      description: DeliveryReceipt records one delivery to a send port. An old receipt may have only the time, node and name.
     DependencyStatus:
       properties:
         name:
@@ -5111,7 +5111,7 @@ components:
           description: '`summary` is the result in one line.'
         recorded:
           type: boolean
-          description: '`recorded` is false if the drill left no event and neither raised nor cleared an alert, because no node could be checked or some nodes run an older version.'
+          description: '`recorded` is false if the drill left no event and neither raised nor cleared an alert, because no node could be checked.'
         nodes:
           items: {$ref: '#/components/schemas/DrillNode'}
           type: array
@@ -5300,7 +5300,7 @@ components:
           description: '`message` is the ID of a message of that location.'
         alert:
           type: string
-          description: '`alert` is the key of the alert that was raised or resolved. Events from release 0.6.0 or earlier lack it.'
+          description: '`alert` is the key of the alert that was raised or resolved. Old events may lack it.'
       type: object
       required: [kind, name]
       description: EventSubject is the object of an event. Scripts should use it instead of the text, which may be reworded.
@@ -5896,7 +5896,7 @@ components:
         waits:
           items: {$ref: '#/components/schemas/Wait'}
           type: array
-          description: '`waits` has an entry for each port at which the message is queued. It is omitted if the node that delivers the message does not respond, or runs version 0.4.0 or earlier.'
+          description: '`waits` has an entry for each port at which the message is queued. It is omitted if the node that delivers the message does not respond.'
         attempts:
           items: {$ref: '#/components/schemas/Attempt'}
           type: array
@@ -6212,7 +6212,7 @@ components:
           description: '`deploy_file_error` explains why the file in the node''s deploy setting was not applied, and how to fix it.'
         readiness:
           $ref: '#/components/schemas/Readiness'
-          description: '`readiness` is absent if the node is not running, if there is no quorum, or if the responding node runs an older version.'
+          description: '`readiness` is absent if the node is not running, or if there is no quorum.'
       type: object
       required: [name, role, state, incarnation, version, lease_ms, adapters, reason, voter, owns]
       description: NodeStatus describes a node as seen by the responding node.
@@ -6419,11 +6419,11 @@ components:
           description: '`waiting` is the number of messages that at least one reader has not settled.'
         replicas:
           type: integer
-          description: '`replicas` is the number of servers that store the queue. Older servers report 0.'
+          description: '`replicas` is the number of servers that store the queue.'
         holders:
           items: {type: string}
           type: array
-          description: '`holders` are the nodes that store the queue; empty for a single or an older server.'
+          description: '`holders` are the nodes that store the queue; empty for a single server.'
         missing:
           items: {type: string}
           type: array
@@ -7157,7 +7157,7 @@ components:
         attention:
           items: {$ref: '#/components/schemas/Attention'}
           type: array
-          description: '`attention` lists the alerts, the most urgent first. It is absent if there are none, or if the node runs an older version that leaves computing them to the client.'
+          description: '`attention` lists the alerts, the most urgent first. It is absent if there are none.'
         alerts_listed:
           type: boolean
           description: '`alerts_listed` is true if `attention` has all of the caller''s alerts, even if it is empty.'
@@ -7264,7 +7264,7 @@ components:
         warning_details:
           items: {$ref: '#/components/schemas/StepWarning'}
           type: array
-          description: '`warning_details` has the same warnings as fields. It is absent if the node runs release 0.6.0 or earlier.'
+          description: '`warning_details` has the same warnings as fields.'
       type: object
       required: [node]
       description: StepsStatus describes the problems with the processing steps of a location or port.

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"net/http"
 
 	"github.com/fairlead-io/fairlead/runtime/internal/routes"
@@ -64,8 +63,5 @@ func (c *Client) SetCluster(ctx context.Context, change ClusterChange) (*Cluster
 func (c *Client) EditSettings(ctx context.Context, e SettingsEdit) (*ClusterSettings, error) {
 	var settings ClusterSettings
 	err := c.change(ctx, editSettings.path(), e, &settings)
-	if p := (*Problem)(nil); errors.As(err, &p) && p.Status == http.StatusNotFound {
-		err = Conflict("this node's version of Fairlead has no cluster-wide settings other than the profile: upgrade every node first")
-	}
 	return &settings, err
 }

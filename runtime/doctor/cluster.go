@@ -58,7 +58,7 @@ func failover(s *api.Status) []Finding {
 }
 
 func alertFindings(s *api.Status) (findings []Finding) {
-	all := alerts.Actionable(alerts.Listed(s))
+	all := alerts.Actionable(s.Attention)
 	for i, a := range all {
 		if a.Kind != "cluster" || !strings.HasSuffix(a.Key, "/quorum") { // quorum reports that one
 			findings = append(findings, Finding{"attention", Warning, alerts.Line(&all[i]), "see `fairlead status`"})

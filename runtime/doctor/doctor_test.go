@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
@@ -92,6 +93,7 @@ func TestClusterFindings(t *testing.T) {
 			s.Cluster.Voters = append(s.Cluster.Voters, n.Name)
 		}
 		s.Cluster.Quorum = quorum
+		s.Attention = alerts.With(s, alerts.Facts{})
 		return s
 	}
 	critical := func(n api.NodeStatus, alert bool) api.NodeStatus {

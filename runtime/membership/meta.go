@@ -35,7 +35,7 @@ type Meta struct {
 	QueueAddress string
 	// QueueDisk is the ID of the disk that holds the node's queues. It defaults to Disk.
 	QueueDisk string
-	// OS is the node's operating system, as in runtime.GOOS; empty for an older version.
+	// OS is the node's operating system, as in runtime.GOOS.
 	OS string
 
 	leaving bool // the node is leaving; set by Leave

@@ -50,10 +50,7 @@ func (b *backend) TestDraft(ctx context.Context, r api.DraftTestRequest) (*api.D
 		return nil, api.Unavailable("cannot record the test of %s: %v", e.Name, err)
 	}
 	reply, err := b.node.testDraftOn(ctx, node, &peerpb.TestDraftRequest{Endpoint: data})
-	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return nil, api.Conflict("node %s runs an older version that cannot test connections; upgrade it first", node)
-	case err != nil:
+	if err != nil {
 		return nil, api.Unavailable("cannot test %s on node %s: %s", e.Name, node, status.Convert(err).Message())
 	}
 	return &api.DraftTest{Node: node, Problem: reply.GetProblem(), Warnings: reply.GetWarnings()}, nil

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/node/internal/commands"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
@@ -55,10 +54,7 @@ func (e examiner) Examine(ctx context.Context, node string, hosts []string, depl
 		return nil, err
 	}
 	reply, err := peerpb.NewDrillsClient(conn).Examine(ctx, &peerpb.ExamineRequest{Hosts: hosts, Deployment: deployment})
-	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return nil, commands.ErrDrillsUnsupported
-	case err != nil:
+	if err != nil {
 		return nil, errors.New(status.Convert(err).Message())
 	}
 	err = json.Unmarshal(reply.GetJson(), &results)

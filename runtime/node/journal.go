@@ -63,27 +63,25 @@ func (n *Node) setJournalRetention(values config.ClusterValues) {
 }
 
 // journalWarnings describes the consequences of new limits.
-func (n *Node) journalWarnings(ctx context.Context, before, after *settings.Effective) (warnings []string) {
+func (n *Node) journalWarnings(ctx context.Context, before, after *settings.Effective) []string {
 	old, _ := n.journalRetention(before.Values) // the defaults, after an error
 	limits, err := n.journalRetention(after.Values)
 	if err != nil || limits == old {
 		return nil
 	}
 	largest := &journal.Report{}
-	for name, r := range n.backend.Reports(ctx) {
-		if r.Journal == nil && after.Values.HasSection("journal") {
-			warnings = append(warnings, "Node "+name+" runs an earlier release, which cannot change settings while journal.* is set; use an upgraded node for that")
-		} else if r.Journal != nil && r.Journal.Bytes > largest.Bytes {
+	for _, r := range n.backend.Reports(ctx) {
+		if r.Journal != nil && r.Journal.Bytes > largest.Bytes {
 			largest = r.Journal
 		}
 	}
 	bytes, through := largest.Excess(limits, time.Now())
 	if raised := limits.MaxAge >= old.MaxAge && limits.MaxBytes >= old.MaxBytes; raised || bytes == 0 {
-		return warnings
+		return nil
 	}
-	return append(warnings, fmt.Sprintf("In %.0f minutes, the nodes will delete the journal's receipts and events from %s to about %s (about %s of %s). To keep them, raise the limit again now",
+	return []string{fmt.Sprintf("In %.0f minutes, the nodes will delete the journal's receipts and events from %s to about %s (about %s of %s). To keep them, raise the limit again now",
 		journalGrace.Minutes(), largest.Spans.Since().Format(time.DateOnly), through.UTC().Format(time.DateOnly),
-		humanize.Bytes(float64(bytes)), humanize.Bytes(float64(largest.Bytes))))
+		humanize.Bytes(float64(bytes)), humanize.Bytes(float64(largest.Bytes)))}
 }
 
 // CompleteJournal adds the entries in a stopped node's log to its journal. Call it before [ledger.Recover],

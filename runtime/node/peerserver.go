@@ -11,7 +11,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/fairlead-io/fairlead/runtime/internal/historypages"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 	"github.com/fairlead-io/fairlead/runtime/view"
@@ -106,11 +105,6 @@ func (s *peerServer) Content(r *peerpb.ContentRequest, stream peerpb.Peer_Conten
 		return s.n.ports.ServeResponse(token, stream)
 	}
 	return s.n.backend.Finder.Serve(r, stream)
-}
-
-// History implements peerpb.PeerServer.
-func (s *peerServer) History(ctx context.Context, r *peerpb.HistoryRequest) (*peerpb.HistoryReply, error) {
-	return historypages.Server{History: s.n.backend.View}.SingleReply(ctx, r)
 }
 
 // messagesServer runs other nodes' commands for the messages that this node is delivering.

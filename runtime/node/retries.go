@@ -4,9 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
@@ -37,8 +34,6 @@ func (c messageClients) Retry(ctx context.Context, owner, location, key string) 
 	}
 	reply, err := peerpb.NewRetriesClient(conn).Retry(ctx, &peerpb.RetryRequest{Location: location, Key: key})
 	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return fmt.Errorf("it is retried automatically by %s, whose version cannot retry it early; upgrade that node", owner)
 	case err != nil:
 		return fmt.Errorf("%s did not confirm the retry; try again: %w", owner, err)
 	case reply.GetRefusal() != "":

@@ -120,9 +120,9 @@ type Queue struct {
 	Name string `json:"name"`
 	// Waiting is the number of messages that some reader has not settled.
 	Waiting uint64 `json:"waiting"`
-	// Replicas is the number of servers that store the queue. Older servers report 0.
+	// Replicas is the number of servers that store the queue.
 	Replicas int `json:"replicas,omitempty"`
-	// Holders are the servers that store the queue. It is empty for a standalone or older server.
+	// Holders are the servers that store the queue. It is empty for a standalone server.
 	Holders []string `json:"holders,omitempty"`
 	// Missing are the servers whose copy of the queue is unavailable or behind.
 	Missing []string `json:"missing,omitempty"`

@@ -18,7 +18,7 @@ func (q *Query) Position(r *Record) time.Time {
 	switch {
 	case !q.byArrival():
 		return r.Last
-	case r.Arrived.IsZero(): // from a node with an earlier version
+	case r.Arrived.IsZero():
 		return r.First
 	}
 	return r.Arrived
@@ -33,24 +33,11 @@ func (q *Query) byArrival() bool {
 func (q *Query) Page(records []Record, truncated bool) Page {
 	p := Page{Records: records}
 	for i := range records {
-		if at := q.selectedAt(&records[i]); truncated && (i == 0 || at.Before(p.Horizon)) {
+		if at := q.Position(&records[i]); truncated && (i == 0 || at.Before(p.Horizon)) {
 			p.Horizon = at
 		}
 	}
 	return p
-}
-
-// selectedAt returns the time by which a record's node chose it for a page. A node with an earlier
-// version uses the latest step in the period, which can be long after the arrival.
-func (q *Query) selectedAt(r *Record) time.Time {
-	if q.byArrival() && r.Arrived.IsZero() {
-		for _, st := range slices.Backward(r.Steps) {
-			if q.Until.IsZero() || st.At.Before(q.Until) {
-				return st.At
-			}
-		}
-	}
-	return q.Position(r)
 }
 
 // MergePages combines the pages of several stores or nodes; see [Merge].

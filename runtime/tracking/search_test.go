@@ -64,33 +64,6 @@ func TestPagesByArrivalMissNothing(t *testing.T) {
 	}
 }
 
-func TestPagesFromAnEarlierVersionMissNothing(t *testing.T) {
-	w := newWorld(t, nil)
-	const count = 30
-	start := w.cfg.Now().Add(-time.Hour)
-	for i := range count {
-		w.Note(Entry{At: start.Add(time.Duration(i) * time.Second), Message: fmt.Sprint("m", i), Kind: Received})
-	}
-	w.Note(Entry{At: start.Add(time.Minute), Message: "m0", Kind: Settled}) // puts the first arrival on the first page
-	seen := 0
-	for q, more := (Query{ByArrival: true}), true; more; {
-		records, truncated, err := w.Query(soon(t), Query{Until: q.Until, Limit: 10}) // ByArrival is unknown to it
-		if err != nil {
-			t.Fatal(err)
-		}
-		page := q.Page(records, truncated)
-		for i := range records {
-			if !q.Position(&records[i]).Before(page.Horizon) {
-				seen++
-			}
-		}
-		q.Until, more = page.Horizon, truncated
-	}
-	if seen != count {
-		t.Errorf("the pages have %d messages, want %d", seen, count)
-	}
-}
-
 func TestReplicaCatchesUpWithoutDuplicates(t *testing.T) {
 	origin, replica := newWorld(t, small), newWorld(t, small)
 	catchUp := func() {

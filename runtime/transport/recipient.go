@@ -45,7 +45,7 @@ func (c addressedConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, met
 // recipient is the name of the node that serves calls.
 type recipient string
 
-// check accepts a call that names no recipient, such as one from 0.4.0 or from a guardian.
+// check accepts a call that names no recipient, such as one from a guardian.
 func (r recipient) check(ctx context.Context) error {
 	for _, wanted := range metadata.ValueFromIncomingContext(ctx, recipientKey) {
 		if r != "" && wanted != string(r) {

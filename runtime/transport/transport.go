@@ -40,8 +40,7 @@ const (
 	maxHandshakes    = 128
 	dialTimeout      = 2 * time.Second
 	// maxMessage has room for the ledger's largest command and for a status of the size that the API's
-	// client accepts. Data that grows with traffic is sent in small pieces instead. Nodes up to version
-	// 0.7.0 accept 4 MiB.
+	// client accepts. Data that grows with traffic is sent in small pieces instead.
 	maxMessage = 65 << 20
 )
 

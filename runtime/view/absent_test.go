@@ -23,7 +23,7 @@ func TestAbsentNodeRaisesAlert(t *testing.T) {
 	if !slices.Equal(names, []string{"absent"}) {
 		t.Fatalf("absent nodes = %q", names)
 	}
-	got := alerts.Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true, AbsentNodes: names}})
+	got := alerts.With(&api.Status{Cluster: api.ClusterStatus{Quorum: true, AbsentNodes: names}}, alerts.Facts{})
 	if len(got) != 1 || got[0].Type != "node-absent" {
 		t.Errorf("alerts = %+v", got)
 	}

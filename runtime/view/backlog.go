@@ -55,7 +55,7 @@ func countWaiting(ports []api.PortStatus, locations []api.LocationStatus, d *con
 		p := &ports[i]
 		p.Waiting = waiting[p.Name]
 		p.BacklogUnknown = unknown[p.Name]
-		if p.Waiting == 0 { // earlier releases report nothing else
+		if p.Waiting == 0 { // a retry shows a backlog that no location counts
 			p.Waiting = p.Retrying
 		}
 	}

@@ -92,10 +92,6 @@ func coverageIn(asked period, page *clusterPage, facts historyFacts) *apitypes.C
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
-		if nodes[name] == nil {
-			gap("node %s runs an earlier version, which does not report where its history begins", name)
-			continue
-		}
 		if lost := lostWithDisk(name, nodes, facts.removals); !lost.To.IsZero() && asked.overlaps(lost) {
 			gap("node %s started with an empty history at %s, so the messages of its last second before that may be missing", name, formatTime(lost.To))
 		}
@@ -144,9 +140,6 @@ func coverageIn(asked period, page *clusterPage, facts historyFacts) *apitypes.C
 func lostWithDisk(name string, nodes map[string]*nodeCoverage, removals []*pb.Removal) period {
 	lost := period{To: nodes[name].Own.Created}
 	for _, n := range nodes {
-		if n == nil {
-			continue
-		}
 		if replica, has := n.Replicas[name]; has && replica.From.Before(lost.To.Add(-time.Second)) && (lost.From.IsZero() || replica.From.Before(lost.From)) {
 			lost.From = replica.From
 		}
@@ -167,9 +160,6 @@ func removalGap(asked period, r *pb.Removal, nodes map[string]*nodeCoverage) str
 	}
 	var replicated time.Time // up to when; a replica continues with the node that takes the name
 	for _, n := range nodes {
-		if n == nil {
-			continue
-		}
 		if replica, has := n.Replicas[r.GetNode()]; has && replica.From.Before(removed) && replica.To.After(replicated) {
 			replicated = replica.To
 		}
@@ -189,9 +179,6 @@ func removalGap(asked period, r *pb.Removal, nodes map[string]*nodeCoverage) str
 // untrackedIn returns the selected locations that have received messages in a period without tracking them.
 func untrackedIn(asked period, nodes map[string]*nodeCoverage, facts historyFacts) (names []string) {
 	for _, n := range nodes {
-		if n == nil {
-			continue
-		}
 		for name, g := range n.Own.Untracked {
 			if asked.overlaps(period{g.From, g.To}) && facts.selects(name) {
 				names = append(names, name)

@@ -45,7 +45,6 @@ func TestCoverage(t *testing.T) {
 		"a node is down":             {nodes: nodes{"a": whole}, facts: cluster, missing: []string{"b"}},
 		"its replica has the period": {nodes: nodes{"a": withReplica}, facts: cluster, asked: period{day(3), day(6)}, complete: true},
 		"its replica ends too early": {nodes: nodes{"a": withReplica}, facts: cluster, asked: period{From: day(3)}, missing: []string{"b"}},
-		"a node of an older version": {nodes: nodes{"a": whole, "b": nil}, facts: cluster},
 		"a location kept no history": {nodes: nodes{"a": whole, "b": quiet}, facts: cluster},
 		"since it keeps one":         {nodes: nodes{"a": whole, "b": quiet}, facts: cluster, asked: period{From: day(6)}, complete: true},
 		"a misspelled port":          {nodes: nodes{"a": whole}, facts: historyFacts{unknown: []string{"port x"}}},

@@ -45,7 +45,7 @@ func (v *View) describeIf(ctx context.Context, messages []api.Message, wanted fu
 		}
 	}
 	for some := range slices.Chunk(incomplete, describeBatchSize) {
-		request, byID := &peerpb.HistoryRequest{Limit: 1}, map[string]*api.Message{} // the limit is for older nodes
+		request, byID := &peerpb.HistoryRequest{}, map[string]*api.Message{}
 		for _, m := range some {
 			request.Describe = append(request.Describe, &peerpb.MessageRef{Id: m.ID, Location: m.Location, Key: m.Key})
 			byID[m.ID] = m

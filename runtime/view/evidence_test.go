@@ -23,10 +23,9 @@ func TestSuspectNodeHasTheLeadersError(t *testing.T) {
 func TestOnlyHistories(t *testing.T) {
 	early := time.Unix(1, 0)
 	reports := map[string]Report{
-		"holder":   {HistorySince: map[string]time.Time{"holder": early, "gone": early, "replaced": early, "live": early, "copied": early, "old": early}},
+		"holder":   {HistorySince: map[string]time.Time{"holder": early, "gone": early, "replaced": early, "live": early, "copied": early}},
 		"replaced": {HistorySince: map[string]time.Time{"replaced": early.Add(time.Hour)}},
 		"live":     {HistorySince: map[string]time.Time{"live": early, "copied": early}},
-		"old":      {},
 	}
 	if got := onlyHistories("holder", reports); !slices.Equal(got, []string{"gone", "replaced"}) {
 		t.Errorf("got %v, want gone and replaced", got)

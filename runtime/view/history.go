@@ -22,7 +22,7 @@ type clusterPage struct {
 	tracking.Page
 	// failed has the errors of the other live nodes whose answer is missing.
 	failed map[string]error
-	// nodes has the coverage of the nodes that have answered. It is nil for an earlier version.
+	// nodes has the coverage of the nodes that have answered.
 	nodes map[string]*nodeCoverage
 }
 
@@ -59,9 +59,9 @@ func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged 
 	})
 	v.forEachPeer(func(node string) {
 		answer, err := v.historyOf(ctx, node, r)
-		var coverage *nodeCoverage
-		if err == nil && answer.Coverage != nil {
-			err = json.Unmarshal(answer.Coverage, &coverage)
+		coverage := &nodeCoverage{}
+		if err == nil {
+			err = json.Unmarshal(answer.Coverage, coverage)
 		}
 		mu.Lock()
 		defer mu.Unlock()
@@ -85,13 +85,6 @@ func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged 
 }
 
 func (v *View) historyOf(ctx context.Context, node string, r *peerpb.HistoryRequest) (a historypages.Answer, err error) {
-	if v.cfg.Dial == nil {
-		client, err := v.cfg.Peer(node)
-		if err != nil {
-			return a, err
-		}
-		return historypages.AskSingleReply(ctx, client, r)
-	}
 	conn, err := v.cfg.Dial(node)
 	if err != nil {
 		return a, err
@@ -126,7 +119,7 @@ func (v *View) completePartial(ctx context.Context, records []tracking.Record) {
 		}
 	}
 	for some := range slices.Chunk(partial, describeBatchSize) {
-		request := &peerpb.HistoryRequest{Limit: 1} // the limit is for older nodes
+		request := &peerpb.HistoryRequest{}
 		byID := map[string]*tracking.Record{}
 		for _, r := range some {
 			request.Messages = append(request.Messages, r.Message)
@@ -209,9 +202,6 @@ func onlyHistories(holder string, reports map[string]Report) (origins []string) 
 }
 
 func hasOtherHistory(origin string, since time.Time, holder string, reports map[string]Report) bool {
-	if r, running := reports[origin]; running && r.HistorySince == nil {
-		return true // an older version
-	}
 	for node, r := range reports {
 		oldest, has := r.HistorySince[origin]
 		complete := has && !oldest.After(since)

@@ -98,7 +98,7 @@ func (x *items) noticesOf(id string) (notices []api.Notice) {
 }
 
 // addNoticeStep adds a notice from the history unless the ledger already reported it. The ledger
-// keeps a limited number of notices, and none until all nodes are upgraded.
+// keeps a limited number of notices.
 func addNoticeStep(m *api.Message, st *tracking.Entry) {
 	known := slices.ContainsFunc(m.Notices, func(n api.Notice) bool { return n.Kind == st.Kind && n.Port == st.Port })
 	if !known && slices.Contains(api.NoticeKinds, st.Kind) {

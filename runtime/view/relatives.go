@@ -20,7 +20,7 @@ import (
 func (v *View) Relatives(ctx context.Context, messages []string) (map[string]erasure.Relatives, error) {
 	found := map[string]erasure.Relatives{}
 	for some := range slices.Chunk(messages, describeBatchSize) {
-		page, err := v.histories(ctx, &peerpb.HistoryRequest{Messages: some, Limit: 1}) // the limit is for older nodes
+		page, err := v.histories(ctx, &peerpb.HistoryRequest{Messages: some})
 		if err = cmp.Or(err, page.unavailable()); err != nil {
 			return nil, err
 		}

@@ -31,7 +31,7 @@ type Report struct {
 	Hosts     map[string]HostReport
 	Locations map[string]api.LocationStatus
 	Ports     map[string]api.PortStatus
-	// HasTotals means that the node's messages are included in the cluster's Totals.
+	// HasTotals is always true. Without it, release 0.8.0 would count the node's messages twice.
 	HasTotals bool `json:",omitempty"`
 	// NotifyWarning describes a certificate in the notify setting that expires soon or cannot be read.
 	NotifyWarning string `json:",omitempty"`
@@ -46,20 +46,20 @@ type Report struct {
 	Late    bool       `json:",omitempty"`
 	// CAExpiring means that the certificate is late because the built-in CA expires with it.
 	CAExpiring bool `json:",omitempty"`
-	// DueCertificates are the node's certificates that must be replaced. It is nil for older versions.
+	// DueCertificates are the node's certificates that must be replaced.
 	DueCertificates []nodecerts.Expiry `json:",omitempty"`
 	// ConnectErrors has the error of the node's latest connection to each node that it cannot reach.
 	ConnectErrors map[string]string `json:",omitempty"`
 	// UsedTokens names the tokens that clients have recently presented to the node.
 	UsedTokens []string `json:",omitempty"`
 	// HistorySince has the time of the oldest entry in each message history on the node, by the node
-	// that wrote it. It is nil for older versions.
+	// that wrote it.
 	HistorySince map[string]time.Time
 	// ShortHistory is set if the size limit cuts the period of the node's own history short.
 	ShortHistory *alerts.ShortHistory `json:",omitempty"`
 	// Originals and Outputs describe the stored content in that history.
 	Originals, Outputs alerts.StoredCopies `json:",omitzero"`
-	// Journal is nil for older versions.
+	// Journal describes the node's copy of the journal.
 	Journal *journal.Report `json:",omitempty"`
 	// Credentials are compared between nodes during a rotation.
 	Credentials Credentials
@@ -75,7 +75,7 @@ type Report struct {
 	Obstacles []readiness.Obstacle `json:",omitempty"`
 	// GossipAddress lets a node that knows only the cluster address contact this one in gossip.
 	GossipAddress string `json:",omitempty"`
-	// ClusterID is empty for a node that has not joined a cluster, or runs 0.6.0 or earlier.
+	// ClusterID is empty for a node that has not joined a cluster.
 	ClusterID string `json:",omitempty"`
 	// Duplicates are the running nodes of other clusters with the same origin.
 	Duplicates []alerts.DuplicateNode `json:",omitempty"`

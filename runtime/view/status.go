@@ -113,7 +113,7 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 		}
 	})
 	facts.Journals = addJournals(s.Nodes, reports, time.Now())
-	v.setTotals(s, reports)
+	v.setTotals(s)
 	v.setLastReceived(s.ReceiveLocations)
 	addConnectErrors(s, v.cfg.Node, reports)
 	facts.Transitions = transitions(s.Nodes, reports)

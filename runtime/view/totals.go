@@ -28,23 +28,12 @@ func (v *View) reportsAndTotals(ctx context.Context) (all map[string]Report, fai
 }
 
 // setTotals replaces the counts in the reports, which restart with each exchange, with the
-// cluster's totals. It adds the reported counts of older nodes, which record no totals.
-func (v *View) setTotals(s *api.Status, reports map[string]Report) {
+// cluster's totals.
+func (v *View) setTotals(s *api.Status) {
 	if v.cfg.Totals == nil {
 		return
 	}
 	received, sent := v.cfg.Totals.Totals()
-	for _, r := range reports {
-		if r.HasTotals {
-			continue
-		}
-		for name, l := range r.Locations {
-			received[name] += l.Received
-		}
-		for name, p := range r.Ports {
-			sent[name] += p.Sent
-		}
-	}
 	for i := range s.ReceiveLocations {
 		s.ReceiveLocations[i].Received = received[s.ReceiveLocations[i].Name]
 	}

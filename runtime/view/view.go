@@ -56,7 +56,7 @@ type Config struct {
 	Quorum func(alive func(node string) bool) (ledger.Quorum, error)
 	// Peer returns the connection to another node.
 	Peer func(node string) (peerpb.PeerClient, error)
-	// Dial, if not nil, returns the connection to another node for services other than Peer.
+	// Dial returns the connection to another node for services other than Peer.
 	Dial func(node string) (grpc.ClientConnInterface, error)
 	// Report returns this node's own status.
 	Report func() Report
@@ -72,7 +72,7 @@ type Config struct {
 	Replaces func(config.SendPort) bool
 	// InFlight returns the name, size, properties and waits of an item that this node is delivering.
 	InFlight func(location, key string) (api.Message, bool)
-	// Stored, if not nil, lists the messages in this node's stores. It requires Dial.
+	// Stored, if not nil, lists the messages in this node's stores.
 	Stored *stored.Lister
 	// HideCredentials, if not nil, returns message properties in the form that may be shown.
 	HideCredentials func(properties map[string]string) map[string]string

@@ -12,7 +12,7 @@ import (
 )
 
 // AddWaits sets Waits in the messages that are queued at a port. Only the node that delivers a
-// message knows them, so they stay empty if that node is down, slow or of an earlier version.
+// message knows them, so they stay empty if that node is down or slow.
 func (v *View) AddWaits(ctx context.Context, messages ...*api.Message) {
 	var unfinished []*api.Message
 	for _, m := range messages {

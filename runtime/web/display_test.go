@@ -108,7 +108,7 @@ type outage struct{ *estate }
 func (outage) Status(ctx context.Context) (*api.Status, error) {
 	noon := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	s := &api.Status{Cluster: api.ClusterStatus{Quorum: true}, SendPorts: []api.PortStatus{{Name: "erp-inbox", Down: true, DownSince: &noon}}}
-	s.Attention = alerts.In(s, alerts.ZoneFrom(ctx))
+	s.Attention = alerts.With(s, alerts.Facts{Zone: alerts.ZoneFrom(ctx)})
 	return s, nil
 }
 

@@ -137,10 +137,10 @@ func (e *estate) addTrouble() {
 	s := &e.status
 	s.ReceiveLocations[3].Suspended, s.ReceiveLocations[3].Undelivered = 2, 14
 	swift := &s.SendPorts[4]
-	swift.State, swift.Down, swift.DownSince, swift.Retrying = "backing-off", true, before(11*time.Minute), 14
+	swift.State, swift.Down, swift.DownSince, swift.Retrying, swift.Waiting = "backing-off", true, before(11*time.Minute), 14, 14
 	swift.LastError = "connect to swift.bank.example:22: connection refused"
 	s.Nodes[2].Readiness.Risks = []api.Risk{{Kind: api.RiskHost, Name: "banking", Effect: "host banking stops", Cause: "no other node has its client certificate", Remedy: "copy the file to node-a"}}
-	s.Attention = alerts.Of(s)
+	s.Attention = alerts.With(s, alerts.Facts{})
 	for i := range 12 {
 		m := api.Message{
 			ID: fmt.Sprintf("0199a0b0-0000-7000-8000-%012d", i), Name: fmt.Sprintf("MT103-%04d.fin", 410+i), Location: "payments", State: api.MessageInFlight, Node: "node-c",

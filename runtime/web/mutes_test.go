@@ -29,7 +29,7 @@ func TestMuteFormOffersOnlyObjectsInScope(t *testing.T) {
 func TestAnAlertAboutAPastEventHasAButton(t *testing.T) {
 	e := newEstate(0)
 	e.status.ReceiveLocations[0].Warning = pastevent.Warning(time.Now(), "an order was refused")
-	e.status.Attention = alerts.Of(&e.status)
+	e.status.Attention = alerts.With(&e.status, alerts.Facts{})
 	h := handlerOf(t, e, api.Options{})
 	for token, want := range map[string]bool{"night": true, "mail-team": false} {
 		if got := strings.Contains(browse(t, h, token, "/alerts").Body.String(), `data-post="/v1/alerts/acknowledge"`); got != want {

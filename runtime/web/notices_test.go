@@ -26,7 +26,7 @@ func (duplicating) Status(context.Context) (*api.Status, error) {
 		Cluster:   api.ClusterStatus{Quorum: true},
 		SendPorts: []api.PortStatus{{Name: "erp", State: "ready", PossibleDuplicates: &api.RecentNotices{Messages: 1}}},
 	}
-	s.Attention = alerts.Of(s)
+	s.Attention = alerts.With(s, alerts.Facts{})
 	return s, nil
 }
 
@@ -52,7 +52,7 @@ func TestPossibleDuplicatesInBrowser(t *testing.T) {
 }
 
 func TestDrainAlertHasUncordonButton(t *testing.T) {
-	raised := alerts.Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Nodes: []api.NodeStatus{{Name: "a", State: "draining"}}})
+	raised := alerts.With(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Nodes: []api.NodeStatus{{Name: "a", State: "draining"}}}, alerts.Facts{})
 	raised[0].Order = "a reworded command"
 	if path, verb := requestOf(raised[0]); path != "/v1/nodes/a/resume" || verb != "uncordon" {
 		t.Errorf("%q becomes the button %q for %q", raised[0].Order, verb, path)

@@ -19,21 +19,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// Of returns the alerts for a status, with times in the local zone.
-func Of(s *api.Status) []api.Attention { return In(s, time.Local) }
-
-// In returns the alerts for a status, with times in the given zone.
-func In(s *api.Status, zone *time.Location) []api.Attention { return With(s, legacyFacts(s, zone)) }
-
-// Listed returns the alerts that a node sent with its status. It derives them only for an older
-// node, which may leave that to the client.
-func Listed(s *api.Status) []api.Attention {
-	if s.AlertsListed || s.Attention != nil {
-		return s.Attention
-	}
-	return Of(s)
-}
-
 // Facts holds what a node knows beyond the status. Every field is optional.
 type Facts struct {
 	Zone *time.Location

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
+	"github.com/fairlead-io/fairlead/internal/lib/expiry"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -26,15 +28,14 @@ func TestEveryAlertHasARemedy(t *testing.T) {
 		"draining":          {Nodes: []api.NodeStatus{{State: "draining"}}},
 		"paused":            {Nodes: []api.NodeStatus{{State: "paused"}}},
 		"quarantined":       {Nodes: []api.NodeStatus{{Name: "a", State: "quarantined", Reason: "it expired 3 times; until noon, or `fairlead node resume`"}}},
-		"overloaded":        {Nodes: []api.NodeStatus{{State: "quarantined", Reason: "it cannot start all: give it more processors"}}},
+		"overloaded":        {Nodes: []api.NodeStatus{{Name: "busy", State: "quarantined", Reason: "it cannot start all: give it more processors"}}},
 		"mute":              {Nodes: []api.NodeStatus{{State: "alive", NotifyError: "403"}}},
-		"old certificate":   {Nodes: []api.NodeStatus{{State: "alive", CertificateLate: true, CertificateExpires: &at}}},
+		"old certificate":   {Nodes: []api.NodeStatus{{State: "alive", Name: "late"}}},
 		"hung share":        {Nodes: []api.NodeStatus{{State: "alive", Stuck: []api.StuckProcess{{Shares: []string{"/mnt/a (nfs4, nas:/a)"}, MayChange: true}}}}},
 		"stuck process":     {Nodes: []api.NodeStatus{{State: "alive", Stuck: []api.StuckProcess{{PID: 1}}}}},
 		"failed host":       {Hosts: []api.HostStatus{{State: "failed"}}},
 		"unowned host":      {Hosts: []api.HostStatus{{State: "unowned"}}},
-		"stopped host":      {Hosts: []api.HostStatus{{State: "stopped", Reason: "stopped by order"}}},
-		"host stopped, new": {Hosts: []api.HostStatus{{State: "stopped", Reason: "stopped by an operator"}}},
+		"stopped host":      {Hosts: []api.HostStatus{{State: "stopped", Name: "stopped"}}},
 		"host without node": {Hosts: []api.HostStatus{{State: "stopped"}}},
 		"starting host":     {Hosts: []api.HostStatus{{State: "starting", Reason: "it waits until this node can start it"}}},
 		"stopped location":  {ReceiveLocations: []api.LocationStatus{{Stopped: true}}},
@@ -53,10 +54,14 @@ func TestEveryAlertHasARemedy(t *testing.T) {
 		"stopped port":      {SendPorts: []api.PortStatus{{Stopped: true}}},
 		"port down":         {SendPorts: []api.PortStatus{{State: "backing-off", Down: true}}},
 	}
+	facts := Facts{
+		Stops: map[[2]string]Stop{{"host", "stopped"}: {}}, Overloaded: map[string]bool{"busy": true},
+		DueCertificates: map[string][]nodecerts.Expiry{"late": {{Period: expiry.Period{End: at}, Source: nodecerts.External}}},
+	}
 	for name, s := range states {
 		t.Run(name, func(t *testing.T) {
 			s.Cluster.Quorum = name != "no quorum" && !s.Cluster.Refused
-			lines := Of(s)
+			lines := With(s, facts)
 			if len(lines) != 1 {
 				t.Fatalf("got alerts %+v, want one", lines)
 			}
@@ -97,7 +102,7 @@ func TestNoAdviceNeedsAMissingQuorum(t *testing.T) {
 		{Name: "c", State: "quarantined", Reason: "it expired 3 times; until noon, or `fairlead node resume`"},
 		{Name: "d", State: "alive", DataDir: &api.DataDir{Copy: &api.DataDirCopy{Alert: true}}},
 	}}
-	alerts := Of(s)
+	alerts := With(s, Facts{})
 	if len(alerts) != 6 {
 		t.Fatalf("got %d alerts, want 6: %+v", len(alerts), alerts)
 	}
@@ -109,10 +114,10 @@ func TestNoAdviceNeedsAMissingQuorum(t *testing.T) {
 }
 
 func TestAHostOnEveryNodeIsNotMovedToItsContent(t *testing.T) {
-	got := Of(&api.Status{
+	got := With(&api.Status{
 		Cluster:          api.ClusterStatus{Quorum: true},
 		ReceiveLocations: []api.LocationStatus{{Name: "in", Node: "a", Nodes: []string{"a"}, State: "stopped", KeptOn: map[string]int{"b": 1}}},
-	})
+	}, Facts{})
 	if len(got) != 1 || !strings.Contains(got[0].Text, "cannot read") || strings.Contains(got[0].Text, "host move") {
 		t.Errorf("got %+v", got)
 	}
@@ -120,11 +125,11 @@ func TestAHostOnEveryNodeIsNotMovedToItsContent(t *testing.T) {
 
 func TestOnlyCopyOnACordonedNodeNeedsAnUncordonFirst(t *testing.T) {
 	for state, want := range map[string]bool{"draining": true, "paused": true, "alive": false} {
-		got := Of(&api.Status{
+		got := With(&api.Status{
 			Cluster:          api.ClusterStatus{Quorum: true},
 			Nodes:            []api.NodeStatus{{Name: "b", State: state}},
 			ReceiveLocations: []api.LocationStatus{{Name: "in", Node: "a", State: "idle", KeptOn: map[string]int{"b": 1}}},
-		})
+		}, Facts{})
 		if text := got[0].Text; !strings.Contains(text, "host move") || strings.Contains(text, "node uncordon b") != want {
 			t.Errorf("%s: got %q", state, text)
 		}
@@ -132,10 +137,10 @@ func TestOnlyCopyOnACordonedNodeNeedsAnUncordonFirst(t *testing.T) {
 }
 
 func TestOnlyCopyOnTheOwnerNeedsNoMove(t *testing.T) {
-	got := Of(&api.Status{
+	got := With(&api.Status{
 		Cluster:          api.ClusterStatus{Quorum: true},
 		ReceiveLocations: []api.LocationStatus{{Name: "in", Node: "a", State: "stopped", KeptOn: map[string]int{"a": 1}}},
-	})
+	}, Facts{})
 	if len(got) != 1 || !strings.Contains(got[0].Text, "cannot fail over") || strings.Contains(got[0].Text, "host move") {
 		t.Errorf("got %+v", got)
 	}
@@ -145,7 +150,7 @@ func TestPortOutageAnnouncesRetriesOnlyIfMessagesWait(t *testing.T) {
 	at := time.Now()
 	for _, waiting := range []int{0, 2} {
 		port := api.PortStatus{State: "backing-off", Down: true, DownSince: &at, RetryAt: &at, Retrying: waiting}
-		all := Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, SendPorts: []api.PortStatus{port}})
+		all := With(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, SendPorts: []api.PortStatus{port}}, Facts{})
 		if len(all) != 1 {
 			t.Fatalf("%d waiting: got %v, want one alert", waiting, all)
 		}

@@ -16,15 +16,16 @@ func TestExpiringCertificateRaisesAlert(t *testing.T) {
 		{Name: "node-a", State: "alive", CertificateExpires: &end, CertificateLate: true},
 		{Name: "node-b", State: "alive", CertificateExpires: &end},
 	}}
-	lines := Of(s)
+	lines := With(s, Facts{DueCertificates: map[string][]nodecerts.Expiry{"node-a": {{Period: expiry.Period{End: end}, Source: nodecerts.External}}}})
 	if len(lines) != 1 || !strings.Contains(lines[0].Text, "certificate of node node-a expires on "+Local(&end)) {
 		t.Errorf("got %+v, want one alert, for node-a", lines)
 	}
 }
 
 func TestExpiringCARaisesOneAlert(t *testing.T) {
-	node := api.NodeStatus{State: "alive", CertificateExpires: new(time.Now()), CertificateLate: true, CAExpiring: true}
-	lines := Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Nodes: []api.NodeStatus{node, node}})
+	node := api.NodeStatus{Name: "a", State: "alive"}
+	due := map[string][]nodecerts.Expiry{"a": {{Period: expiry.Period{End: time.Now()}, Source: nodecerts.BuiltIn, CA: "built-in"}}}
+	lines := With(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Nodes: []api.NodeStatus{node, node}}, Facts{DueCertificates: due})
 	if len(lines) != 1 || lines[0].Order != "fairlead cluster rotate-keys" {
 		t.Errorf("got %+v, want one alert that names rotate-keys", lines)
 	}

@@ -13,7 +13,7 @@ func TestCrashLoopAlertLastsBetweenExits(t *testing.T) {
 		h := api.HostStatus{Name: "h", State: state, Owner: "a", Handlers: []api.HandlerStatus{
 			{Adapter: "erp", Node: "a", State: state, Error: "exit status 2"}, {Adapter: "file", Node: "a", State: "running"},
 		}}
-		got := Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Hosts: []api.HostStatus{h}})
+		got := With(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Hosts: []api.HostStatus{h}}, Facts{})
 		if len(got) != 1 || !strings.Contains(got[0].Text, want) {
 			t.Errorf("while %s: got %+v, want one alert with %q", state, got, want)
 		}

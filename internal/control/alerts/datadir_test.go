@@ -26,10 +26,10 @@ func TestDataDirAlerts(t *testing.T) {
 		{"a harmless copy", api.DataDir{Copy: &api.DataDirCopy{}}, true, ""},
 	} {
 		c.dir.Path = "/data"
-		alerts := Of(&api.Status{
+		alerts := With(&api.Status{
 			Cluster: api.ClusterStatus{Quorum: c.quorum},
 			Nodes:   []api.NodeStatus{{Name: "a", State: "alive", Voter: true, DataDir: &c.dir}},
-		})
+		}, Facts{})
 		if (len(alerts) == 0) != (c.want == "") || len(alerts) > 0 && !strings.Contains(alerts[0].Text, c.want) {
 			t.Errorf("%s: got %+v, want %q", c.name, alerts, c.want)
 		}
@@ -52,7 +52,7 @@ func TestNoQuorumBlamesSlowDisksOnlyIfTheyExplainIt(t *testing.T) {
 		for i, name := range s.Cluster.Voters {
 			s.Nodes = append(s.Nodes, api.NodeStatus{Name: name, State: "alive", Voter: true, DataDir: c.dirs[i]})
 		}
-		for _, text := range []string{Of(s)[0].Text, NoQuorum(s).Text} {
+		for _, text := range []string{With(s, Facts{})[0].Text, NoQuorum(s).Text} {
 			if !strings.Contains(text, c.want) || strings.Contains(text, "slow") == strings.Contains(text, "start") {
 				t.Errorf("%s: got %q, want %q", c.name, text, c.want)
 			}
@@ -63,7 +63,7 @@ func TestNoQuorumBlamesSlowDisksOnlyIfTheyExplainIt(t *testing.T) {
 func TestFullDiskSuggestsDrainOnlyIfHostsCanMove(t *testing.T) {
 	full := api.NodeStatus{Name: "a", State: "alive", DataDir: &api.DataDir{TotalBytes: 64 << 20}}
 	for want, nodes := range map[bool][]api.NodeStatus{false: {full}, true: {full, {Name: "b", State: "alive"}}} {
-		text := Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Nodes: nodes})[0].Text
+		text := With(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Nodes: nodes}, Facts{})[0].Text
 		if strings.Contains(text, "fairlead node drain a") != want {
 			t.Errorf("%d nodes: got %q", len(nodes), text)
 		}

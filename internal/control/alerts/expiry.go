@@ -5,7 +5,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/nodecerts"
 	"github.com/fairlead-io/fairlead/internal/lib/expiry"
-	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // expiringCertificates adds an alert for each node's due certificates, but only one for the built-in CA.
@@ -13,7 +12,7 @@ func (l *list) expiringCertificates() {
 	now := time.Now()
 	for i := range l.s.Nodes {
 		n := &l.s.Nodes[i]
-		for _, e := range l.dueCertificates(n) {
+		for _, e := range l.facts.DueCertificates[n.Name] {
 			of := subject{"node", n.Name}
 			a := alert{
 				typ: typeCertificateExpiring, id: "certificate", title: e.Describe("node "+n.Name, now, l.zone),
@@ -32,18 +31,6 @@ func (l *list) expiringCertificates() {
 			}
 		}
 	}
-}
-
-// dueCertificates falls back on the status for an older node, which reports no details.
-func (l *list) dueCertificates(n *api.NodeStatus) []nodecerts.Expiry {
-	if due := l.facts.DueCertificates[n.Name]; due != nil || !n.CertificateLate || n.CertificateExpires == nil {
-		return due
-	}
-	e := nodecerts.Expiry{Period: expiry.Period{End: *n.CertificateExpires}, Source: nodecerts.External}
-	if n.CAExpiring {
-		e.Source, e.CA = nodecerts.BuiltIn, "built-in"
-	}
-	return []nodecerts.Expiry{e}
 }
 
 // expiredCertificate adds the alert of a node whose certificate keeps it out of the cluster.

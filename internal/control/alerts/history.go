@@ -19,7 +19,7 @@ type ShortHistory struct {
 type StoredCopies struct {
 	// Oldest is zero without copies.
 	Oldest time.Time `json:",omitzero"`
-	// MaxAge is their retention period. Nodes up to release 0.7.0 report none.
+	// MaxAge is their retention period.
 	MaxAge time.Duration `json:",omitempty"`
 	// Short is set if the size limit cuts their period short.
 	Short *ShortHistory `json:",omitempty"`

@@ -56,7 +56,7 @@ func TestMuteCoversOnlyItsObject(t *testing.T) {
 		"node n2":             {typeFailoverRisk},
 	} {
 		s := duringMaintenance()
-		s.Attention = Of(s)
+		s.Attention = With(s, Facts{})
 		if got := mutedTypes(s, objects); !slices.Equal(got, want) {
 			t.Errorf("%s mutes %v, want %v", objects, got, want)
 		}
@@ -65,7 +65,7 @@ func TestMuteCoversOnlyItsObject(t *testing.T) {
 
 func TestTeamCannotMuteSharedAlerts(t *testing.T) {
 	s := &api.Status{Cluster: api.ClusterStatus{Name: "edi"}}
-	s.Attention = append(Of(s), api.Attention{Kind: "port", Name: "a.bank", Applications: apitypes.AudienceOf("a", "b")})
+	s.Attention = append(With(s, Facts{}), api.Attention{Kind: "port", Name: "a.bank", Applications: apitypes.AudienceOf("a", "b")})
 	s.Attention = append(s.Attention, api.Attention{Kind: "cluster", Type: typeQueueUnread, Applications: apitypes.AudienceOf("a", "b")})
 	if got := mutedTypes(s, "cluster edi, node edi, application default, application a, application b, port a.bank"); len(got) > 0 {
 		t.Errorf("muted %q, want none", got)

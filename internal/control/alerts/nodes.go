@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// nodeCommand starts the command in the reason for a quarantine. Older nodes name "resume" there.
+	// nodeCommand starts the command in the reason for a quarantine.
 	nodeCommand     = "fairlead node "
 	uncordonCommand = nodeCommand + "uncordon"
 )

@@ -21,11 +21,11 @@ func TestOneRefusingWebhookIsOneAlert(t *testing.T) {
 
 func TestFinishedDrainSaysSo(t *testing.T) {
 	for owner, want := range map[string]string{"a": "node a is draining", "b": "node a is drained"} {
-		got := Of(&api.Status{
+		got := With(&api.Status{
 			Cluster: api.ClusterStatus{Quorum: true},
 			Nodes:   []api.NodeStatus{{Name: "a", State: "draining"}},
 			Hosts:   []api.HostStatus{{Name: "main", State: "running", Owner: owner}},
-		})
+		}, Facts{})
 		if len(got) != 1 || got[0].Title != want {
 			t.Errorf("got %+v, want %q", got, want)
 		}

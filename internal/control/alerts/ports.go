@@ -181,9 +181,9 @@ func (l *list) notices(p *api.PortStatus) {
 	}
 }
 
-// waitingFor describes how many messages wait for a port. Releases up to 0.5.0 report only Retrying.
+// waitingFor describes how many messages wait for a port.
 func waitingFor(p *api.PortStatus) string {
-	text := Count(cmp.Or(p.Waiting, p.Retrying), "message")
+	text := Count(p.Waiting, "message")
 	if p.BacklogUnknown {
 		return "at least " + text
 	}

@@ -22,7 +22,7 @@ func TestQueueServerAlerts(t *testing.T) {
 		"has used 900 of 1024 MiB, with the largest backlog in queue orders": {State: "running", Bytes: 900 << 20, MaxBytes: 1 << 30, Queues: []api.Queue{{Name: "orders", Waiting: 5}, {Name: "mails"}}},
 		"queue orders is missing its replica on node-b":                      {State: "running", MaxBytes: 1 << 30, Queues: []api.Queue{{Name: "orders", Missing: []string{"node-b"}}}},
 	} {
-		lines := Of(server(q))
+		lines := With(server(q), Facts{})
 		switch {
 		case want == "" && len(lines) > 0:
 			t.Errorf("unexpected alert %q", lines[0].Text)
@@ -51,10 +51,10 @@ func TestQueueDamageAlerts(t *testing.T) {
 		{losses(skip(1, 9), apitypes.QueueLoss{Queue: "orders", First: 4}), losses(), []string{"queue orders may have lost messages from 4 on"}},
 	} {
 		var got []string
-		for _, a := range Of(&api.Status{
+		for _, a := range With(&api.Status{
 			Cluster: api.ClusterStatus{Quorum: true},
 			Nodes:   []api.NodeStatus{{Name: "a", State: "alive", QueueServer: &row.a}, {Name: "b", State: "alive", QueueServer: &row.b}},
-		}) {
+		}, Facts{}) {
 			got = append(got, a.Title)
 		}
 		if !slices.Equal(got, row.want) {

@@ -30,7 +30,7 @@ func TestQueueRedundancyAlerts(t *testing.T) {
 			q.State = "running"
 			s.Nodes = append(s.Nodes, api.NodeStatus{Name: string(rune('a' + i)), State: "alive", QueueServer: &q})
 		}
-		got := Of(s)
+		got := With(s, Facts{})
 		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0].Text, c.want)) {
 			t.Errorf("%s: got %+v, want %q", name, got, c.want)
 		}
@@ -57,7 +57,7 @@ func TestOneAbsentNodeIsOneAlert(t *testing.T) {
 		}
 		s := &api.Status{Cluster: api.ClusterStatus{Quorum: true, Voters: c.voters}}
 		s.Nodes = append(c.others, api.NodeStatus{Name: "a", State: "alive", QueueServer: server, Readiness: c.readiness}, api.NodeStatus{Name: "b", State: "alive"})
-		if got := Of(s); len(got) != 1 || got[0].Title != c.want || !strings.Contains(got[0].Text, "missing a replica") {
+		if got := With(s, Facts{}); len(got) != 1 || got[0].Title != c.want || !strings.Contains(got[0].Text, "missing a replica") {
 			t.Errorf("%s: got %+v, want only %q", name, got, c.want)
 		}
 	}

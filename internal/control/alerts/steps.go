@@ -21,13 +21,9 @@ func (l *list) steps(of subject, s *api.StepsStatus) {
 			action: "messages wait, and the node retries automatically; fix the step's settings, secret or plugin; for details", command: show,
 		})
 	}
-	warnings := s.WarningDetails
-	if warnings == nil {
-		warnings = legacyStepWarnings(s.Warnings)
-	}
 	// A warning's text may count down, so it cannot identify the alert.
 	count := map[string]int{}
-	for _, w := range warnings {
+	for _, w := range s.WarningDetails {
 		count[w.Step]++
 		eventAt, _ := pastevent.Parse(w.Text)
 		l.add(of, alert{

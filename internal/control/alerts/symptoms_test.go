@@ -50,12 +50,14 @@ func alertsAfter(faults ...fault) []api.Attention {
 	return With(&s.Status, s.facts)
 }
 
-func portDown(s *site)    { s.out.State, s.out.Down, s.out.Retrying = "backing-off", true, 2 }
+func portDown(s *site) {
+	s.out.State, s.out.Down, s.out.Retrying, s.out.Waiting = "backing-off", true, 2, 2
+}
 func portStopped(s *site) { s.out.State, s.out.Stopped = "stopped", true }
 func replicaLost(s *site) { s.queue.Missing = []string{"b"} }
 func queueUnread(s *site) { s.queue.Unread = true }
 
-func portRetries(s *site)       { s.out.Retrying = 2 }
+func portRetries(s *site)       { s.out.Retrying, s.out.Waiting = 2, 2 }
 func portStepFails(s *site)     { s.out.Steps = &api.StepsStatus{Error: "no key"} }
 func locationStepFails(s *site) { s.in.Steps = &api.StepsStatus{Error: "no key"} }
 func queueServerFails(s *site)  { s.Nodes[1].QueueServer = &api.QueueServer{State: "failed"} }

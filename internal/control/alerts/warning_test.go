@@ -15,7 +15,7 @@ func TestStalledSendHasItsOwnAlert(t *testing.T) {
 	} {
 		var got []string
 		port := api.PortStatus{Name: "out", State: "ready", Warning: "no progress", WarningCodes: codes}
-		for _, a := range Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, SendPorts: []api.PortStatus{port}}) {
+		for _, a := range With(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, SendPorts: []api.PortStatus{port}}, Facts{}) {
 			got = append(got, a.Type)
 		}
 		if !slices.Equal(got, want) {

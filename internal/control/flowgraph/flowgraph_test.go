@@ -37,7 +37,7 @@ func sample() *Graph {
 	})
 	in.Queues = []apitypes.QueueUse{{Name: "q", Ports: []string{"enqueue"}, Locations: []string{"dequeue"}}}
 	in.Status.Nodes = []apitypes.NodeStatus{{QueueServer: &apitypes.QueueServer{Queues: []apitypes.Queue{{Name: "q", Waiting: 3}}}}}
-	in.Status.SendPorts[1].Down, in.Status.SendPorts[1].Retrying = true, 7
+	in.Status.SendPorts[1].Down, in.Status.SendPorts[1].Waiting = true, 7
 	in.Traffic = &apitypes.TrafficSummary{Links: []apitypes.TrafficLink{{Location: "in", Port: "enqueue", PerMinute: 600}, {Location: "pay", Port: "bank", PerMinute: 2}}}
 	return Build(in)
 }

@@ -155,7 +155,7 @@ func (b *builder) undelivered(location string) int {
 
 func (b *builder) waiting(port string) int {
 	if p := b.ports[port]; p != nil {
-		return cmp.Or(p.Waiting, p.Retrying) // releases up to 0.5.0 report only the latter
+		return p.Waiting
 	}
 	return 0
 }

@@ -14,8 +14,8 @@ func TestLabelsOfCrossingEdges(t *testing.T) {
 		ReceiveLocations: map[string]config.ReceiveLocation{"a": both, "b": both},
 		SendPorts:        map[string]config.SendPort{"x": {}, "y": {}},
 	})
-	in.Status.SendPorts[0].Retrying = 40
-	in.Status.SendPorts[1].Retrying = 1
+	in.Status.SendPorts[0].Waiting = 40
+	in.Status.SendPorts[1].Waiting = 1
 	in.Traffic = &apitypes.TrafficSummary{}
 	for i, location := range []string{"a", "b"} {
 		in.Status.ReceiveLocations[i].Undelivered = 20

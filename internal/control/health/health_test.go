@@ -25,7 +25,7 @@ func TestLocationHealthReflectsMoreThanItsState(t *testing.T) {
 			ReceiveLocations: []api.LocationStatus{{Name: "in", Host: "h", State: "idle"}},
 		}
 		change(s, &s.ReceiveLocations[0])
-		s.Attention = alerts.Of(s)
+		s.Attention = alerts.With(s, alerts.Facts{})
 		if got := NewIndex(s).Location(&s.ReceiveLocations[0]); got != want {
 			t.Errorf("got %v, want %v", got, want)
 		}

@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
@@ -52,7 +50,7 @@ func (s *Store) Repair(ctx context.Context, c Cluster) {
 		}
 		peers, starts = nowPeers, nowStarts
 		for _, peer := range peers {
-			if err := s.copyFrom(ctx, c, peer); err != nil && status.Code(err) != codes.Unimplemented {
+			if err := s.copyFrom(ctx, c, peer); err != nil {
 				s.cfg.Log.Debug("cannot copy the journal", "from", peer, "error", err)
 			}
 		}

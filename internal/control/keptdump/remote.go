@@ -12,8 +12,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/fairlead-io/fairlead/internal/control/keptdump/keptdumppb"
 	"github.com/fairlead-io/fairlead/runtime/kept"
@@ -86,9 +84,6 @@ func holdRemote(ctx context.Context, conn grpc.ClientConnInterface) (hold, error
 	})
 	if err == nil {
 		err = h.receive(io.Discard)
-	}
-	if status.Code(err) == codes.Unimplemented {
-		err = errors.New("it runs an older version")
 	}
 	if err != nil {
 		h.Release()

@@ -15,7 +15,7 @@ type Drill struct {
 	// Summary is the result in one line.
 	Summary string `json:"summary"`
 	// Recorded is false if the drill left no event and neither raised nor cleared an alert, because no
-	// node could be checked or some nodes run an older version.
+	// node could be checked.
 	Recorded bool        `json:"recorded"`
 	Nodes    []DrillNode `json:"nodes"`
 	Moves    []DrillMove `json:"moves"`

@@ -43,7 +43,7 @@ type EventSubject struct {
 	Name string `json:"name"`
 	// Message is the ID of a message of that location.
 	Message string `json:"message,omitempty"`
-	// Alert is the key of the alert that was raised or resolved. Events from release 0.6.0 or earlier lack it.
+	// Alert is the key of the alert that was raised or resolved. Old events may lack it.
 	Alert string `json:"alert,omitempty"`
 }
 

@@ -69,7 +69,7 @@ type Message struct {
 	Received *time.Time `json:"received,omitempty"`
 	Settled  *time.Time `json:"settled,omitempty"`
 	// Waits has an entry for each port at which the message is queued. It is omitted if the node
-	// that delivers the message does not respond, or runs version 0.4.0 or earlier.
+	// that delivers the message does not respond.
 	Waits []Wait `json:"waits,omitempty"`
 	// Attempts are the latest failed attempts, the newest last.
 	Attempts []Attempt `json:"attempts"`

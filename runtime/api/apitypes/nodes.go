@@ -42,8 +42,7 @@ type NodeStatus struct {
 	// DeployFileError explains why the file in the node's deploy setting was not applied, and
 	// how to fix it.
 	DeployFileError string `json:"deploy_file_error,omitempty"`
-	// Readiness is nil if the node is not running, if there is no quorum, or if the responding
-	// node runs an older version.
+	// Readiness is nil if the node is not running, or if there is no quorum.
 	Readiness *Readiness `json:"readiness,omitempty"`
 }
 

@@ -98,7 +98,7 @@ const (
 	EvidenceBatched = "batched"
 )
 
-// DeliveryReceipt records one delivery to a send port. A receipt from version 0.6.0 or earlier has only the
+// DeliveryReceipt records one delivery to a send port. An old receipt may have only the
 // time, node and name.
 type DeliveryReceipt struct {
 	// At is when the delivery was confirmed, and Node is the node that made it.

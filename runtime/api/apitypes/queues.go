@@ -132,9 +132,9 @@ type Queue struct {
 	Name string `json:"name"`
 	// Waiting is the number of messages that at least one reader has not settled.
 	Waiting uint64 `json:"waiting"`
-	// Replicas is the number of servers that store the queue. Older servers report 0.
+	// Replicas is the number of servers that store the queue.
 	Replicas int `json:"replicas,omitempty"`
-	// Holders are the nodes that store the queue; empty for a single or an older server.
+	// Holders are the nodes that store the queue; empty for a single server.
 	Holders []string `json:"holders,omitempty"`
 	// Missing lists the nodes whose replica is offline or lagging.
 	Missing []string `json:"missing,omitempty"`

@@ -15,8 +15,7 @@ type Status struct {
 	NotifyFailures []NotifyFailure `json:"notify_failures,omitempty"`
 	// MissingAdapters lists the pinned binaries that nodes lack.
 	MissingAdapters []MissingAdapter `json:"missing_adapters,omitempty"`
-	// Attention lists the alerts, the most urgent first. It is nil if there are none, or if the
-	// node runs an older version that leaves computing them to the client.
+	// Attention lists the alerts, the most urgent first. It is nil if there are none.
 	Attention []Attention `json:"attention,omitempty"`
 	// AlertsListed is true if Attention has all of the caller's alerts, even if it is empty.
 	AlertsListed bool `json:"alerts_listed,omitempty"`
@@ -30,7 +29,7 @@ type Attention struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 	// Applications lists the applications that the alert concerns. "*" stands for all. It is nil if
-	// the alert is only for the cluster's operators, and in responses from older nodes.
+	// the alert is only for the cluster's operators.
 	Applications *Audience `json:"applications,omitempty"`
 	// LastFailure is the time of the newest failure in an alert that counts failures, such as
 	// suspended messages. A later time than before means that something new has failed.
@@ -53,10 +52,9 @@ type Attention struct {
 	// this one, which is not displayed or sent by itself.
 	CausedBy string `json:"caused_by,omitempty"`
 	// Type names the condition, such as "node-dead". docs/reference/alerts.md has an entry for
-	// each type. Type, Title, Cause and Action are empty in responses from older nodes: show Text then.
+	// each type.
 	Type string `json:"type,omitempty"`
 	// Severity is critical, warning or info. An info alert needs no action, and sends no notification.
-	// It is empty in responses from older nodes.
 	Severity string `json:"severity,omitempty"`
 	// Description is the deployment's note for operators about the location or port.
 	Description string `json:"description,omitempty"`

@@ -13,7 +13,7 @@ type StepsStatus struct {
 	// Warnings are conditions that the steps report, such as a key that expires soon. Each starts
 	// with the step's number and name.
 	Warnings []string `json:"warnings,omitempty"`
-	// WarningDetails has the same warnings as fields. It is absent if the node runs release 0.6.0 or earlier.
+	// WarningDetails has the same warnings as fields.
 	WarningDetails []StepWarning `json:"warning_details,omitempty"`
 }
 

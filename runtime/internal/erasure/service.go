@@ -189,8 +189,6 @@ func describe(err error) string {
 	switch {
 	case err == nil:
 		return ""
-	case s.Code() == codes.Unimplemented:
-		return "runs an earlier release and needs an upgrade"
 	case s.Code() == codes.DeadlineExceeded, errors.Is(err, context.DeadlineExceeded):
 		return "did not finish in time"
 	case fromCall:

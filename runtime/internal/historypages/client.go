@@ -19,16 +19,8 @@ import (
 // Timeout limits the wait for each page.
 const Timeout = 5 * time.Second
 
-// Ask queries the history of another node, of any version.
-func Ask(ctx context.Context, conn grpc.ClientConnInterface, r *peerpb.HistoryRequest) (Answer, error) {
-	a, err := askInPages(ctx, conn, r)
-	if status.Code(err) == codes.Unimplemented {
-		return AskSingleReply(ctx, peerpb.NewPeerClient(conn), r)
-	}
-	return a, err
-}
-
-func askInPages(ctx context.Context, conn grpc.ClientConnInterface, r *peerpb.HistoryRequest) (a Answer, err error) {
+// Ask queries the history of another node.
+func Ask(ctx context.Context, conn grpc.ClientConnInterface, r *peerpb.HistoryRequest) (a Answer, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	silence := time.AfterFunc(Timeout, cancel)
@@ -49,28 +41,6 @@ func askInPages(ctx context.Context, conn grpc.ClientConnInterface, r *peerpb.Hi
 			return a, err
 		}
 	}
-}
-
-// AskSingleReply is like [Ask], but uses only Peer.History.
-func AskSingleReply(ctx context.Context, client peerpb.PeerClient, r *peerpb.HistoryRequest) (a Answer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	reply, err := client.History(ctx, r)
-	if err != nil {
-		return a, err
-	}
-	if reply.GetCoverage() != nil || len(r.GetMessages()) == 0 {
-		err = a.add(reply)
-		return a, err
-	}
-	for _, id := range r.GetMessages() { // up to version 0.6.0, a node finds one message at a time
-		one, err := AskSingleReply(ctx, client, &peerpb.HistoryRequest{Message: id})
-		if err != nil {
-			return a, err
-		}
-		a.Records = append(a.Records, one.Records...)
-	}
-	return a, nil
 }
 
 func (a *Answer) add(page *peerpb.HistoryReply) error {

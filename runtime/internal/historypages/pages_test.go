@@ -67,28 +67,6 @@ func TestAnswerOfAnySizeArrivesWhole(t *testing.T) {
 	}
 }
 
-type singleReplyServer struct {
-	peerpb.UnimplementedPeerServer
-	history History
-}
-
-func (s singleReplyServer) History(ctx context.Context, r *peerpb.HistoryRequest) (*peerpb.HistoryReply, error) {
-	return Server{History: s.history}.SingleReply(ctx, r)
-}
-
-func TestSingleReplyHasTheNewestRecordsThatFit(t *testing.T) {
-	server := grpc.NewServer()
-	peerpb.RegisterPeerServer(server, singleReplyServer{history: historyOf(100)})
-	conn := connect(t, server)
-	got, err := Ask(t.Context(), conn, &peerpb.HistoryRequest{Limit: 2000})
-	if err != nil || !got.Truncated || !reflect.DeepEqual(got.Records, historyOf(50).Records) {
-		t.Errorf("got %d records, truncated %t, %v, want the newest 50 as a truncated list", len(got.Records), got.Truncated, err)
-	}
-	if got, err := Ask(t.Context(), conn, &peerpb.HistoryRequest{Messages: []string{"0", "99"}}); !peererr.Answered(err) {
-		t.Errorf("named messages: got %d records, %v, want an error instead of omissions", len(got.Records), err)
-	}
-}
-
 type slowStream struct {
 	grpc.ServerStream
 	delay time.Duration

@@ -12,7 +12,7 @@ type Answer struct {
 	Records []tracking.Record
 	// Truncated means that further records match.
 	Truncated bool
-	// Coverage is as in peerpb.HistoryReply. It is nil up to version 0.6.0.
+	// Coverage is as in peerpb.HistoryReply.
 	Coverage []byte
 }
 
@@ -20,7 +20,7 @@ type Answer struct {
 func QueryOf(r *peerpb.HistoryRequest) tracking.Query {
 	q := tracking.Query{Message: r.GetMessage(), Location: r.GetLocation(), Limit: int(r.GetLimit()), Text: r.GetText(), Search: r.GetSearch(), ByArrival: r.GetByArrival()}
 	q.IDPrefix, q.WithoutChecksum = r.GetIdPrefix(), r.GetWithoutChecksum()
-	if q.Text == q.IDPrefix { // it is for older nodes, and may be too short for a search
+	if q.Text == q.IDPrefix { // release 0.8.0 repeats the prefix there, which may be too short for a search
 		q.Text = ""
 	}
 	if ns := r.GetSinceNs(); ns != 0 {

@@ -9,12 +9,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-const (
-	// pageBytes is the size at which a page takes no further record.
-	pageBytes = 128 << 10
-	// maxSingleReply is the size that nodes up to version 0.7.0 accept, less room for the framing.
-	maxSingleReply = 4<<20 - 1<<10
-)
+// pageBytes is the size at which a page takes no further record.
+const pageBytes = 128 << 10
 
 // History is the history on this node.
 type History interface {
@@ -43,26 +39,6 @@ func (s Server) Query(r *peerpb.HistoryRequest, stream historypagespb.HistoryPag
 		if err := stream.Send(page); err != nil || len(rest) == 0 {
 			return err
 		}
-	}
-}
-
-// SingleReply answers Peer.History. It truncates a list to the newest records that the caller accepts.
-func (s Server) SingleReply(ctx context.Context, r *peerpb.HistoryRequest) (*peerpb.HistoryReply, error) {
-	a, err := s.answer(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	// A caller that names its messages would take the omitted ones for unknown.
-	isList := len(r.GetMessages()) == 0 && len(r.GetDescribe()) == 0
-	q := QueryOf(r)
-	for {
-		data, err := json.Marshal(a.Records)
-		fits := len(data)+len(a.Coverage) <= maxSingleReply
-		if fits || !isList || len(a.Records) <= 1 {
-			return &peerpb.HistoryReply{Json: data, Truncated: a.Truncated, Coverage: a.Coverage}, err
-		}
-		q.Limit = len(a.Records) / 2
-		a.Records, a.Truncated = q.Trim(tracking.Page{Records: a.Records})
 	}
 }
 

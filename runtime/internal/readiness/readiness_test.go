@@ -63,7 +63,7 @@ func (c *cluster) assess() (risks string, raised []api.Attention) {
 			list = append(list, node+":"+r.Kind)
 		}
 	}
-	return strings.Join(list, " "), alerts.Of(c.Status)
+	return strings.Join(list, " "), alerts.With(c.Status, alerts.Facts{})
 }
 
 func TestEachCauseRaisesOneAlert(t *testing.T) {

@@ -65,7 +65,7 @@ func (s *Set) Run(ctx context.Context, c Cluster) {
 		if delay = idleInterval; copied > 0 { // a batch also ends with its segment, so even a small one may not be the last
 			delay = batchInterval
 		}
-		if err == nil || status.Code(err) == codes.Unimplemented { // an earlier version
+		if err == nil {
 			quietSince = time.Now()
 		} else if time.Since(quietSince) >= warnAfter && ctx.Err() == nil {
 			quietSince = time.Now()

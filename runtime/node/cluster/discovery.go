@@ -50,7 +50,7 @@ func (c *Cluster) askMissing(ctx context.Context) (addresses []string) {
 		requests.Go(func() {
 			address, err := c.cfg.GossipAddress(ctx, candidate)
 			if err != nil || address == "" {
-				return // it is down, or runs 0.4.0 or earlier
+				return // it is down
 			}
 			mu.Lock()
 			defer mu.Unlock()

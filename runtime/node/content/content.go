@@ -157,9 +157,6 @@ func (f *Finder) copyOf(ctx context.Context, r *peerpb.ContentRequest) (*api.Con
 			continue
 		}
 		there, failure := f.findOn(ctx, m.Name, r)
-		if status.Code(failure) == codes.Unimplemented {
-			failure = nil // an older version, which stores copies but cannot serve them
-		}
 		found, err = there, errors.Join(err, failure)
 	}
 	if found != nil {

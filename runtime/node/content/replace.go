@@ -54,9 +54,6 @@ func (f *Finder) ReplaceMessage(ctx context.Context, id string, r apitypes.Repla
 		Ports: reply.GetPorts(), SkippedPorts: reply.GetSkippedPorts(), SkippedParts: reply.GetSkippedParts(), FailingParts: reply.GetFailingParts(),
 		Warnings: reply.GetWarnings(),
 	}
-	if !reply.GetRanPortSteps() {
-		result.Warnings = []string{"the ports' steps were not checked, because node " + m.Node + " runs an older version"}
-	}
 	if !r.DryRun {
 		result.ID = request.GetMessage()
 		f.cfg.Copies.Note(tracking.Entry{Message: m.ID, Location: m.Location, Key: m.Key, Kind: tracking.Discarded, Node: f.cfg.Node, Text: "corrected by " + request.GetBy()})

@@ -2495,7 +2495,7 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\vdestination\x18\x14 \x01(\x06R\vdestination\"\x0f\n" +
 	"\rStatusRequest\"!\n" +
 	"\vStatusReply\x12\x12\n" +
-	"\x04json\x18\x01 \x01(\fR\x04json2\x88\a\n" +
+	"\x04json\x18\x01 \x01(\fR\x04json2\xbb\x06\n" +
 	"\x04Peer\x12E\n" +
 	"\x05Renew\x12\x1e.fairlead.peer.v1.RenewRequest\x1a\x1c.fairlead.peer.v1.RenewReply\x12K\n" +
 	"\aPropose\x12 .fairlead.peer.v1.ProposeRequest\x1a\x1e.fairlead.peer.v1.ProposeReply\x12M\n" +
@@ -2504,8 +2504,7 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\bWithdraw\x12!.fairlead.peer.v1.WithdrawRequest\x1a\x1f.fairlead.peer.v1.WithdrawReply\x12H\n" +
 	"\x06Status\x12\x1f.fairlead.peer.v1.StatusRequest\x1a\x1d.fairlead.peer.v1.StatusReply\x12B\n" +
 	"\x04Died\x12\x1d.fairlead.peer.v1.DiedRequest\x1a\x1b.fairlead.peer.v1.DiedReply\x12B\n" +
-	"\x04Poll\x12\x1d.fairlead.peer.v1.PollRequest\x1a\x1b.fairlead.peer.v1.PollReply\x12K\n" +
-	"\aHistory\x12 .fairlead.peer.v1.HistoryRequest\x1a\x1e.fairlead.peer.v1.HistoryReply\x12M\n" +
+	"\x04Poll\x12\x1d.fairlead.peer.v1.PollRequest\x1a\x1b.fairlead.peer.v1.PollReply\x12M\n" +
 	"\aContent\x12 .fairlead.peer.v1.ContentRequest\x1a\x1e.fairlead.peer.v1.ContentReply0\x01\x12E\n" +
 	"\x05Reach\x12\x1e.fairlead.peer.v1.ReachRequest\x1a\x1c.fairlead.peer.v1.ReachReply\x12K\n" +
 	"\aApplied\x12 .fairlead.peer.v1.AppliedRequest\x1a\x1e.fairlead.peer.v1.AppliedReply2W\n" +
@@ -2589,30 +2588,28 @@ var file_runtime_transport_peerpb_peer_proto_depIdxs = []int32{
 	30, // 14: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
 	9,  // 15: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
 	11, // 16: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
-	13, // 17: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
-	16, // 18: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
-	18, // 19: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
-	7,  // 20: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
-	5,  // 21: fairlead.peer.v1.Messages.Suspend:input_type -> fairlead.peer.v1.SuspendRequest
-	1,  // 22: fairlead.peer.v1.Retries.Retry:input_type -> fairlead.peer.v1.RetryRequest
-	3,  // 23: fairlead.peer.v1.Drills.Examine:input_type -> fairlead.peer.v1.ExamineRequest
-	21, // 24: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
-	23, // 25: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
-	29, // 26: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
-	26, // 27: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
-	28, // 28: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
-	31, // 29: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
-	10, // 30: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
-	12, // 31: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
-	15, // 32: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
-	17, // 33: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
-	19, // 34: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
-	8,  // 35: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
-	6,  // 36: fairlead.peer.v1.Messages.Suspend:output_type -> fairlead.peer.v1.SuspendReply
-	2,  // 37: fairlead.peer.v1.Retries.Retry:output_type -> fairlead.peer.v1.RetryReply
-	4,  // 38: fairlead.peer.v1.Drills.Examine:output_type -> fairlead.peer.v1.ExamineReply
-	24, // [24:39] is the sub-list for method output_type
-	9,  // [9:24] is the sub-list for method input_type
+	16, // 17: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
+	18, // 18: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
+	7,  // 19: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
+	5,  // 20: fairlead.peer.v1.Messages.Suspend:input_type -> fairlead.peer.v1.SuspendRequest
+	1,  // 21: fairlead.peer.v1.Retries.Retry:input_type -> fairlead.peer.v1.RetryRequest
+	3,  // 22: fairlead.peer.v1.Drills.Examine:input_type -> fairlead.peer.v1.ExamineRequest
+	21, // 23: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
+	23, // 24: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
+	29, // 25: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
+	26, // 26: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
+	28, // 27: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
+	31, // 28: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
+	10, // 29: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
+	12, // 30: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
+	17, // 31: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
+	19, // 32: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
+	8,  // 33: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
+	6,  // 34: fairlead.peer.v1.Messages.Suspend:output_type -> fairlead.peer.v1.SuspendReply
+	2,  // 35: fairlead.peer.v1.Retries.Retry:output_type -> fairlead.peer.v1.RetryReply
+	4,  // 36: fairlead.peer.v1.Drills.Examine:output_type -> fairlead.peer.v1.ExamineReply
+	23, // [23:37] is the sub-list for method output_type
+	9,  // [9:23] is the sub-list for method input_type
 	9,  // [9:9] is the sub-list for extension type_name
 	9,  // [9:9] is the sub-list for extension extendee
 	0,  // [0:9] is the sub-list for field type_name

@@ -29,7 +29,6 @@ const (
 	Peer_Status_FullMethodName   = "/fairlead.peer.v1.Peer/Status"
 	Peer_Died_FullMethodName     = "/fairlead.peer.v1.Peer/Died"
 	Peer_Poll_FullMethodName     = "/fairlead.peer.v1.Peer/Poll"
-	Peer_History_FullMethodName  = "/fairlead.peer.v1.Peer/History"
 	Peer_Content_FullMethodName  = "/fairlead.peer.v1.Peer/Content"
 	Peer_Reach_FullMethodName    = "/fairlead.peer.v1.Peer/Reach"
 	Peer_Applied_FullMethodName  = "/fairlead.peer.v1.Peer/Applied"
@@ -58,8 +57,6 @@ type PeerClient interface {
 	Died(ctx context.Context, in *DiedRequest, opts ...grpc.CallOption) (*DiedReply, error)
 	// Poll makes a receive location on this node poll its source now.
 	Poll(ctx context.Context, in *PollRequest, opts ...grpc.CallOption) (*PollReply, error)
-	// History returns the message history that this node has recorded.
-	History(ctx context.Context, in *HistoryRequest, opts ...grpc.CallOption) (*HistoryReply, error)
 	// Content streams one part of a message's content, either from this node's copy or, if requested
 	// and this node owns the location, from the source. The first reply has no data.
 	Content(ctx context.Context, in *ContentRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ContentReply], error)
@@ -161,16 +158,6 @@ func (c *peerClient) Poll(ctx context.Context, in *PollRequest, opts ...grpc.Cal
 	return out, nil
 }
 
-func (c *peerClient) History(ctx context.Context, in *HistoryRequest, opts ...grpc.CallOption) (*HistoryReply, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(HistoryReply)
-	err := c.cc.Invoke(ctx, Peer_History_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
 func (c *peerClient) Content(ctx context.Context, in *ContentRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ContentReply], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	stream, err := c.cc.NewStream(ctx, &Peer_ServiceDesc.Streams[1], Peer_Content_FullMethodName, cOpts...)
@@ -233,8 +220,6 @@ type PeerServer interface {
 	Died(context.Context, *DiedRequest) (*DiedReply, error)
 	// Poll makes a receive location on this node poll its source now.
 	Poll(context.Context, *PollRequest) (*PollReply, error)
-	// History returns the message history that this node has recorded.
-	History(context.Context, *HistoryRequest) (*HistoryReply, error)
 	// Content streams one part of a message's content, either from this node's copy or, if requested
 	// and this node owns the location, from the source. The first reply has no data.
 	Content(*ContentRequest, grpc.ServerStreamingServer[ContentReply]) error
@@ -276,9 +261,6 @@ func (UnimplementedPeerServer) Died(context.Context, *DiedRequest) (*DiedReply, 
 }
 func (UnimplementedPeerServer) Poll(context.Context, *PollRequest) (*PollReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Poll not implemented")
-}
-func (UnimplementedPeerServer) History(context.Context, *HistoryRequest) (*HistoryReply, error) {
-	return nil, status.Error(codes.Unimplemented, "method History not implemented")
 }
 func (UnimplementedPeerServer) Content(*ContentRequest, grpc.ServerStreamingServer[ContentReply]) error {
 	return status.Error(codes.Unimplemented, "method Content not implemented")
@@ -443,24 +425,6 @@ func _Peer_Poll_Handler(srv interface{}, ctx context.Context, dec func(interface
 	return interceptor(ctx, in, info, handler)
 }
 
-func _Peer_History_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(HistoryRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(PeerServer).History(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Peer_History_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(PeerServer).History(ctx, req.(*HistoryRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
 func _Peer_Content_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(ContentRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -542,10 +506,6 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Poll",
 			Handler:    _Peer_Poll_Handler,
-		},
-		{
-			MethodName: "History",
-			Handler:    _Peer_History_Handler,
 		},
 		{
 			MethodName: "Reach",

@@ -94,7 +94,7 @@ func TestALoadingStoreIsNoFailure(t *testing.T) {
 			t.Errorf("%s: got %+v, want that reason and an unknown backlog", why, status)
 		}
 		got := ""
-		for _, a := range alerts.Of(&apitypes.Status{Cluster: apitypes.ClusterStatus{Quorum: true}, ReceiveLocations: []apitypes.LocationStatus{status}}) {
+		for _, a := range alerts.With(&apitypes.Status{Cluster: apitypes.ClusterStatus{Quorum: true}, ReceiveLocations: []apitypes.LocationStatus{status}}, alerts.Facts{}) {
 			got += a.Type
 		}
 		if got != want {

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
@@ -34,7 +33,7 @@ func TestTeamSeesItsAlertsButNotWhoSharesThem(t *testing.T) {
 		status, _ := f.Status(ctx)
 		events, _ := f.Events(ctx, 0)
 		shown, _ := json.Marshal([]any{status, events})
-		if len(alerts.Listed(status)) != want || len(events) != want || strings.Contains(string(shown), "payroll") {
+		if len(status.Attention) != want || len(events) != want || strings.Contains(string(shown), "payroll") {
 			t.Errorf("%s got %s, want %d alerts and events", team, shown, want)
 		}
 	}

@@ -39,7 +39,6 @@ func (rn *Runner) ForgetCounter(ctx context.Context, name string, r apitypes.Cou
 	return rn.editCounter(ctx, &pb.EditCounter{Action: pb.EditCounter_FORGET, Name: name, Key: r.Key})
 }
 
-// editCounter needs no version check, because an older ledger has no counters.
 func (rn *Runner) editCounter(ctx context.Context, e *pb.EditCounter) (*apitypes.CounterStatus, error) {
 	_, err := rn.cfg.View.Counter(ctx, e.Name)
 	if err != nil {

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,9 +19,6 @@ import (
 type Examiner interface {
 	Examine(ctx context.Context, node string, hosts []string, deployment uint64) ([]api.DrillEndpoint, error)
 }
-
-// ErrDrillsUnsupported is an [Examiner]'s error for a node that runs an older version.
-var ErrDrillsUnsupported = errors.New("its version of Fairlead does not support drills; upgrade it")
 
 // recordTimeout limits the commit of a drill's result.
 const recordTimeout = 10 * time.Second
@@ -141,8 +137,6 @@ func (rn *Runner) examineSuccessors(ctx context.Context, t *drillTarget, hosts [
 			endpoints, err := rn.cfg.Examiner.Examine(ctx, r.Node, hosts, t.status.Cluster.Deployment)
 			r.Result, r.Endpoints = api.DrillPassed, append(r.Endpoints, endpoints...)
 			switch {
-			case errors.Is(err, ErrDrillsUnsupported):
-				r.Result, r.Reason = api.DrillSkipped, err.Error()
 			case err != nil:
 				r.Result, r.Reason = api.DrillFailed, err.Error()
 			case slices.ContainsFunc(endpoints, func(e api.DrillEndpoint) bool { return e.Problem != "" }):

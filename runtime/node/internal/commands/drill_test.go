@@ -18,8 +18,6 @@ type examinerByName struct{}
 
 func (examinerByName) Examine(_ context.Context, node string, _ []string, _ uint64) ([]api.DrillEndpoint, error) {
 	switch node {
-	case "old":
-		return nil, ErrDrillsUnsupported
 	case "firewalled":
 		return []api.DrillEndpoint{{Kind: "port", Name: "erp", Problem: "connection refused"}}, nil
 	}
@@ -28,9 +26,9 @@ func (examinerByName) Examine(_ context.Context, node string, _ []string, _ uint
 
 func TestDrillChecksEveryPossibleSuccessor(t *testing.T) {
 	target := &drillTarget{status: &api.Status{}, group: placement.Group{
-		Owner: "owner", Possible: strings.Fields("owner fine drained firewalled old dead witness"),
+		Owner: "owner", Possible: strings.Fields("owner fine drained firewalled dead witness"),
 	}}
-	for _, name := range strings.Fields("owner fine drained firewalled old dead witness excluded") {
+	for _, name := range strings.Fields("owner fine drained firewalled dead witness excluded") {
 		n := api.NodeStatus{Name: name, Role: "member", State: "alive"}
 		switch name {
 		case "witness":
@@ -46,7 +44,7 @@ func TestDrillChecksEveryPossibleSuccessor(t *testing.T) {
 	for _, n := range d.Nodes {
 		fmt.Fprintf(&got, "%s %s (%s)\n", n.Node, n.Result, n.Reason)
 	}
-	want := "fine passed ()\ndrained passed ()\nfirewalled failed ()\nold skipped (" + ErrDrillsUnsupported.Error() + ")\ndead skipped (it is dead)\n"
+	want := "fine passed ()\ndrained passed ()\nfirewalled failed ()\ndead skipped (it is dead)\n"
 	if got.String() != want {
 		t.Errorf("got\n%swant\n%s", &got, want)
 	}

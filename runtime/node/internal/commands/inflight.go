@@ -6,9 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -67,8 +64,6 @@ func (rn *Runner) suspendAtOwner(ctx context.Context, m *api.Message, reason str
 	}
 	reply, err := client.Suspend(ctx, &peerpb.SuspendRequest{Location: m.Location, Key: m.Key, Reason: reason})
 	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return fmt.Errorf("it is %s on %s, whose version cannot stop a delivery; upgrade that node", m.State, m.Node)
 	case err != nil:
 		return fmt.Errorf("%s did not confirm that it stopped the delivery, so the message may be suspended now; try again: %w", m.Node, err)
 	case reply.GetRefusal() != "":

@@ -62,8 +62,6 @@ func (rn *Runner) previewAt(ctx context.Context, node string, r *peerpb.PollRequ
 		return nil, err
 	case reply.GetError() != "":
 		return nil, errors.New(reply.GetError())
-	case len(reply.GetPreview()) == 0:
-		return nil, errors.New("node " + node + " runs an older version of Fairlead")
 	}
 	var preview api.ReleasePreview
 	return &preview, json.Unmarshal(reply.GetPreview(), &preview)

@@ -94,7 +94,7 @@ func (f *Finder) candidates() (addresses []string) {
 }
 
 // contact makes this node and a duplicate's node known to each other. It skips a node that reports no
-// cluster: an empty one would join this cluster, and releases up to 0.6.0 exit when they meet a copy.
+// cluster, because an empty one would join this cluster.
 func (f *Finder) contact(ctx context.Context, address string) {
 	ctx, cancel := context.WithTimeout(ctx, searchEvery)
 	defer cancel()

@@ -57,7 +57,7 @@ func Follow(ctx context.Context, own *sessions.Shared, members func() map[string
 
 type source struct{ revision string }
 
-// pull returns nothing if the member is unchanged, unreachable or of an earlier release.
+// pull returns nothing if the member is unchanged or unreachable.
 func (s *source) pull(ctx context.Context, conn grpc.ClientConnInterface) (records []sessions.Record) {
 	reply, err := sessionpb.NewSessionsClient(conn).List(ctx, &sessionpb.Request{Revision: s.revision})
 	if err != nil {
