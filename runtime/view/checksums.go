@@ -31,7 +31,7 @@ func (v *View) addChecksumGap(ctx context.Context, f api.MessageFilter, c *apity
 		}
 	}
 	if !newest.IsZero() {
-		c.Gaps = append(c.Gaps, "some messages up to "+formatTime(newest)+" have no recorded checksum, for example because version 0.6.0 or earlier handled them")
+		c.Gaps = append(c.Gaps, "some messages up to "+formatTime(newest)+" have no recorded checksum")
 	}
 	waiting := map[string]bool{}
 	unlisted, err := v.items().eachStoredMatch(ctx, f, 1, func(m *api.Message) (bool, error) {
