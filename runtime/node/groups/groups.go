@@ -26,7 +26,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
 	"github.com/fairlead-io/fairlead/runtime/node/succession"
-	"github.com/fairlead-io/fairlead/runtime/node/survivors"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -87,7 +86,7 @@ type Config struct {
 // Groups are the running groups of a node. Safe for concurrent use.
 type Groups struct {
 	cfg       Config
-	survivors survivors.StuckProcesses
+	survivors stuckProcesses
 	renewals  *renewal.Watcher
 	standby   *reach.Standby
 	flowCache flowCache

@@ -9,7 +9,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
-	"github.com/fairlead-io/fairlead/runtime/node/survivors"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -100,13 +99,13 @@ func (g *group) launchable(id handlerID, p *plan, feed *listenerFeed) host.Handl
 		},
 		Resolve: func(ctx context.Context, e host.Endpoint) (*adapterpb.Endpoint, error) {
 			h := with(e)
-			if err := g.survivors.At(survivors.EndpointsOf(&planning.Group{Locations: g.exchangeLocations()}, h.Host, id.adapter)); err != nil {
+			if err := g.survivors.At(stuckEndpointsOf(&planning.Group{Locations: g.exchangeLocations()}, h.Host, id.adapter)); err != nil {
 				return nil, err
 			}
 			return g.cfg.Launcher.Resolve(ctx, h, e)
 		},
 		Admit:       func(ctx context.Context, e host.Endpoint) error { return g.cfg.Launcher.CheckLinks(ctx, id.adapter, e) },
-		Predecessor: func() error { return g.survivors.At(survivors.EndpointsOf(p.Group, spec, id.adapter)) },
+		Predecessor: func() error { return g.survivors.At(stuckEndpointsOf(p.Group, spec, id.adapter)) },
 	}
 }
 
@@ -137,9 +136,9 @@ func (g *group) endHandler(h *runningHandler, end func(*host.Host) error) {
 	h.tasks.Wait()
 }
 
-func (g *group) hostsOf(h *runningHandler) survivors.Hosts {
+func (g *group) hostsOf(h *runningHandler) handlerHosts {
 	p := h.planned.Load()
-	return survivors.Hosts{
+	return handlerHosts{
 		Plan:  &planning.Group{Hosts: []planning.Host{p.handlers[h.id]}, Locations: p.Locations},
 		Group: g.tenure.Group, Hosts: map[string]*host.Host{h.id.host: h.Host},
 	}

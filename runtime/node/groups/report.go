@@ -10,14 +10,13 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
-	"github.com/fairlead-io/fairlead/runtime/node/survivors"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/view"
 )
 
 // Report adds the state of the running groups to the node's report.
 func (gs *Groups) Report(to *view.Report) {
-	var running []survivors.Hosts
+	var running []handlerHosts
 	for _, g := range gs.list() {
 		if p := g.appliedPlan(); p != nil {
 			running = append(running, g.report(to, p)...)
@@ -36,7 +35,7 @@ func (gs *Groups) Report(to *view.Report) {
 	to.Burden, to.Stuck = gs.OverloadReason(), gs.survivors.Report(running)
 }
 
-func (g *group) report(to *view.Report, p *plan) (running []survivors.Hosts) {
+func (g *group) report(to *view.Report, p *plan) (running []handlerHosts) {
 	hosts := map[string][]api.HandlerStatus{}
 	for _, h := range p.Hosts {
 		hosts[h.Name] = nil

@@ -1,6 +1,4 @@
-// Package survivors tracks adapter processes that were killed but have not exited. They are
-// blocked in the kernel, usually on an unresponsive network share.
-package survivors
+package groups
 
 import (
 	"context"
@@ -21,16 +19,16 @@ import (
 // killEvery is how often stuck processes are killed again.
 const killEvery = time.Second
 
-// StuckProcesses tracks the stuck processes of a node's stopped hosts. No new process is started
+// stuckProcesses tracks the stuck processes of a node's stopped hosts. No new process is started
 // for the same endpoints while one exists, and the node keeps the group while one could still
 // modify a file. The zero value is ready to use. Safe for concurrent use.
-type StuckProcesses struct {
+type stuckProcesses struct {
 	mu  sync.Mutex
-	all map[process]*stuckEntry
+	all map[stuckKey]*stuckEntry
 }
 
-// process identifies a process: a host has one for each adapter.
-type process struct {
+// stuckKey identifies a process: a host has one for each adapter.
+type stuckKey struct {
 	host    *host.Host
 	adapter string
 	pid     int // set instead of host for a process that runs steps
@@ -39,28 +37,28 @@ type process struct {
 type stuckEntry struct {
 	group, host string
 	since       time.Time
-	endpoints   []Endpoint
+	endpoints   []stuckEndpoint
 	shares      []string
 	host.Survivor
 }
 
-// Hosts holds a group's hosts by name, and the plan that started them.
-type Hosts struct {
+// handlerHosts holds a group's hosts by name, and the plan that started them.
+type handlerHosts struct {
 	Plan  *planning.Group
 	Group string
 	Hosts map[string]*host.Host
 }
 
-// Endpoint identifies an endpoint across deployments.
-type Endpoint struct{ adapter, host, location, port string }
+// stuckEndpoint identifies an endpoint across deployments.
+type stuckEndpoint struct{ adapter, host, location, port string }
 
-// EndpointsOf returns an adapter's endpoints in a host.
-func EndpointsOf(g *planning.Group, h planning.Host, adapter string) []Endpoint {
-	all := []Endpoint{{adapter: adapter, host: h.Name}}
+// stuckEndpointsOf returns an adapter's endpoints in a host.
+func stuckEndpointsOf(g *planning.Group, h planning.Host, adapter string) []stuckEndpoint {
+	all := []stuckEndpoint{{adapter: adapter, host: h.Name}}
 	for _, e := range h.Endpoints[adapter] {
-		one := Endpoint{adapter: adapter, port: e.Name}
+		one := stuckEndpoint{adapter: adapter, port: e.Name}
 		if e.Receive { // a location's items are tracked by its record, which survives a rename
-			one = Endpoint{adapter: adapter, location: e.Name}
+			one = stuckEndpoint{adapter: adapter, location: e.Name}
 			for _, l := range g.Locations {
 				if l.Name == e.Name && l.Record != "" {
 					one.location = l.Record
@@ -73,19 +71,19 @@ func EndpointsOf(g *planning.Group, h planning.Host, adapter string) []Endpoint 
 }
 
 // Add tracks the remaining processes of stopped hosts.
-func (s *StuckProcesses) Add(of Hosts) {
+func (s *stuckProcesses) Add(of handlerHosts) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.all == nil {
-		s.all = map[process]*stuckEntry{}
+		s.all = map[stuckKey]*stuckEntry{}
 	}
 	for _, p := range of.Plan.Hosts {
 		for _, left := range of.Hosts[p.Name].Remaining() {
-			key := process{host: of.Hosts[p.Name], adapter: left.Adapter}
+			key := stuckKey{host: of.Hosts[p.Name], adapter: left.Adapter}
 			if s.all[key] == nil {
 				s.all[key] = &stuckEntry{
 					group: of.Group, host: p.Name, since: time.Now(), Survivor: left,
-					endpoints: EndpointsOf(of.Plan, p, left.Adapter), shares: networkShares(p.Endpoints[left.Adapter]),
+					endpoints: stuckEndpointsOf(of.Plan, p, left.Adapter), shares: networkShares(p.Endpoints[left.Adapter]),
 				}
 			}
 		}
@@ -94,17 +92,17 @@ func (s *StuckProcesses) Add(of Hosts) {
 
 // AddProcess tracks a remaining process that ran steps for a host. It has no endpoints, so it does
 // not keep new processes from starting.
-func (s *StuckProcesses) AddProcess(group, hostName string, pid int, left host.Survivor) {
+func (s *stuckProcesses) AddProcess(group, hostName string, pid int, left host.Survivor) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.all == nil {
-		s.all = map[process]*stuckEntry{}
+		s.all = map[stuckKey]*stuckEntry{}
 	}
-	s.all[process{adapter: left.Adapter, pid: pid}] = &stuckEntry{group: group, host: hostName, since: time.Now(), Survivor: left}
+	s.all[stuckKey{adapter: left.Adapter, pid: pid}] = &stuckEntry{group: group, host: hostName, since: time.Now(), Survivor: left}
 }
 
 // Run keeps killing the stuck processes until they exit, and returns when ctx is done.
-func (s *StuckProcesses) Run(ctx context.Context, log *slog.Logger) {
+func (s *stuckProcesses) Run(ctx context.Context, log *slog.Logger) {
 	pause.Every(ctx, killEvery, func() {
 		var killing sync.WaitGroup
 		for key, p := range s.list() {
@@ -125,10 +123,10 @@ func (s *StuckProcesses) Run(ctx context.Context, log *slog.Logger) {
 }
 
 // list returns a copy of the tracked processes.
-func (s *StuckProcesses) list() map[process]stuckEntry {
+func (s *stuckProcesses) list() map[stuckKey]stuckEntry {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := make(map[process]stuckEntry, len(s.all))
+	all := make(map[stuckKey]stuckEntry, len(s.all))
 	for key, p := range s.all {
 		all[key] = *p
 	}
@@ -136,9 +134,9 @@ func (s *StuckProcesses) list() map[process]stuckEntry {
 }
 
 // At returns an error while a stuck process exists for any of the endpoints.
-func (s *StuckProcesses) At(endpoints []Endpoint) error {
+func (s *stuckProcesses) At(endpoints []stuckEndpoint) error {
 	for _, p := range s.list() {
-		if slices.ContainsFunc(p.endpoints, func(e Endpoint) bool { return slices.Contains(endpoints, e) }) {
+		if slices.ContainsFunc(p.endpoints, func(e stuckEndpoint) bool { return slices.Contains(endpoints, e) }) {
 			return p.Err
 		}
 	}
@@ -146,7 +144,7 @@ func (s *StuckProcesses) At(endpoints []Endpoint) error {
 }
 
 // Holding returns an error while a stuck process of the group could still modify a file.
-func (s *StuckProcesses) Holding(group string) (err error) {
+func (s *stuckProcesses) Holding(group string) (err error) {
 	for _, p := range s.list() {
 		if p.group == group && mayChange(p.Err) {
 			err = errors.Join(err, fmt.Errorf("host %s: %w", p.host, p.Err))
@@ -162,7 +160,7 @@ func mayChange(err error) bool {
 }
 
 // Report describes this node's stuck processes, including those of hosts that are still running.
-func (s *StuckProcesses) Report(running []Hosts) (list []api.StuckProcess) {
+func (s *stuckProcesses) Report(running []handlerHosts) (list []api.StuckProcess) {
 	for _, p := range s.list() {
 		list = append(list, stuckProcess(p.host, p.Survivor, p.since, p.shares))
 	}

@@ -1,4 +1,4 @@
-package survivors
+package groups
 
 import (
 	"strings"
