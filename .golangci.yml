@@ -47,7 +47,7 @@ linters:
             - github.com/fairlead-io/fairlead/internal/biztalk
           deny:
             - pkg: github.com/fairlead-io/fairlead/
-              desc: "internal/biztalk only reads artifacts; runtime/bindings converts them"
+              desc: "internal/biztalk only reads artifacts; internal/authoring/bindings converts them"
         contract:
           files:
             - "${base-path}/internal/contract/**"

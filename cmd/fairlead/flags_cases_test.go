@@ -17,7 +17,7 @@ import (
 const (
 	flagPassphrase = "a long test passphrase"
 	cannedTraffic  = `{"period": "hour", "step_ms": 60000, "points": [{"messages": 40}, {"messages": 2}]}`
-	estateBindings = "${REPO}/runtime/bindings/testdata/estate.xml"
+	estateBindings = "${REPO}/internal/authoring/bindings/testdata/estate.xml"
 )
 
 // flagFixtures are the files in the directory of each run.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/authoring/bindings"
 	"github.com/fairlead-io/fairlead/internal/authoring/migration"
 	"github.com/fairlead-io/fairlead/internal/lib/localpath"
-	"github.com/fairlead-io/fairlead/runtime/bindings"
 	"github.com/fairlead-io/fairlead/runtime/schedule"
 )
 

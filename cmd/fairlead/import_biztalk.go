@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/authoring/bindings"
 	"github.com/fairlead-io/fairlead/internal/authoring/gendir"
 	"github.com/fairlead-io/fairlead/internal/authoring/migration"
 	"github.com/fairlead-io/fairlead/internal/authoring/scaffold"
@@ -19,7 +20,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
-	"github.com/fairlead-io/fairlead/runtime/bindings"
 	"github.com/fairlead-io/fairlead/runtime/node"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/authoring/bindings"
 	"github.com/fairlead-io/fairlead/internal/authoring/migration"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
-	"github.com/fairlead-io/fairlead/runtime/bindings"
 )
 
 func renderMigration(p *page, dir string, r *migration.Report) {

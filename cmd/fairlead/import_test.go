@@ -9,7 +9,7 @@ import (
 )
 
 func TestImportBindingsPrintsOnlyDeploymentToStdout(t *testing.T) {
-	r := fairlead(t, "import", "bindings", "--timezone", "Europe/Paris", "--clustered", "SendHost", "../../runtime/bindings/testdata/estate.xml")
+	r := fairlead(t, "import", "bindings", "--timezone", "Europe/Paris", "--clustered", "SendHost", "../../internal/authoring/bindings/testdata/estate.xml")
 	if r.code != 0 || !strings.HasPrefix(r.out, "# Generated from") || !strings.Contains(r.out, "# Receive locations start as soon as this file is deployed.") || !strings.Contains(r.out, "send-host:\n    clustered: true") {
 		t.Errorf("exit %d, printed\n%s", r.code, r.out)
 	}
@@ -22,7 +22,7 @@ func TestImportBindingsPrintsOnlyDeploymentToStdout(t *testing.T) {
 }
 
 func TestImportBindingsRejectsInvalidInput(t *testing.T) {
-	const estate = "../../runtime/bindings/testdata/estate.xml"
+	const estate = "../../internal/authoring/bindings/testdata/estate.xml"
 	for want, args := range map[string][]string{
 		`no host "Nowhere" in the bindings; the hosts are PaymentHost, ReceiveHost, SendHost`: {"--clustered", "Nowhere", estate},
 		`time zone "Pariss"`: {"--timezone", "Pariss", estate},
@@ -37,7 +37,7 @@ func TestImportBindingsRejectsInvalidInput(t *testing.T) {
 
 func TestImportBindingsAsksForZoneAndClusters(t *testing.T) {
 	env := environment{in: lineByLine("Europe/Paris\n", "SendHost\n"), terminal: true, keyboard: true}
-	r := fairleadIn(t, env, "import", "bindings", "../../runtime/bindings/testdata/estate.xml")
+	r := fairleadIn(t, env, "import", "bindings", "../../internal/authoring/bindings/testdata/estate.xml")
 	if r.code != 0 || !strings.Contains(r.out, "timezone: Europe/Paris") || !strings.Contains(r.out, "send-host:\n    clustered: true") {
 		t.Errorf("exit %d, %s\n%s", r.code, r.err, r.out)
 	}

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/internal/authoring/bindings"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/bindings"
 )
 
 // exported holds BizTalk Server bindings that send files from a folder to an FTP server, and
@@ -69,7 +69,7 @@ func TestImportedBindingsAreDeployed(t *testing.T) {
 	c := testcluster.Start(t, 1)
 
 	// Larger bindings are only validated, because their servers do not exist here.
-	others := map[string]string{"estate.xml": "../../runtime/bindings/testdata/estate.xml", "sample.xml": "../../../shared/reference/bindings-sample.xml"}
+	others := map[string]string{"estate.xml": "../../internal/authoring/bindings/testdata/estate.xml", "sample.xml": "../../../shared/reference/bindings-sample.xml"}
 	for name, path := range others {
 		data, err := os.ReadFile(path)
 		if os.IsNotExist(err) && name == "sample.xml" {

@@ -3,5 +3,5 @@
 // executed.
 //
 // The rule for its packages: they import only each other and internal/lib. Converting the model to a
-// deployment is the job of runtime/bindings.
+// deployment is the job of internal/authoring/bindings.
 package biztalk

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/authoring/bindings"
 	"github.com/fairlead-io/fairlead/internal/control/steptrial"
 	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
 	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
-	"github.com/fairlead-io/fairlead/runtime/bindings"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )

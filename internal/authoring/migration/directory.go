@@ -8,11 +8,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/fairlead-io/fairlead/internal/authoring/bindings"
 	"github.com/fairlead-io/fairlead/internal/authoring/gendir"
 	"github.com/fairlead-io/fairlead/internal/authoring/scaffold"
 	"github.com/fairlead-io/fairlead/internal/control/flowtest"
 	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
-	"github.com/fairlead-io/fairlead/runtime/bindings"
 )
 
 // Names in an application's directory.

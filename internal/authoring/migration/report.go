@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/authoring/bindings"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
-	"github.com/fairlead-io/fairlead/runtime/bindings"
 )
 
 // Report is the outcome of an import.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/runtime/bindings"
+	"github.com/fairlead-io/fairlead/internal/authoring/bindings"
 )
 
 func TestInputStaysText(t *testing.T) {
