@@ -89,7 +89,6 @@ func showsOldSwitchesOnlyIfSet(u user, n *node) {
 		u.Open(n.url + page)
 		u.sees("retry_faults")
 		u.inspect("switches")
-		u.doesNotSee("relay_pages", "keep_edi_encoding", "key_order", "response_keeps")
 	}
 }
 

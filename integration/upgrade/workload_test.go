@@ -295,7 +295,7 @@ func (w *workload) wantAllDeliveredOnce(t *testing.T) {
 		}
 		return err
 	})
-	wantMessages(t, w.Node(w.AwaitOwner(t, "edi", "")), api.MessageFilter{State: api.MessageSuspended}, 1)
+	wantMessages(t, w.Node(w.AwaitOwner(t, "edi", "")), api.MessageFilter{Application: "default", State: api.MessageSuspended}, 1)
 	for _, p := range w.ports {
 		verify(t, p.dir, w.sent[p.location]) // a duplicate may arrive last
 	}

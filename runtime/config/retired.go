@@ -36,9 +36,9 @@ var (
 
 // retiredProperties were in endpoint and with.
 var retiredProperties = map[string]retiredSetting{
-	"attachment_names":   {fileAdapters, true, "set name to {{fairlead.id}} for files without an attachment's name"},
+	"attachment_names":   {fileAdapters, true, "set name: \"{{fairlead.id}}\" for files without an attachment's name"},
 	"closed_skips_pause": {[]string{"file"}, "if_unset", "remove max_write_pause too if closed files should not wait"},
-	"relay_pages":        {[]string{"http"}, false, "set expect to accept an HTML page as a response"},
+	"relay_pages":        {[]string{"http"}, false, "set expect: {content_type: text/html} if the service answers with pages"},
 	"jms_names":          {[]string{"queue"}, true, "have consumers read the names that JMS allows, such as Fairlead_Context_file_name"},
 	"omit_credentials":   {[]string{"queue"}, true, "list a credential by its full name in headers to send it"},
 	"stable_ids":         {[]string{"queue"}, true, "expect each message's ID to stay the same after a restore"},
