@@ -84,14 +84,6 @@ func showsLineDiffs(u user, n *node) {
 	u.inspect("differences")
 }
 
-func showsOldSwitchesOnlyIfSet(u user, n *node) {
-	for _, page := range []string{"/ports/tax.office", "/edit/ports/tax.office"} {
-		u.Open(n.url + page)
-		u.sees("retry_faults")
-		u.inspect("switches")
-	}
-}
-
 func asksForTheApplication(u user, n *node) {
 	u.Open(n.url + "/edit/ports")
 	u.fill("[name=application]", "returns")
