@@ -37,7 +37,7 @@
 //	python        adapters in Python and Ruby
 //	queues        embedded queues
 //	redeploy      random deployment changes under traffic
-//	regression    the output of each release, compared with the current code's
+//	regression    the output of the latest release, compared with the current code's
 //	soak          resource growth during long runs
 //	tables        the sql adapter on changing tables
 //	upgrade       rolling upgrades and downgrades
