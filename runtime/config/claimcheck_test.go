@@ -81,3 +81,17 @@ func TestClaimsRequireAFileLocation(t *testing.T) {
 		})
 	}
 }
+
+func TestLocationThatHoldsClaimsNeedsNoOrder(t *testing.T) {
+	const source = `
+receive_locations:
+  in: {adapter: file, endpoint: {directory: /in}, ordered: true}
+  contents: {adapter: file, endpoint: {directory: /store}}
+  reader: {adapter: queue, endpoint: {queue: q}, claims: contents, ordered: true}
+send_ports: {out: {adapter: file, endpoint: {directory: /out}, ordered: true}}
+routes: [{to: [out]}]
+`
+	if _, err := ParseDeployment("app.yaml", []byte(source), Facts{}); err != nil {
+		t.Error(err)
+	}
+}

@@ -319,7 +319,7 @@ func (c *deploymentCheck) fedInOrder(p keyPath, name string) {
 	for _, location := range c.names("receive_locations") {
 		at := keyPath{"receive_locations", location, "ordered"}
 		sends := c.reaches(location, name) || c.text("receive_locations", location, "failed_to") == name
-		if sends && !c.flag("receive_locations", location, "ordered", false) && !c.isSuspect(at) {
+		if sends && !c.holdsClaims(location) && !c.flag("receive_locations", location, "ordered", false) && !c.isSuspect(at) {
 			c.errorf(p, "set ordered: true on that location", "the port gets items from %s, which is not ordered", c.formatPosition(keyPath{"receive_locations", location}))
 		}
 	}
