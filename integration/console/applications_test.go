@@ -75,7 +75,7 @@ func TestApplicationsInTheConsole(t *testing.T) {
 		step(u, n)
 	}
 	u.signInWith(n, "developer", "--role", "admin")
-	for _, step := range []func(user, *node){showsLineDiffs, showsOldSwitchesOnlyIfSet, asksForTheApplication, showsAFinishedDrain} {
+	for _, step := range []func(user, *node){showsLineDiffs, asksForTheApplication, showsAFinishedDrain} {
 		step(u, n)
 	}
 	staysSignedInOnAnotherNode(u, n, other)

@@ -167,7 +167,7 @@ const DefaultQueueBytes = 10 << 30
 
 // HistorySection configures the retention of the message history. Zero selects the default.
 type HistorySection struct {
-	MaxAge        sdk.Duration `json:"max_age,omitempty" jsonschema_description:"How long the history of a message is kept, such as 30d. Default: 90d, or 7d in a cluster created before 0.7.0."`
+	MaxAge        sdk.Duration `json:"max_age,omitempty" jsonschema_description:"How long the history of a message is kept, such as 30d. Default: 90d. The upgrade guide has an exception for old clusters."`
 	ContentMaxAge sdk.Duration `json:"content_max_age,omitempty" jsonschema_description:"How long the stored content of a message is kept, such as 3d. Content never outlasts max_age. Default: max_age."`
 	MaxBytes      int64        `json:"max_bytes,omitempty" jsonschema:"minimum=1048576,maximum=68719476736" jsonschema_description:"Maximum disk space for the history of each node, in bytes or with a unit, such as 2GiB. When it is full, the oldest entries are deleted. Stored content uses at most half. A node also stores replicas of up to three other nodes' histories, each with the same limit. Default: 256 MiB."`
 }
