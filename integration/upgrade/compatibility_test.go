@@ -29,6 +29,13 @@ func TestReleasedConfigKeysExist(t *testing.T) {
 	}
 }
 
+// retiredKeys have left the schema. CHANGELOG.md has their upgrade step.
+var retiredKeys = []string{
+	"deployment.json.send_ports.NAME.batch.own_format",
+	"deployment.json.send_ports.NAME.implicit_overwrite",
+	"deployment.json.send_ports.NAME.response_keeps",
+}
+
 // keySchema is the subset of JSON Schema that the comparison needs.
 type keySchema struct {
 	Properties           map[string]*keySchema `json:"properties"`
@@ -64,7 +71,7 @@ func (s *keySchema) compare(t *testing.T, at string, now *keySchema) (compared i
 		compared++
 		if current := now.Properties[key]; current != nil {
 			compared += old.compare(t, at+"."+key, current)
-		} else {
+		} else if !slices.Contains(retiredKeys, at+"."+key) {
 			t.Errorf("%s: the key %s was removed", at, key)
 		}
 	}

@@ -295,7 +295,10 @@ func (w *workload) wantAllDeliveredOnce(t *testing.T) {
 		}
 		return err
 	})
-	wantMessages(t, w.Node(w.AwaitOwner(t, "edi", "")), api.MessageFilter{Application: "default", State: api.MessageSuspended}, 1)
+	owner := w.Node(w.AwaitOwner(t, "edi", ""))
+	for location, want := range map[string]int{"files": 0, "parts": 1, "rows": 0, "requests": 0} { // old releases cannot filter by application
+		wantMessages(t, owner, api.MessageFilter{Location: location, State: api.MessageSuspended}, want)
+	}
 	for _, p := range w.ports {
 		verify(t, p.dir, w.sent[p.location]) // a duplicate may arrive last
 	}
