@@ -188,7 +188,7 @@ send_ports:
   partner:
     host: delivery
     adapter: %[1]s
-    endpoint: {%[3]s, name: "{{%[1]s.name}}"}
+    endpoint: {%[3]s, name: "{{%[1]s.name}}", if_exists: replace}
     retry: {attempts: 5, interval: 1s}
 `, adapter, endpoint(src, "out"), endpoint(dst, "in")), "intake", "delivery")
 	files := cluster.Files(rng.Uint64(), 200, 4<<20)

@@ -25,7 +25,7 @@ receive_locations:
   bulk: {host: h, adapter: file, endpoint: {directory: %[1]s/bulk, stable_for: 0s}, schedule: {every: %[2]ds}, to: [slow]}
   idle: {host: h, adapter: file, endpoint: {directory: %[1]s/idle}, schedule: {every: %[3]ds}, to: [other]}
 send_ports:
-  out: {host: h, adapter: file, rate: 200/s, endpoint: {directory: %[1]s/out, name: "{{file.name}}"}}
+  out: {host: h, adapter: file, rate: 200/s, endpoint: {directory: %[1]s/out, name: "{{file.name}}", if_exists: replace}}
   slow: {host: h, adapter: file, rate: 1/m, endpoint: {directory: %[1]s/slow}}
   other: {host: h, adapter: file, max_in_flight: %[4]d, endpoint: {directory: %[1]s/other}}
 routes:

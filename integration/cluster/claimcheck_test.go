@@ -48,7 +48,7 @@ receive_locations:
 send_ports:
   erp: {host: h, adapter: queue, endpoint: {broker: %[4]q, stream: ORDERS, subject: orders}, claim_check: {port: contents}}
   contents: {host: h, adapter: file, endpoint: {directory: %[2]q, name: "{{fairlead.id}}.bin"}}
-  told: {host: h, adapter: file, endpoint: {directory: %[3]q, name: "{{claim.name}}"}}
+  told: {host: h, adapter: file, endpoint: {directory: %[3]q, name: "{{claim.name}}", if_exists: replace}}
 routes: [{when: '"claim.name" in context', to: [told]}]
 `, in, contents, told, broker), "h")
 	large := bytes.Repeat([]byte("0123456789abcdef"), 3<<16) // three times what the broker accepts
@@ -96,7 +96,7 @@ receive_locations:
 send_ports:
   erp: {host: h, adapter: queue, endpoint: {broker: %[4]q, stream: ORDERS, subject: orders}, claim_check: {port: claims}}
   claims: {host: h, adapter: file, endpoint: {directory: %[2]q, name: "{{fairlead.id}}.bin"}}
-  out: {host: h, adapter: file, endpoint: {directory: %[3]q, name: "{{file.name}}"}}
+  out: {host: h, adapter: file, endpoint: {directory: %[3]q, name: "{{file.name}}", if_exists: replace}}
 `, in, contents, out, broker), "h")
 	sent := map[string][]byte{"small.bin": []byte("small")}
 	for i := range 3 {

@@ -26,7 +26,7 @@ hosts: {files: {clustered: true}}
 receive_locations:
   in: {host: files, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}, to: [out]}
 send_ports:
-  out: {host: files, adapter: file, endpoint: {directory: %q, name: "{{file.name}}"}}
+  out: {host: files, adapter: file, endpoint: {directory: %q, name: "{{file.name}}", if_exists: replace}}
 `, in, out)
 	}
 	c.MustDeploy(t, file(one), "files")

@@ -27,7 +27,7 @@ hosts:
 receive_locations:
   drop: {host: intake, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 200ms}, to: [partner]}
 send_ports:
-  partner: {host: delivery, adapter: file, endpoint: {directory: %q, name: "{{file.name}}"}}
+  partner: {host: delivery, adapter: file, endpoint: {directory: %q, name: "{{file.name}}", if_exists: replace}}
 `, in, out), "intake", "delivery")
 	wantLeases(t, c, 600)
 	before, began := ownership(t, c)+leasesLost(t, c), time.Now()

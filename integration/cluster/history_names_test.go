@@ -27,7 +27,7 @@ receive_locations:
      steps: [{step: extract, with: {format: xml, properties: {order: /o/n, password: /o/p, copy: /o/p}}}]}
 send_ports:
   out:
-    {host: edi, adapter: file, endpoint: {directory: %q, name: "final-{{filename}}"},
+    {host: edi, adapter: file, endpoint: {directory: %q, name: "final-{{filename}}", if_exists: replace},
      steps: [{step: extract, with: {format: xml, properties: {customer: /o/c}}}]}
 `, src, dst), "edi")
 	for _, text := range []string{"final-a.xml", "po4711", "acme"} {

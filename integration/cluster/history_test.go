@@ -26,7 +26,7 @@ receive_locations:
   plain: {host: intake, adapter: file, endpoint: {directory: DIR/plain, stable_for: 0s}, schedule: {every: 100ms}, to: [erp]}
 send_ports:
   erp: {host: intake, adapter: file, endpoint: {directory: DIR/erp, name: "{{file.name}}", if_exists: fail}, retry: {attempts: 0}}
-  archive: {host: intake, adapter: file, endpoint: {directory: DIR/archive, name: "{{file.name}}"}}
+  archive: {host: intake, adapter: file, endpoint: {directory: DIR/archive, name: "{{file.name}}", if_exists: replace}}
 `
 
 // Delivered messages are resent, and are still found after their node is lost with its disk.

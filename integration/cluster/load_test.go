@@ -81,7 +81,7 @@ receive_locations:
     schedule: {every: 200ms}
     to: [partner]
 send_ports:
-  partner: {host: delivery, adapter: file, endpoint: {directory: %q, name: "{{file.name}}"}}
+  partner: {host: delivery, adapter: file, endpoint: {directory: %q, name: "{{file.name}}", if_exists: replace}}
 `, in, out), "intake", "delivery")
 	before := ownership(t, c)
 	burn(t)

@@ -93,7 +93,7 @@ hosts: {intake: {clustered: true}}
 receive_locations:
   orders: {host: intake, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}, to: [partner]}
 send_ports:
-  partner: {host: intake, adapter: file, endpoint: {directory: %q, name: "{{file.name}}"}}
+  partner: {host: intake, adapter: file, endpoint: {directory: %q, name: "{{file.name}}", if_exists: replace}}
 `, in, out), "intake")
 	first := c.AwaitOwner(t, "intake", "")
 	under := startTraffic(t, in)

@@ -66,7 +66,7 @@ receive_locations:
     schedule: {every: 100ms}
     to: [disk]
 send_ports:
-  disk: {host: intake, adapter: file, endpoint: {directory: %q, name: "{{ftp.name}}"}}
+  disk: {host: intake, adapter: file, endpoint: {directory: %q, name: "{{ftp.name}}", if_exists: replace}}
 `, server.Addr(), out), "intake")
 	if _, err := c.WaitStatus(ctx, "the partner refuses the wrong password", func(s *api.Status) bool {
 		return len(s.ReceiveLocations) == 1 && strings.Contains(s.ReceiveLocations[0].LastError, "530")

@@ -29,7 +29,7 @@ receive_locations:
     schedule: {every: 200ms}
     to: [partner]
 send_ports:
-  partner: {host: delivery, adapter: file, endpoint: {directory: %q, name: "{{file.name}}"}}
+  partner: {host: delivery, adapter: file, endpoint: {directory: %q, name: "{{file.name}}", if_exists: replace}}
 `, in, out), "intake", "delivery")
 	if a := c.AwaitOwner(t, "intake", ""); a == c.AwaitOwner(t, "delivery", "") {
 		if _, err := c.Move(t.Context(), "delivery", ""); err != nil { // a node was late

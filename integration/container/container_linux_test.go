@@ -20,7 +20,7 @@ hosts: {mover: {clustered: true}}
 receive_locations:
   in: {host: mover, adapter: file, endpoint: {directory: /in, stable_for: 0s}, schedule: {every: 100ms}, to: [out]}
 send_ports:
-  out: {host: mover, adapter: file, endpoint: {directory: /out, name: "{{file.name}}"}}`
+  out: {host: mover, adapter: file, endpoint: {directory: /out, name: "{{file.name}}", if_exists: replace}}`
 
 var tokenPattern = regexp.MustCompile(`fairlead_\S{20,}`)
 

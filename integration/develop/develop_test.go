@@ -107,8 +107,8 @@ func TestTheReadmesFirstFlow(t *testing.T) {
 	readme, err := os.ReadFile("../../README.md")
 	p.must(err)
 	flow := string(regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(readme)[1])
-	if strings.Count(flow, "\n") != 7 {
-		t.Errorf("want seven lines:\n%s", flow)
+	if strings.Count(flow, "\n") != 6 {
+		t.Errorf("want six lines:\n%s", flow)
 	}
 	p.write("app.yaml", flow)
 	p.run("validate app.yaml", 2, "set base_directory")

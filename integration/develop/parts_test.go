@@ -4,14 +4,12 @@ package develop
 
 import "testing"
 
-func TestTheDefaultsDecideWhetherStepsSeePartIDs(t *testing.T) {
+func TestStepsAfterASplitSeePartIDs(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	for version, want := range map[string]string{"0.7": `[null,false]`, "0.8": `["2",true]`} {
-		t.Run(version, func(t *testing.T) {
-			p := newProject(t)
-			p.write("app.yaml", `
-defaults: "`+version+`"
+	const want = `["2",true]`
+	p := newProject(t)
+	p.write("app.yaml", `
 base_directory: /srv/parts
 receive_locations:
   inbox:
@@ -27,11 +25,9 @@ receive_locations:
 send_ports:
   outbox: {adapter: file, endpoint: {directory: out, name: "{{filename}}", if_exists: rename}}
 `)
-			p.write("in/a.json", "[1, 2]")
-			p.run("test step -f app.yaml --location inbox in/a.json", 0, want)
-			stop := p.dev("")
-			p.await("out/a-000002.json", want)
-			stop()
-		})
-	}
+	p.write("in/a.json", "[1, 2]")
+	p.run("test step -f app.yaml --location inbox in/a.json", 0, want)
+	stop := p.dev("")
+	p.await("out/a-000002.json", want)
+	stop()
 }

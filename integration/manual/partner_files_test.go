@@ -142,11 +142,11 @@ receive_locations:
     to: [files, signatures]
     steps: [{step: pgp, with: {action: verify, signature_property: file.done_file, public_keys: [%q]}}]
 send_ports:
-  files: {host: edi, adapter: file, endpoint: {directory: /srv/edi/out, name: "{{filename}}"}}
+  files: {host: edi, adapter: file, endpoint: {directory: /srv/edi/out, name: "{{filename}}", if_exists: replace}}
   signatures:
     host: edi
     adapter: file
-    endpoint: {directory: /srv/edi/out, name: "{{filename}}"}
+    endpoint: {directory: /srv/edi/out, name: "{{filename}}", if_exists: replace}
     steps: [{step: pgp, with: {action: sign, detached: true, private_keys: [%q]}}]
 `, gpg("", "-a", "--export"), gpg("", "-a", "--export-secret-keys")), "edi")
 

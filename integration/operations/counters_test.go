@@ -13,7 +13,7 @@ counters: {file: {per: "{{filename}}", digits: 3}}
 receive_locations:
   in: {adapter: file, endpoint: {directory: DIR/in, stable_for: 0s}, schedule: {every: 100ms}, to: [out]}
 send_ports:
-  out: {adapter: file, counters: [file], endpoint: {directory: DIR/out, name: "{{filename}}{{counter.file}}"}}
+  out: {adapter: file, counters: [file], endpoint: {directory: DIR/out, name: "{{filename}}{{counter.file}}", if_exists: replace}}
 `
 
 func TestRestoreRepeatsNoNumber(t *testing.T) {

@@ -81,7 +81,7 @@ hosts: {intake: {clustered: true, group: edi}, mail: {clustered: true}}
 receive_locations:
   orders: {host: intake, adapter: file, endpoint: {directory: $DIR/in, stable_for: 0s}, schedule: {every: 100ms}, to: [archive]}
 send_ports:
-  archive: {host: intake, adapter: file, endpoint: {directory: $DIR/out, name: "{{file.name}}"}}
+  archive: {host: intake, adapter: file, endpoint: {directory: $DIR/out, name: "{{file.name}}", if_exists: replace}}
 END
 done
 typed node-b 'fairlead validate app.yaml'

@@ -20,7 +20,7 @@ hosts: {intake: {clustered: true, preferred_owners: [OWNER], failback: immediate
 receive_locations:
   orders: {host: intake, adapter: file, endpoint: {directory: DIR/in, stable_for: 0s}, schedule: {every: 100ms}, to: [erp]}
 send_ports:
-  erp: {host: intake, adapter: file, endpoint: {directory: "${file:/proc/self/cwd/mount}", name: "{{file.name}}"}}
+  erp: {host: intake, adapter: file, endpoint: {directory: "${file:/proc/self/cwd/mount}", name: "{{file.name}}", if_exists: replace}}
 `
 
 // admit joins a new node to the cluster of m and starts it.

@@ -26,7 +26,7 @@ receive_locations:
 send_ports:
   shop: {host: shop, adapter: file, endpoint: {directory: DIR/shop-out, name: "{{file.name}}", if_exists: fail}, retry: {attempts: 0}}
   bank: {host: bank, adapter: file, counters: [bank], endpoint: {directory: DIR/bank-out, name: "{{file.name}}", if_exists: fail}, retry: {attempts: 0}}
-  spare: {host: shop, adapter: file, endpoint: {directory: DIR/spare, name: "{{file.name}}"}}
+  spare: {host: shop, adapter: file, endpoint: {directory: DIR/spare, name: "{{file.name}}", if_exists: replace}}
 `
 
 func TestLimitedOperatorCannotTouchAnotherGroup(t *testing.T) {

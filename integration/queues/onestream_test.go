@@ -38,7 +38,7 @@ send_ports:
   claimed: {host: h, adapter: queue, endpoint: {STREAM, subject: first.claimed}, claim_check: {port: store, above: 1024}}
   store: {host: h, adapter: file, endpoint: {directory: DIR/claims, name: "{{fairlead.id}}"}}
   again: {host: h, adapter: queue, endpoint: {STREAM, subject: second}}
-  ids: {host: h, adapter: file, endpoint: {directory: DIR/ids, name: "{{fairlead.part}}_{{fairlead.parent_id}}"}}
+  ids: {host: h, adapter: file, endpoint: {directory: DIR/ids, name: "{{fairlead.part}}_{{fairlead.parent_id}}", if_exists: replace}}
   out: {host: h, adapter: file, endpoint: {directory: DIR/out, name: "{{queue.origin.part}}-{{filename}}_{{fairlead.id}}"}}
 `
 

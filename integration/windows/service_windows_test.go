@@ -71,7 +71,7 @@ func TestServiceMovesFilesAndRecovers(t *testing.T) {
 hosts: {h: {clustered: true}}
 receive_locations: {in: {host: h, adapter: file, endpoint: {directory: '`+in+`', stable_for: 0s}, schedule: {every: 200ms}, to: [out, parent]}}
 send_ports:
-  out: {host: h, adapter: file, endpoint: {directory: '`+out+`', name: "{{filename}}", create_directories: true}}
+  out: {host: h, adapter: file, endpoint: {directory: '`+out+`', name: "{{filename}}", if_exists: replace, create_directories: true}}
   parent: {host: h, adapter: parent, endpoint: {pid_file: '`+pidFile+`'}}`)
 	put(t, in, "a.txt")
 	awaitEmpty(t, in)
