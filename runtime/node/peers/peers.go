@@ -116,9 +116,6 @@ func (p *Peers) NoteAbout(ctx context.Context, kind string, subject *pb.Subject,
 }
 
 func (p *Peers) propose(ctx context.Context, c *pb.Command) (index uint64, err error) {
-	if p.cfg.Ledger.Leader() == "" {
-		return 0, ErrNoLeader
-	}
 	if err := p.admit(ctx, c); err != nil {
 		return 0, err
 	}
