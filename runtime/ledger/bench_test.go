@@ -179,5 +179,5 @@ func (p *fateProposer) command(changes []*pb.FateChange) *pb.Command {
 	for _, c := range changes {
 		c.Location = p.group
 	}
-	return fates(p.group, "a1", 1, MergeChanges(changes, MachineVersion)...)
+	return fates(p.group, "a1", 1, MergeChanges(changes)...)
 }

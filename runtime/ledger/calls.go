@@ -6,13 +6,6 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// VersionOfCalls is the first version whose nodes all run response steps, and pass a waiting sender along
-// a chain of calls.
-const VersionOfCalls = 7
-
-// VersionOfResults is the first version in which the fate of a port's response is inside that of its message.
-const VersionOfResults = 8
-
 // changeResults calls change for the progress at each pending port that has responded.
 func changeResults(f *pb.Fate, change func(*pb.Progress)) {
 	if len(f.Results()) == 0 {

@@ -11,9 +11,6 @@ import (
 // VersionOfCheckpoints is the first version that stores Record.checkpoint.
 const VersionOfCheckpoints = 5
 
-// VersionOfPositions is the first version in which an operator can set a location's position.
-const VersionOfPositions = 6
-
 // checkCheckpoint rejects a checkpoint that would not be stored.
 func (m *Machine) checkCheckpoint(c *pb.FateChange) error {
 	if c.GetCheckpoint() == nil {

@@ -14,9 +14,6 @@ import (
 // and with events for reading content.
 const VersionOfRights = 6
 
-// VersionOfTeamSecrets is the first version with grants of the kind GrantSetSecret.
-const VersionOfTeamSecrets = 7
-
 // GrantSetSecret is the kind of grant that lets an application set the secret that it names.
 const GrantSetSecret = "set-secret"
 

@@ -12,13 +12,10 @@ import (
 // whose changes all differ.
 const mergeWindow = 16
 
-// MergeChanges returns changes with the same effect on a ledger of the given version, in which
-// those that differ only in key and message ID are combined. The changes of each key keep their
-// order. MergeChanges does not modify its argument.
-func MergeChanges(changes []*pb.FateChange, version uint32) []*pb.FateChange {
-	if version < VersionOfRuns {
-		return changes
-	}
+// MergeChanges returns changes with the same effect, in which those that differ only in key and
+// message ID are combined. The changes of each key keep their order. MergeChanges does not modify
+// its argument.
+func MergeChanges(changes []*pb.FateChange) []*pb.FateChange {
 	var runs []*pb.FateChange
 	var cloned []bool // by index in runs
 	// latest has the index of each key's last run. It ignores locations, because a TakeOver changes

@@ -9,40 +9,20 @@ import (
 
 // Kinds of notes. A note records an operator's command, or an incident, that leaves no other trace in the ledger.
 const (
-	NoteBackup = "backup-made"
-	NoteExport = "secrets-exported"
-	NotePoll   = "location-polled"
-	// NoteAdapterUploaded needs VersionOfAdapterStores.
+	NoteBackup          = "backup-made"
+	NoteExport          = "secrets-exported"
+	NotePoll            = "location-polled"
 	NoteAdapterUploaded = "adapter-uploaded"
-	// These need VersionOfQueues.
-	NoteQueuePut     = "queue-put"
-	NoteQueuePurged  = "queue-purged"
-	NoteQueueDeleted = "queue-deleted"
-	// NoteResent needs VersionOfResend.
-	NoteResent = "message-resent"
-	// NoteTested needs VersionOfDrafts.
-	NoteTested = "endpoint-tested"
-	// NotePosition needs VersionOfPositions.
-	NotePosition = "position-set"
-	// NoteContentRead requires VersionOfRights.
-	NoteContentRead = "content-read"
-	// NoteBatchClosed needs version 6, as a deployment with batches does.
-	NoteBatchClosed = "batch-closed"
-	// NoteExited needs VersionOfExits.
-	NoteExited = "adapter-exited"
+	NoteQueuePut        = "queue-put"
+	NoteQueuePurged     = "queue-purged"
+	NoteQueueDeleted    = "queue-deleted"
+	NoteResent          = "message-resent"
+	NoteTested          = "endpoint-tested"
+	NotePosition        = "position-set"
+	NoteContentRead     = "content-read"
+	NoteBatchClosed     = "batch-closed"
+	NoteExited          = "adapter-exited"
 )
-
-// VersionOfExits is the first version that records the exits of adapter processes.
-const VersionOfExits = 7
-
-// VersionOfResend is the first version in which every node can deliver a resent message.
-const VersionOfResend = 5
-
-// VersionOfConditionalResend is the first version in which every node checks for earlier resends.
-const VersionOfConditionalResend = 7
-
-// VersionOfDrafts is the first version that records connection tests.
-const VersionOfDrafts = 5
 
 // maxNote is the maximum length of a note's text, in bytes.
 const maxNote = 1000

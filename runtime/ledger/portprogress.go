@@ -11,9 +11,6 @@ import (
 // A message's progress at a port records whether the port may have it, so that the next owner knows
 // whether sending it is safe. Progress_NONE, like no progress at all, means that the port may have it.
 
-// VersionOfMarkers is the first version in which every node knows batch markers and early intents.
-const VersionOfMarkers = 6
-
 // unsent returns the progress of a message that has not been sent to the ports.
 func unsent(ports []string) (all []*pb.Progress) {
 	for _, port := range ports {

@@ -6,9 +6,6 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// VersionOfQueueBackups is the first version with PauseFates and the commands of a queue import.
-const VersionOfQueueBackups = 7
-
 // IsImportingQueues reports whether the embedded queues are still closed after a restore or a
 // recovery.
 func IsImportingQueues(s *pb.State) bool {

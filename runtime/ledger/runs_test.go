@@ -96,7 +96,10 @@ func TestMergedChangesHaveTheSameEffect(t *testing.T) {
 			original := randomBatch(r, single.s)
 			command := proto.CloneOf(original)
 			b := command.GetFates()
-			runs := MergeChanges(b.Changes, merged.s.Version)
+			runs := b.Changes
+			if merged.s.Version >= VersionOfRuns {
+				runs = MergeChanges(b.Changes)
+			}
 			if !proto.Equal(command, original) {
 				t.Fatalf("seed %d: merging modified %v", seed, original)
 			}
@@ -143,7 +146,7 @@ func TestInterleavedChangesMerge(t *testing.T) {
 	for _, key := range []string{"a", "b", "c"} {
 		changes = append(changes, intended(key, key, "p", "q"), deliveredTo(key, "p"), deliveredTo(key, "q"), settledAt(key), forgotten(key))
 	}
-	if got := MergeChanges(changes, VersionOfRuns); len(got) != 5 {
+	if got := MergeChanges(changes); len(got) != 5 {
 		t.Errorf("got %v, want 5 runs", got)
 	}
 }

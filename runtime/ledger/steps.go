@@ -13,9 +13,6 @@ import (
 // a split item start in order. Parts.Next is the first that has not started, and a part that has
 // started is open until it is finished.
 
-// VersionOfPartPaths is the first version in which an owner may set Parts.path.
-const VersionOfPartPaths = 6
-
 // usesSteps reports whether an intent names the location's steps or has a result from them.
 func usesSteps(i *pb.Intend) bool {
 	hasResult := i.GetOutput() != nil || i.GetFailure() != nil

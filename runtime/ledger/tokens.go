@@ -9,9 +9,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-// VersionOfQueues is the first version with tokens for queues and notes about queues.
-const VersionOfQueues = 5
-
 // MaxTokens is the maximum number of tokens in a cluster.
 const MaxTokens = 1000
 

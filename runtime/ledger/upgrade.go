@@ -52,10 +52,6 @@ func IsSupported(s *pb.Session) bool {
 // port, which staged sends depend on.
 const VersionOfProgress = 5
 
-// VersionOfReplies is the first version that records a destination's answer with a request's key.
-// Owners must not propose one earlier.
-const VersionOfReplies = 6
-
 // VersionOfDestinations is the first version in which a delivery refers to a destination. In
 // earlier versions it refers to a port's name.
 const VersionOfDestinations = 5

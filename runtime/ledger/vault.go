@@ -12,9 +12,6 @@ import (
 // Secrets are stored sealed: encrypted with the cluster's key. A recipient is a public key, and a
 // share is the cluster's key encrypted for one node.
 
-// VersionOfSecrets is the first version of the state machine that stores secrets.
-const VersionOfSecrets = 3
-
 // VersionOfLending is the first version in which members lend single secrets to a witness, instead
 // of sharing the cluster's key with it.
 const VersionOfLending = 5

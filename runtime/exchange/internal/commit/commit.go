@@ -277,7 +277,7 @@ func (c *Committer) commitBatch(ctx context.Context, requests []request) {
 func (c *Committer) proposeUntilAnswered(ctx context.Context, requests []request) error {
 	fates := &pb.FateBatch{Group: c.tenure.Group, Incarnation: c.tenure.Incarnation, Epoch: c.tenure.Epoch, Journaled: true}
 	b := batch{requests: requests}
-	fates.Changes = ledger.MergeChanges(b.allChanges(), ledger.MachineVersion)
+	fates.Changes = ledger.MergeChanges(b.allChanges())
 	records := b.allRecords()
 	if len(fates.Changes)+len(records) == 0 {
 		return nil

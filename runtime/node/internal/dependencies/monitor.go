@@ -28,8 +28,6 @@ const (
 	// syncEvery is how often the monitor looks for a new deployment and for results to record.
 	syncEvery      = 250 * time.Millisecond
 	proposeTimeout = 5 * time.Second
-	// versionOfResults is the first ledger version that can record results.
-	versionOfResults = 6
 )
 
 // Config configures a Monitor.
@@ -87,7 +85,6 @@ func (m *Monitor) Run(ctx context.Context) {
 		m.cfg.Deployed.View(func(s *pb.State) {
 			session := s.GetSessions()[incarnation]
 			version, recorded, live = m.cfg.Deployed.Now(s), session.GetDependencies(), session != nil && !session.GetExpired()
-			live = live && s.GetVersion() >= versionOfResults
 		})
 		if version != nil && version != followed {
 			followed, wanted = version, planning.DependenciesOn(version, m.cfg.Node)
