@@ -121,7 +121,7 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm, queueMode 
 		if err := node.CompleteJournal(ctx, cfg); err != nil {
 			return fmt.Errorf("save the latest receipts in the journal: %w; the ledger is unchanged, so fix the cause and recover again", err)
 		}
-		if remains, err = ledger.RecoverWithQueues(cfg.Node.Name, cfg.Node.DataDir, cfg.Listen.Cluster, queues.record); err != nil {
+		if remains, err = ledger.Recover(cfg.Node.Name, cfg.Node.DataDir, cfg.Listen.Cluster, queues.record); err != nil {
 			return err
 		}
 		if err := nodename.Store(cfg.Node.DataDir, cfg.Node.Name); err != nil {

@@ -41,7 +41,7 @@ func TestDeploymentLeavesOtherApplicationsAlone(t *testing.T) {
 		deployApplication(t, m, "billing", "/in") // the same source and destination
 	}
 	before.Records["hr.in"].Deployment = m.version()
-	port := PortsOf(m.s).Destinations()["hr.out"]
+	port := PortsOf(m.s).DestinationsOf("hr")["hr.out"]
 	for what, same := range map[string]bool{
 		"record":       proto.Equal(before.Records["hr.in"], m.s.Records["hr.in"]),
 		"group":        proto.Equal(before.Groups["hr.main"], m.s.Groups["hr.main"]) && !m.retired("hr.main"),

@@ -159,10 +159,3 @@ func StateIn(snapshot []byte) (*pb.State, error) {
 	}
 	return m.s, nil
 }
-
-// SecretIn returns the encrypted value of a secret in a snapshot, or nil if there is no such
-// secret.
-func SecretIn(snapshot []byte, name string) ([]byte, error) {
-	s, err := StateIn(snapshot)
-	return s.GetVault().GetSecrets()[name].GetSealed(), err
-}

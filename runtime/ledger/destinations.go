@@ -132,17 +132,12 @@ func PortsAfter(s *pb.State, d *pb.Deploy) Ports {
 	return p
 }
 
-// Destinations returns the destinations of the deployed ports, by port.
-func (ports Ports) Destinations() map[string]Destination {
-	return ports.DestinationsWhere(func(string) bool { return true })
-}
-
-// DestinationsOf is like Destinations for the ports of one application.
+// DestinationsOf returns the destinations of one application's deployed ports, by port.
 func (ports Ports) DestinationsOf(application string) map[string]Destination {
 	return ports.DestinationsWhere(func(port string) bool { return appname.Of(port) == application })
 }
 
-// DestinationsWhere is like Destinations for the matching ports.
+// DestinationsWhere is like DestinationsOf for the matching ports.
 func (ports Ports) DestinationsWhere(match func(port string) bool) map[string]Destination {
 	all := map[string]Destination{}
 	wanted := map[uint64]bool{}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -54,7 +55,7 @@ func (w portWorld) fate() *pb.Fate { return w.m.s.Locations["orders"].GetFates()
 
 func (w portWorld) deliver(port string) {
 	w.t.Helper()
-	w.change(intended("a", "id", port), &pb.FateChange{Change: &pb.FateChange_Delivered{Delivered: PortsOf(w.m.s).Destinations()[port].Delivered(port)}})
+	w.change(intended("a", "id", port), &pb.FateChange{Change: &pb.FateChange_Delivered{Delivered: PortsOf(w.m.s).DestinationsOf(appname.Default)[port].Delivered(port)}})
 }
 
 func (w portWorld) suspendFor(port string) {
@@ -71,7 +72,7 @@ func (w portWorld) resume() {
 
 func (w portWorld) wantHas(port string, want bool) {
 	w.t.Helper()
-	if got := PortsOf(w.m.s).Destinations()[port].Has(w.fate(), port); got != want {
+	if got := PortsOf(w.m.s).DestinationsOf(appname.Default)[port].Has(w.fate(), port); got != want {
 		w.t.Errorf("port %s has the message: got %t, want %t; fate %v, deliveries %v", port, got, want, w.fate(), w.fate().GetDeliveries())
 	}
 }

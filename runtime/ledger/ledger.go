@@ -318,13 +318,6 @@ func (l *Ledger) Leader() string {
 	return node
 }
 
-// LeaderAddress returns the leader's self-reported address, or "". Prefer Leader: if a node
-// listens on all interfaces, other nodes cannot use that address.
-func (l *Ledger) LeaderAddress() string {
-	address, _ := l.raft.LeaderWithID()
-	return string(address)
-}
-
 // Leading reports whether this node believes that it is the leader. Only a committed command
 // proves it.
 func (l *Ledger) Leading() bool { return l.raft.State() == raft.Leader }

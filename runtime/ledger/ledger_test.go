@@ -138,8 +138,8 @@ func TestFollowerRejectsCommands(t *testing.T) {
 		if err := n.Barrier(within(t)); err == nil {
 			t.Errorf("Barrier on %s succeeded", name)
 		}
-		if n.Leader() != leader.name || n.LeaderAddress() != c.address(leader.name) {
-			t.Errorf("%s takes %s at %s for the leader, want %s", name, n.Leader(), n.LeaderAddress(), leader.name)
+		if n.Leader() != leader.name {
+			t.Errorf("%s takes %s for the leader, want %s", name, n.Leader(), leader.name)
 		}
 	}
 	leader.View(func(s *pb.State) {
@@ -324,13 +324,13 @@ func TestServersAreAddedAndRemoved(t *testing.T) {
 	if got, _ := leader.Voters(); !slices.Equal(got, []string{"a", "b"}) {
 		t.Errorf("Voters = %v", got)
 	}
-	if err := leader.RemoveServer(within(t), "b"); err != nil {
+	if err := leader.remove(within(t), b); err != nil {
 		t.Fatal(err)
 	}
 	if got, _ := leader.Servers(); !slices.Equal(got, c.servers("a")) {
 		t.Errorf("Servers = %v", got)
 	}
-	if err := leader.RemoveServer(within(t), "a"); err == nil {
+	if err := leader.remove(within(t), c.servers("a")[0]); err == nil {
 		t.Error("the last voter was removed")
 	}
 }

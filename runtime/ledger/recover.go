@@ -143,14 +143,9 @@ func (d *offline) replay(onEntry func(Entry)) (*Machine, error) {
 // the other nodes had committed are lost. The new cluster's ID succeeds the old one: if a disk
 // of the old cluster reappears, it is rejected.
 //
-// As after any leader change, the new leader waits for earlier leases to expire.
-func Recover(node, dataDir, address string) (r OfflineState, err error) {
-	return RecoverWithQueues(node, dataDir, address, nil)
-}
-
-// RecoverWithQueues is like Recover, and also starts an import of the embedded queues unless queues
-// is nil.
-func RecoverWithQueues(node, dataDir, address string, queues *pb.QueueImport) (r OfflineState, err error) {
+// As after any leader change, the new leader waits for earlier leases to expire. Unless queues is
+// nil, Recover also starts an import of the embedded queues.
+func Recover(node, dataDir, address string, queues *pb.QueueImport) (r OfflineState, err error) {
 	d, err := openDisk(node, dataDir)
 	if err != nil {
 		return r, err

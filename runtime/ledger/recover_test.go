@@ -36,7 +36,7 @@ func TestRecoverFromOneOfThreeDisks(t *testing.T) {
 	if remains.ClusterID != "old" || len(remains.Servers) != 3 || len(remains.Others("c")) != 2 || remains.Deployment != 1 {
 		t.Errorf("remains %+v", remains)
 	}
-	recovered, err := Recover("c", dir, "127.0.0.1:1")
+	recovered, err := Recover("c", dir, "127.0.0.1:1", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestRecoverFromOneOfThreeDisks(t *testing.T) {
 }
 
 func TestRecoverRequiresLedger(t *testing.T) {
-	if _, err := Recover("a", t.TempDir(), "127.0.0.1:1"); !errors.Is(err, ErrNoLedger) || !strings.Contains(err.Error(), "raft") {
+	if _, err := Recover("a", t.TempDir(), "127.0.0.1:1", nil); !errors.Is(err, ErrNoLedger) || !strings.Contains(err.Error(), "raft") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -216,7 +216,7 @@ func TestFoundingIDSurvivesRecovery(t *testing.T) {
 	for _, name := range []string{"a", "b", "c"} {
 		c.kill(name)
 	}
-	recovered, err := Recover("c", dir, c.address("c"))
+	recovered, err := Recover("c", dir, c.address("c"), nil)
 	if err != nil || recovered.ClusterID == founded {
 		t.Fatal(recovered.ClusterID, err)
 	}
@@ -238,7 +238,7 @@ func TestAbandonedClusterCannotOverwriteRecovered(t *testing.T) {
 		dirs[name] = c.nodes[name].dir
 		c.kill(name)
 	}
-	recovered, err := Recover("c", dirs["c"], c.address("c"))
+	recovered, err := Recover("c", dirs["c"], c.address("c"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -292,7 +292,7 @@ func TestReplacedClusterDiskOpensOnlyAfterRecovery(t *testing.T) {
 	if l, err := Open(cfg); !errors.Is(err, ErrClusterReplaced) {
 		t.Errorf("opened again: %v, %v", l, err)
 	}
-	if _, err := Recover("a", n.dir, "127.0.0.1:1"); err != nil {
+	if _, err := Recover("a", n.dir, "127.0.0.1:1", nil); err != nil {
 		t.Fatal(err)
 	}
 	waitFor(t, "the recovered node to lead", c.start("a", n.dir).Leading)

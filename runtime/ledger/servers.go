@@ -108,25 +108,6 @@ func (l *Ledger) AddVoter(ctx context.Context, s Server) error {
 	})
 }
 
-// RemoveServer removes all of the node's servers, regardless of disk ID. A node that gossip
-// still reports as alive will be added again. RemoveServer fails unless this node is the leader.
-// To remove the leader, transfer leadership first.
-func (l *Ledger) RemoveServer(ctx context.Context, node string) error {
-	servers, err := l.Servers()
-	if err != nil {
-		return err
-	}
-	for _, s := range servers {
-		if s.Node != node {
-			continue
-		}
-		if err := l.remove(ctx, s); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func (l *Ledger) remove(ctx context.Context, s Server) error {
 	return l.reconfigure(ctx, "remove "+s.Node, func() raft.Future {
 		return l.raft.RemoveServer(s.id(), 0, changeTimeout)
