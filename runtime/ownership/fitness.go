@@ -75,7 +75,7 @@ func (t *LeaseHolder) requestLease(ctx context.Context, id string) (grant LeaseG
 	}
 	ctx, cancel := context.WithTimeout(ctx, t.TTL()*3/4) // a later response would be nearly useless
 	defer cancel()
-	grant, err = t.cfg.lease(ctx, r)
+	grant, err = t.cfg.Lease(ctx, r)
 	switch {
 	case errors.Is(err, ErrUnfit):
 		t.setUnfit(err)
@@ -103,7 +103,7 @@ func (t *LeaseHolder) recheck(ctx context.Context, id string) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, t.TTL()*3/4)
 	defer cancel()
-	answer, err := t.cfg.lease(ctx, LeaseRequest{Recheck: t.cfg.Session(id).GetNode(), Digest: t.cfg.Digest()})
+	answer, err := t.cfg.Lease(ctx, LeaseRequest{Recheck: t.cfg.Session(id).GetNode(), Digest: t.cfg.Digest()})
 	return err == nil && answer.Confirmed
 }
 
@@ -168,14 +168,6 @@ func (t *LeaseHolder) awaitRegistration(ctx context.Context, id string, seen uin
 		case <-tick.C:
 		}
 	}
-}
-
-// lease requests a lease with the configured function.
-func (c *LeaseHolderConfig) lease(ctx context.Context, r LeaseRequest) (LeaseGrant, error) {
-	if c.Lease != nil {
-		return c.Lease(ctx, r)
-	}
-	return LeaseGrant{}, c.Renew(ctx, r.Incarnation)
 }
 
 // awaitFit waits until the leader would grant this node a lease, and returns false if ctx is

@@ -72,9 +72,6 @@ type LeaseHolderConfig struct {
 	NewIncarnation func() string
 	// Lease requests a lease from the leader, which may be local or remote.
 	Lease func(ctx context.Context, r LeaseRequest) (LeaseGrant, error)
-	// Renew is used if Lease is nil. The leader then only learns the incarnation and cannot
-	// reject a node with a different TTL.
-	Renew func(ctx context.Context, incarnation string) error
 	// Renewed, if not nil, is called after each renewal with the time that was left on the
 	// previous lease. During the call, LeaseHolder.TTL still returns that lease's TTL. If less
 	// than three quarters of it was left, the renewal was late. Renewed must not block.

@@ -68,12 +68,6 @@ type renewalResult struct {
 	err error
 }
 
-// Renew calls Grant for a node that only sends its incarnation.
-func (c *Coordinator) Renew(ctx context.Context, incarnation string) error {
-	_, err := c.Grant(ctx, LeaseRequest{Incarnation: incarnation})
-	return err
-}
-
 // Grant requests a lease and returns once the grant is committed. It serves both local and
 // remote requests.
 func (c *Coordinator) Grant(ctx context.Context, request LeaseRequest) (LeaseGrant, error) {

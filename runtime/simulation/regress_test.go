@@ -77,7 +77,7 @@ func TestCoordinatorRetriesFailedBarrier(t *testing.T) {
 		synctest.Wait()
 		attempt, cancel := context.WithTimeout(ctx, ttl)
 		defer cancel()
-		if err := c.Renew(attempt, "a.1"); err != nil {
+		if _, err := c.Grant(attempt, ownership.LeaseRequest{Incarnation: "a.1"}); err != nil {
 			t.Errorf("no lease from a leader whose first barrier failed: %v", err)
 		}
 	})
