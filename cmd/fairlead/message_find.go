@@ -104,9 +104,7 @@ func (c *cli) findContent(cmd *cobra.Command, f api.MessageFilter) error {
 	found := foundContent{SHA256: f.SHA256}
 	err := callNode(c, cmd, readTimeout, func(ctx context.Context, n *api.Client) (*foundContent, error) {
 		list, err := c.searchMessages(ctx, n, f, coverageCheck{c: c})
-		if p := (*api.Problem)(nil); errors.As(err, &p) && strings.Contains(p.Error(), `unknown parameter "sha256"`) {
-			return nil, &usageError{errors.New("this node's version cannot search by checksum; upgrade it, or connect to another node")}
-		} else if err != nil {
+		if err != nil {
 			return nil, err
 		}
 		found.Transfers, found.Truncated, found.Coverage = transfersOf(list.Messages, &f), list.Truncated, list.Coverage

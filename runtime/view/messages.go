@@ -111,12 +111,11 @@ func (x *items) selectFromLedger(ctx context.Context, s *selection, skip map[str
 
 // requestOf returns the part of a filter that the nodes apply to their histories.
 func requestOf(f *api.MessageFilter) *peerpb.HistoryRequest {
-	r := &peerpb.HistoryRequest{Location: f.Location, StepKind: f.Notice, Text: strings.ToValidUTF8(cmp.Or(f.Text, f.ID), "\ufffd")}
+	r := &peerpb.HistoryRequest{Location: f.Location, StepKind: f.Notice, Text: strings.ToValidUTF8(f.Text, "\ufffd")}
 	r.IdPrefix = strings.ToValidUTF8(f.ID, "\ufffd")
 	words := strings.ToValidUTF8(f.SHA256+" "+f.Search, "\ufffd") // a checksum is a field like any other
-	if literals := search.Parse(words).Literals(); len(literals) > 0 {
+	if len(search.Parse(words).Literals()) > 0 {
 		r.Search = strings.TrimPrefix(words, " ")
-		r.Text = cmp.Or(r.Text, literals[0]) // for older nodes
 	}
 	if f.Application != "" {
 		r.Applications = strings.Split(strings.ToValidUTF8(f.Application, "\ufffd"), ",")

@@ -7,9 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -137,8 +134,6 @@ func (m *member) await(ctx context.Context) []string {
 		late := limited && !time.Now().Before(deadline) // gRPC can notice this before ctx does
 		ended := late || ctx.Err() != nil
 		switch {
-		case status.Code(err) == codes.Unimplemented:
-			return nil // older versions do not report progress
 		case err != nil && ended:
 			return known // the last request was canceled
 		case peererr.Answered(err):

@@ -140,8 +140,6 @@ func (gs *Groups) probe(ctx context.Context, node string, e reach.Endpoint) erro
 	switch {
 	case err != nil:
 		return reach.ErrNoAnswer
-	case !e.Receive && !reply.GetProbesPorts():
-		return reach.ErrUnsupported
 	case !reply.GetReachable():
 		return errors.New(reply.GetText())
 	}

@@ -201,14 +201,9 @@ func (p *Local) Serve(stream peerpb.Peer_DeliverServer, space *spool.Spool, admi
 	m := head.GetMessage()
 	r := Request{Op: Op(head.GetOp()), Port: head.GetPort(), Message: m, Receipt: head.GetReceipt(), Repeated: head.GetRepeated(), WantsResponse: head.GetWantsResponse()}
 	switch {
-	case head.GetProbe() && head.GetWithoutContent():
-		r.Op = OpProbe
-		return stream.SendAndClose(reply(p.Call(ctx, r)))
-	case head.GetProbe():
-		r.Op = OpProbe
 	case r.Op < OpSend || r.Op > OpCheckConnection:
 		return stream.SendAndClose(reply(Reply{}, Unreachable("this node does not support send port operation %d", r.Op)))
-	case !r.Op.NeedsContent():
+	case !r.Op.NeedsContent(), r.Op == OpProbe && head.GetWithoutContent():
 		return stream.SendAndClose(reply(p.Call(ctx, r)))
 	}
 	room, err := space.Reserve(ctx, spooledBytes(m), func() {})

@@ -25,11 +25,8 @@ import (
 // maxProbes limits the concurrent probes of one comparison.
 const maxProbes = 16
 
-// These errors of a Probe are no evidence about the partner.
-var (
-	ErrUnsupported = errors.New("the node's version cannot probe send ports")
-	ErrNoAnswer    = errors.New("the node did not answer")
-)
+// ErrNoAnswer from a Probe is no evidence about the partner.
+var ErrNoAnswer = errors.New("the node did not answer")
 
 // Endpoint is a receive location or a send port.
 type Endpoint struct {
@@ -66,7 +63,6 @@ func (p Probe) all(ctx context.Context, node string, endpoints []Endpoint) (r re
 		switch err := errs[i]; {
 		case err == nil:
 			r.reached = append(r.reached, e)
-		case errors.Is(err, ErrUnsupported):
 		case errors.Is(err, ErrNoAnswer):
 			r.unanswered = append(r.unanswered, e)
 		default:

@@ -22,7 +22,6 @@ var x, y, z = Endpoint{"x", true}, Endpoint{"y", false}, Endpoint{"z", false}
 type network struct {
 	mu          sync.Mutex
 	reaches     map[string]string
-	old         string // a node that cannot probe ports
 	connections int
 }
 
@@ -33,8 +32,6 @@ func (n *network) probe(_ context.Context, node string, e Endpoint) error {
 	switch {
 	case !up:
 		return ErrNoAnswer
-	case node == n.old && !e.Receive:
-		return ErrUnsupported
 	case !strings.Contains(names, e.Name):
 		return errors.New("timeout")
 	}
@@ -53,10 +50,10 @@ func situation(owner string, down ...Endpoint) Situation {
 
 func TestSearch(t *testing.T) {
 	for name, c := range map[string]struct {
-		a, b, c, old string
-		down         Endpoint
-		atLimit      bool
-		to, warning  string
+		a, b, c     string
+		down        Endpoint
+		atLimit     bool
+		to, warning string
 	}{
 		"location":                {a: "yz", b: "xyz", c: "xyz", down: x, to: "b"},
 		"second candidate":        {a: "xz", b: "xz", c: "xyz", down: y, to: "c"},
@@ -65,11 +62,9 @@ func TestSearch(t *testing.T) {
 		"another is down for all": {a: "x", b: "xy", down: y, to: "b"},
 		"would lose another":      {a: "xz", b: "xy", down: y, warning: "b cannot reach the destination of port z"},
 		"at the limit":            {a: "xz", b: "xyz", down: y, atLimit: true, warning: "host move"},
-		"old node and location":   {a: "yz", b: "xyz", old: "b", down: x, to: "b"},
-		"old node and port":       {a: "xz", b: "xyz", old: "b", down: y},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := &network{reaches: map[string]string{"a": c.a, "b": c.b, "c": c.c}, old: c.old}
+			n := &network{reaches: map[string]string{"a": c.a, "b": c.b, "c": c.c}}
 			s := &Search{Node: "a", Probe: n.probe}
 			in := situation("a", c.down)
 			in.AtLimit = c.atLimit
