@@ -45,17 +45,3 @@ func TestResponseStepsAreRedacted(t *testing.T) {
 		t.Errorf("the secret is visible: %s", got)
 	}
 }
-
-func TestLookupWithOldAdapterWarns(t *testing.T) {
-	file := withCall("", "response_to: [erp], response_steps: [{step: transform}]", "")
-	for version, want := range map[string]bool{"0.1.0-dev": true, "0.5.0-dev": false, "0.5.0": false} {
-		http := AdapterFacts{Version: version, ReceiveSchema: []byte("{}"), SendSchema: []byte(`{"x-fairlead-responds": true}`)}
-		d, err := ParseDeployment("app.yaml", file, Facts{Partial: true, Adapters: map[string]AdapterFacts{"http": http}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := fmt.Sprint(d.Warnings); strings.Contains(got, "older than 0.5.0") != want {
-			t.Errorf("version %s: warnings are %s", version, got)
-		}
-	}
-}

@@ -143,21 +143,11 @@ func (c *deploymentCheck) responseStepRules(port string) {
 	if backup := c.text("send_ports", port, "backup"); backup != "" && len(c.responseSteps(backup)) == 0 {
 		c.warnf(p.with("backup"), "give it response_steps and their destinations too", "messages that go to send port %s skip this port's response steps", quoted(backup))
 	}
-	if adapter := c.text("send_ports", port, "adapter"); c.predatesLookups(adapter) {
-		c.warnf(p.with("response_steps"), "upgrade the adapter", "adapter %s is older than 0.5.0, so a lookup with an empty result does not fail", adapter)
-	}
 	if i := slices.IndexFunc(steps, c.splits); i >= 0 {
 		for _, next := range to {
 			c.partNames(steps[i], next)
 		}
 	}
-}
-
-// predatesLookups reports whether a bundled adapter is too old to fail a lookup that finds nothing.
-func (c *deploymentCheck) predatesLookups(adapter string) bool {
-	const oldVersion = "0.1.0-dev" // reported by every release before 0.5.0
-	looksUp := adapter == "http" || adapter == "sql"
-	return looksUp && c.facts.Adapters[adapter].Version == oldVersion
 }
 
 // replies reports whether a port is a reply_from port, or can stand in for one.
