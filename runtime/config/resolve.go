@@ -88,11 +88,6 @@ type Resolver struct {
 	CommandDir string
 }
 
-// Resolve is [Resolver.Resolve] without secrets and commands.
-func Resolve(ctx context.Context, properties map[string]any) ([]byte, error) {
-	return Resolver{}.Resolve(ctx, properties)
-}
-
 // Resolve replaces the references in an endpoint's properties with their values on this node,
 // and returns the properties as JSON for the adapter.
 //

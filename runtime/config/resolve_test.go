@@ -17,7 +17,7 @@ func TestReferencesAreResolved(t *testing.T) {
 	if err := os.WriteFile(secret, []byte("pass \"word\"\n\r\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got, err := Resolve(t.Context(), map[string]any{
+	got, err := Resolver{}.Resolve(t.Context(), map[string]any{
 		"broker":   "nats://${env:TEST_HOST}:4222/${env:TEST_HOST}",
 		"password": "${file:" + secret + "}",
 		"literal":  "$${env:TEST_HOST} costs 5$",
@@ -45,7 +45,7 @@ func TestResolveReportsAllErrorsWithoutValues(t *testing.T) {
 		}
 	}
 	t.Setenv("TEST_EMPTY", "")
-	_, err := Resolve(t.Context(), map[string]any{
+	_, err := Resolver{}.Resolve(t.Context(), map[string]any{
 		"a": "hunter2${env:TEST_NOT_SET}",
 		"b": []any{"${file:/does/not/exist}"},
 		"c": "${file:" + dir + "}",
@@ -77,7 +77,7 @@ i: contains ${ without a closing }; use ${secret:NAME}, ${env:NAME}, ${file:/pat
 func TestResolvingEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := Resolve(ctx, map[string]any{"a": "${env:PATH}"}); !errors.Is(err, context.Canceled) {
+	if _, err := (Resolver{}).Resolve(ctx, map[string]any{"a": "${env:PATH}"}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want that of the context", err)
 	}
 }
@@ -125,7 +125,7 @@ func TestCommandReferences(t *testing.T) {
 			t.Errorf("%q: got %v, want an error with %q and without what was said", command, err, want)
 		}
 	}
-	if _, err := Resolve(t.Context(), map[string]any{"a": "${command:tell x}"}); err == nil || !strings.Contains(err.Error(), "secrets.command_dir") {
+	if _, err := (Resolver{}).Resolve(t.Context(), map[string]any{"a": "${command:tell x}"}); err == nil || !strings.Contains(err.Error(), "secrets.command_dir") {
 		t.Errorf("without a directory: %v", err)
 	}
 }

@@ -21,24 +21,19 @@ const (
 	watchDebounce = 250 * time.Millisecond
 )
 
-// Watch calls changed with the file's content, first immediately and then after each change. It
-// returns nil when ctx ends, or an error if the first read fails.
+// WatchDeployment calls changed with the file's content, first immediately and then after each change.
+// That includes a file that a step lists and that has changed, appeared or disappeared. It returns
+// nil when ctx ends, or an error if the first read fails.
 //
-// Watch polls the modification time and size every second, and reads the file once they have
+// It polls the modification time and size every second, and reads the file once they have
 // changed and then been stable for 250 ms. Unchanged content is not reported. Polling works on
 // every file system, with editors that replace the file and with volumes that swap symlinks.
 // While the file is missing or unreadable, changed is not called, and failed is called once per
 // distinct error.
 //
 // Both callbacks run in the caller's goroutine.
-func Watch(ctx context.Context, path string, changed func(data []byte), failed ...func(error)) error {
-	return (&watch{path: path}).run(ctx, changed, failed)
-}
-
-// WatchDeployment is like [Watch], and also calls changed when a file that a step lists has changed,
-// appeared or disappeared.
 func WatchDeployment(ctx context.Context, path string, changed func(data []byte), failed ...func(error)) error {
-	return (&watch{path: path, withSteps: true}).run(ctx, changed, failed)
+	return (&watch{path: path}).run(ctx, changed, failed)
 }
 
 // WatchDirectory is like [WatchDeployment] for an application's directory. changed gets the merged
@@ -79,9 +74,8 @@ func (w *watch) run(ctx context.Context, changed func(data []byte), failed []fun
 
 // watch is the state of a watched file.
 type watch struct {
-	path      string
-	withSteps bool
-	isDir     bool
+	path  string
+	isDir bool
 	// merged and mergeErr are the result of the latest read of a directory.
 	merged   *Merged
 	mergeErr error
@@ -140,9 +134,7 @@ func (w *watch) read() ([]byte, error) {
 		return nil, err
 	}
 	w.sum = sha256.Sum256(data)
-	if w.withSteps {
-		_, _ = ReadStepFiles(w.path, data, w.readListed(w.path)) // the caller's validation reports errors
-	}
+	_, _ = ReadStepFiles(w.path, data, w.readListed(w.path)) // the caller's validation reports errors
 	return data, nil
 }
 

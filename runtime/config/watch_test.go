@@ -27,7 +27,7 @@ func watchFile(t *testing.T, steps ...func(t *testing.T, w *watched)) *watched {
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() {
-			done <- Watch(ctx, w.path, func(data []byte) { w.contents = append(w.contents, string(data)) },
+			done <- WatchDeployment(ctx, w.path, func(data []byte) { w.contents = append(w.contents, string(data)) },
 				func(err error) { w.errors = append(w.errors, err.Error()) })
 		}()
 		synctest.Wait()
@@ -123,7 +123,7 @@ func TestWatchSurvivesAMissingFile(t *testing.T) {
 }
 
 func TestWatchFailsIfTheFileIsMissingAtStart(t *testing.T) {
-	err := Watch(t.Context(), filepath.Join(t.TempDir(), "none"), func([]byte) { t.Error("something was reported") })
+	err := WatchDeployment(t.Context(), filepath.Join(t.TempDir(), "none"), func([]byte) { t.Error("something was reported") })
 	if err == nil {
 		t.Error("got no error")
 	}
