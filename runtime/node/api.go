@@ -4,12 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/contract/growing"
 	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/exchange"
-	"github.com/fairlead-io/fairlead/runtime/ownership"
-	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // The methods in this file give an embedding program the operations of the HTTP API, without
@@ -207,37 +203,4 @@ func (n *Node) DiscardMessages(ctx context.Context, o api.MessageCommand) (*api.
 		return nil, err
 	}
 	return n.backend.DiscardMessages(ctx, o)
-}
-
-// Deliver sends a message through a send port, on whichever node runs the port, and returns when
-// the port has confirmed it. It makes one attempt and records nothing in the ledger.
-func (n *Node) Deliver(ctx context.Context, t ownership.Tenure, port string, m *exchange.Message) error {
-	if err := n.checkStarted(); err != nil {
-		return err
-	}
-	_, err := n.sender.Call(ctx, t, exchange.Request{Port: port, Message: m})
-	return err
-}
-
-// DeliverGrowing is like Deliver for a message whose content is still being read.
-func (n *Node) DeliverGrowing(ctx context.Context, t ownership.Tenure, port string, m *exchange.Message, g *growing.Content) error {
-	if err := n.checkStarted(); err != nil {
-		return err
-	}
-	_, err := n.sender.Call(ctx, t, exchange.Request{Port: port, Message: m, Growth: g})
-	return err
-}
-
-// Follows reports whether a send port supports DeliverGrowing.
-func (n *Node) Follows(ctx context.Context, port string) bool {
-	return n.started.Load() && n.sender.Capabilities(ctx, port).Follows
-}
-
-// Probe asks a send port whether the message has arrived at its destination.
-func (n *Node) Probe(ctx context.Context, t ownership.Tenure, port string, m *exchange.Message) (adapterpb.Arrival, error) {
-	if err := n.checkStarted(); err != nil {
-		return 0, err
-	}
-	reply, err := n.sender.Call(ctx, t, exchange.Request{Op: exchange.OpProbe, Port: port, Message: m})
-	return reply.Arrival, err
 }

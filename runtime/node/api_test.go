@@ -12,8 +12,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
-	"github.com/fairlead-io/fairlead/runtime/exchange"
-	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
 
 func TestMethodsFailBeforeStart(t *testing.T) {
@@ -23,11 +21,8 @@ func TestMethodsFailBeforeStart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	names := []string{"Deliver", "DeliverGrowing", "Probe"}
 	for m := range reflect.TypeFor[api.Backend]().Methods() {
-		names = append(names, m.Name)
-	}
-	for _, name := range names {
+		name := m.Name
 		method := reflect.ValueOf(n).MethodByName(name)
 		args := []reflect.Value{reflect.ValueOf(t.Context())}
 		for i := 1; i < method.Type().NumIn(); i++ {
@@ -87,11 +82,6 @@ send_ports:
 
 	host, err := n.Host(ctx, "intake")
 	check("Host", err, func() bool { return host.Owner != "" })
-	tenure := ownership.Tenure{Group: host.Group, Epoch: host.Epoch}
-	var refusal *exchange.AdapterError
-	if err := n.Deliver(ctx, tenure, "out", &exchange.Message{Id: idOf(1)}); !errors.As(err, &refusal) {
-		t.Errorf("Deliver returned %v, want the adapter's refusal", err)
-	}
 	reasons, err := n.Explain(ctx, "intake")
 	check("Explain", err, func() bool { return len(reasons) >= 2 })
 	other := map[string]string{"node-a": "node-b", "node-b": "node-a"}[host.Owner]
