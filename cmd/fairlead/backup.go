@@ -106,12 +106,12 @@ func (c *cli) downloadBackup(cmd *cobra.Command, client *api.Client, file string
 	var downloadErr error
 	if file == standardOutput {
 		made.File = "standard output"
-		made.BackupReport, downloadErr = client.WriteBackupWith(ctx, request, io.MultiWriter(c.env.out, received))
+		made.BackupReport, downloadErr = client.CreateBackup(ctx, request, io.MultiWriter(c.env.out, received))
 		made.Bytes = progress.bytes.Load()
 		return made, downloadErr
 	}
 	err := durable.ReplaceWith(file, func(w io.Writer) error {
-		made.BackupReport, downloadErr = client.WriteBackupWith(ctx, request, io.MultiWriter(w, received))
+		made.BackupReport, downloadErr = client.CreateBackup(ctx, request, io.MultiWriter(w, received))
 		if downloadErr != nil || !made.Incomplete {
 			return downloadErr
 		}

@@ -140,7 +140,7 @@ func TestResendAndHistoryAfterLosingANode(t *testing.T) {
 	}
 	await.Success(t, time.Minute, func() error { return checkLastReceived(ctx, other) })
 	find("1+1", api.MessageSettled)
-	body, err := other.MessagesCSV(ctx, api.MessageFilter{History: true})
+	body, err := other.MessageExport(ctx, api.MessageFilter{History: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -41,7 +41,7 @@ func (r *run) backUp(event) error {
 	}
 	return r.command(func(ctx context.Context, c *api.Client) error {
 		var data bytes.Buffer
-		_, err := c.WriteBackup(ctx, passphrase, &data)
+		_, err := c.CreateBackup(ctx, api.BackupRequest{Passphrase: passphrase}, &data)
 		r.saved.data = data.Bytes()
 		return err
 	})

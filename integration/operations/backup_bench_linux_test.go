@@ -36,7 +36,7 @@ func BenchmarkBackup(b *testing.B) {
 			var copying time.Duration
 			for b.Loop() {
 				meter.bytes = 0
-				report, err := client.WriteBackup(b.Context(), "correct horse", meter)
+				report, err := client.CreateBackup(b.Context(), api.BackupRequest{Passphrase: "correct horse"}, meter)
 				m.noError(err)
 				if len(report.Warnings) > 0 || meter.bytes < count<<10 {
 					b.Fatalf("got %d bytes and %+v", meter.bytes, report)

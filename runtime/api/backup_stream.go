@@ -26,29 +26,15 @@ type BackupReport struct {
 	Warnings   []string `json:"warnings,omitempty"`
 }
 
-// BackupWriter is a [BackupMaker] that streams its backups.
-type BackupWriter interface {
-	// WriteBackup writes the ledger, its secrets and the stored messages, encrypted with the
+// BackupCreator is a [Backend] that can back up its cluster.
+type BackupCreator interface {
+	// CreateBackup writes the ledger, its secrets and the stored messages, encrypted with the
 	// passphrase. After an error, the output is unusable.
-	WriteBackup(ctx context.Context, passphrase string, w io.Writer) (BackupReport, error)
-}
-
-// writeBackup passes the whole request to a backend that has a journal.
-func writeBackup(ctx context.Context, backend BackupWriter, q BackupRequest, w io.Writer) (BackupReport, error) {
-	type withOptions interface {
-		WriteBackupWith(context.Context, BackupRequest, io.Writer) (BackupReport, error)
-	}
-	if b, ok := backend.(withOptions); ok {
-		return b.WriteBackupWith(ctx, q, w)
-	}
-	return backend.WriteBackup(ctx, q.Passphrase, w)
+	CreateBackup(ctx context.Context, q BackupRequest, w io.Writer) (BackupReport, error)
 }
 
 func serveBackup(s *Server) (http.Handler, bool) {
-	backend, ok := s.backend.(BackupWriter)
-	if !ok {
-		return sealed(BackupMaker.Backup)(s)
-	}
+	backend, ok := s.backend.(BackupCreator)
 	return s.timed(http.MethodPost, BackupTimeout, func(w http.ResponseWriter, r *http.Request) {
 		rc := http.NewResponseController(w)
 		_ = rc.SetReadDeadline(time.Now().Add(changeTimeout))
@@ -59,7 +45,7 @@ func serveBackup(s *Server) (http.Handler, bool) {
 		}
 		_ = rc.SetReadDeadline(time.Now().Add(BackupTimeout))
 		body := &backupResponse{w: w}
-		switch report, err := writeBackup(r.Context(), backend, q, body); {
+		switch report, err := backend.CreateBackup(r.Context(), q, body); {
 		case err == nil:
 			w.Header().Set(backupTrailer, report.trailer())
 		case !body.started:
@@ -69,7 +55,7 @@ func serveBackup(s *Server) (http.Handler, bool) {
 			// Abort, so that the client does not mistake the truncated file for the whole.
 			panic(http.ErrAbortHandler)
 		}
-	}), true
+	}), ok
 }
 
 // trailer omits the warnings that do not fit.
@@ -101,15 +87,10 @@ func (b *backupResponse) Write(data []byte) (int, error) {
 	return b.w.Write(data)
 }
 
-var _ BackupWriter = (*Client)(nil)
+var _ BackupCreator = (*Client)(nil)
 
-// WriteBackup implements BackupWriter.
-func (c *Client) WriteBackup(ctx context.Context, passphrase string, w io.Writer) (BackupReport, error) {
-	return c.WriteBackupWith(ctx, BackupRequest{Passphrase: passphrase}, w)
-}
-
-// WriteBackupWith is WriteBackup with options.
-func (c *Client) WriteBackupWith(ctx context.Context, q BackupRequest, w io.Writer) (report BackupReport, err error) {
+// CreateBackup implements BackupCreator.
+func (c *Client) CreateBackup(ctx context.Context, q BackupRequest, w io.Writer) (report BackupReport, err error) {
 	resp, err := c.send(ctx, http.MethodPost, createBackup.path(), binaryType, q)
 	if err != nil {
 		return report, err

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"net/http"
 	"strconv"
 	"strings"
@@ -84,17 +83,9 @@ func csvRow(m *Message) []string {
 	}
 }
 
-// MessagesCSV returns the matching messages as CSV. Without a limit in the filter, it returns all of
-// them. The caller must close the result. Reading it fails if the export is incomplete.
-func (c *Client) MessagesCSV(ctx context.Context, f MessageFilter) (io.ReadCloser, error) {
-	e, err := c.MessageExport(ctx, f)
-	if err != nil {
-		return nil, err
-	}
-	return e, nil
-}
-
-// MessageExport is like MessagesCSV, and also says what the file lacks.
+// MessageExport returns the matching messages as CSV, and says what the file lacks. Without a limit in the
+// filter, it returns all of them. The caller must close the result. Reading it fails if the export is
+// incomplete.
 func (c *Client) MessageExport(ctx context.Context, f MessageFilter) (*Export, error) {
 	return c.export(ctx, MessageExportURL(f))
 }

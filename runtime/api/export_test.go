@@ -47,7 +47,7 @@ func TestExportIsCompleteOrFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer client.Close()
-		body, err := client.MessagesCSV(t.Context(), MessageFilter{Limit: limit})
+		body, err := client.MessageExport(t.Context(), MessageFilter{Limit: limit})
 		if err != nil {
 			return "", err
 		}

@@ -43,7 +43,10 @@ func (b *revocable) Ready(context.Context) error {
 	return nil
 }
 
-func (*revocable) Backup(context.Context, string) ([]byte, error) { return []byte("backup"), nil }
+func (*revocable) CreateBackup(_ context.Context, _ BackupRequest, w io.Writer) (BackupReport, error) {
+	_, err := io.WriteString(w, "backup")
+	return BackupReport{}, err
+}
 
 // Content returns endless content.
 func (b *revocable) Content(context.Context, string, int) (*Content, error) {

@@ -15,7 +15,7 @@ import (
 // endlessBackend has a backup and an export that run until they are canceled.
 type endlessBackend struct{ Backend }
 
-func (endlessBackend) WriteBackup(ctx context.Context, _ string, _ io.Writer) (BackupReport, error) {
+func (endlessBackend) CreateBackup(ctx context.Context, _ BackupRequest, _ io.Writer) (BackupReport, error) {
 	<-ctx.Done()
 	return BackupReport{}, ctx.Err()
 }

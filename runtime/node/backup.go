@@ -2,7 +2,6 @@ package node
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -33,27 +32,10 @@ const (
 	backupNoteRetry   = 250 * time.Millisecond
 )
 
-var (
-	_ api.BackupMaker  = (*backend)(nil)
-	_ api.BackupWriter = (*backend)(nil)
-)
+var _ api.BackupCreator = (*backend)(nil)
 
-// Backup implements api.BackupMaker.
-func (b *backend) Backup(ctx context.Context, passphrase string) ([]byte, error) {
-	var file bytes.Buffer
-	if _, err := b.WriteBackup(ctx, passphrase, &file); err != nil {
-		return nil, err
-	}
-	return file.Bytes(), nil
-}
-
-// WriteBackup implements api.BackupWriter.
-func (b *backend) WriteBackup(ctx context.Context, passphrase string, w io.Writer) (api.BackupReport, error) {
-	return b.WriteBackupWith(ctx, api.BackupRequest{Passphrase: passphrase}, w)
-}
-
-// WriteBackupWith writes the dumps of the messages, the journal, and then a pb.Backup.
-func (b *backend) WriteBackupWith(ctx context.Context, q api.BackupRequest, w io.Writer) (report api.BackupReport, err error) {
+// CreateBackup writes the dumps of the messages, the journal, and then a pb.Backup.
+func (b *backend) CreateBackup(ctx context.Context, q api.BackupRequest, w io.Writer) (report api.BackupReport, err error) {
 	n := b.node
 	if n.rehearsal { // a scheduled job could replace production's backup with this outdated state
 		return report, rehearsalRefusal("creates no backups")

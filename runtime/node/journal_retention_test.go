@@ -94,7 +94,7 @@ func TestBackupOfADamagedJournalWarns(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 { // the first finds the damage
-		report, err := n.backend.WriteBackup(t.Context(), "correct horse", &bytes.Buffer{})
+		report, err := n.backend.CreateBackup(t.Context(), api.BackupRequest{Passphrase: "correct horse"}, &bytes.Buffer{})
 		if err != nil || !strings.Contains(strings.Join(report.Warnings, ""), "journal") {
 			t.Errorf("got %+v, %v", report, err)
 		}
@@ -131,7 +131,7 @@ func TestLastCopyOfTheJournalIsAnnounced(t *testing.T) {
 	id := a.ledger.ClusterID()
 	a.journal.Add(journal.Entry{Position: journal.Position{Cluster: id, Index: 1 << 41}, After: 1<<41 - 1, AtMs: time.Now().UnixMilli()})
 	b.journal.Add(journal.Entry{Position: journal.Position{Cluster: id, Index: 1 << 40}, After: 1<<40 - 1, AtMs: time.Now().UnixMilli()})
-	report, err := a.backend.WriteBackup(t.Context(), "correct horse", &bytes.Buffer{})
+	report, err := a.backend.CreateBackup(t.Context(), api.BackupRequest{Passphrase: "correct horse"}, &bytes.Buffer{})
 	if err != nil || !strings.Contains(strings.Join(report.Warnings, ""), "lacks entries that node-b has") {
 		t.Errorf("the backup reports %+v, %v", report, err)
 	}

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -67,7 +68,7 @@ func TestBackupOfNewClusterWaitsForCA(t *testing.T) {
 	until(t, "the cluster has a key for secrets", func() bool { return n.vault.SetSecret(t.Context(), "any", "value") == nil })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	if _, err := n.backend.Backup(ctx, "correct horse"); err == nil || !strings.Contains(err.Error(), "try again in a moment") {
+	if _, err := n.backend.CreateBackup(ctx, api.BackupRequest{Passphrase: "correct horse"}, io.Discard); err == nil || !strings.Contains(err.Error(), "try again in a moment") {
 		t.Errorf("a backup without the CA: %v", err)
 	}
 }
