@@ -311,21 +311,6 @@ func (h *Handler) startError(err error) error {
 	return err
 }
 
-// Rejected returns the endpoints that the adapter cannot use as configured, with reasons.
-// All other endpoints run.
-func (h *Handler) Rejected() []*adapterpb.EndpointState { return h.answer.GetRejected() }
-
-// Followers returns the send ports that accept messages whose content is still growing.
-func (h *Handler) Followers() []string { return h.answer.GetFollowers() }
-
-// StagingOptions returns the stagers that share markers, and those that stage ahead.
-func (h *Handler) StagingOptions() (batch, ahead []string) {
-	return h.answer.GetBatchStagers(), h.answer.GetAheadStagers()
-}
-
-// Stagers returns the send ports that can stage a message and publish it later.
-func (h *Handler) Stagers() []string { return h.answer.GetStagers() }
-
 // Ready returns the adapter's reply to Configure. The caller must not modify it.
 func (h *Handler) Ready() *adapterpb.Ready { return h.answer }
 

@@ -196,7 +196,7 @@ func TestRejectedEndpointsDoNotFailStart(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	s.Endpoints = []*adapterpb.Endpoint{{Name: "fine"}, {Name: "bad"}}
 	h := start(t, s)
-	r := h.Rejected()
+	r := h.Ready().GetRejected()
 	if len(r) != 1 || r[0].GetEndpoint() != "bad" || r[0].GetError().GetText() != "no such frobnicator" {
 		t.Errorf("rejected: %v", r)
 	}

@@ -72,15 +72,7 @@ func newOpenEndpoint(spec Endpoint) *openEndpoint {
 
 // attachEndpoints connects the endpoints that a process was started with.
 func attachEndpoints(r *runner, p Process, endpoints []Endpoint) *openEndpoints {
-	ready := &adapterpb.Ready{Rejected: p.Rejected(), Followers: p.Followers()}
-	if s, ok := p.(interface {
-		StagingOptions() (batch, ahead []string)
-	}); ok {
-		ready.BatchStagers, ready.AheadStagers = s.StagingOptions()
-	}
-	if full, ok := p.(interface{ Ready() *adapterpb.Ready }); ok {
-		ready = full.Ready()
-	}
+	ready := p.Ready()
 	o := &openEndpoints{r: r, p: p, link: r.crashes.Link(p), reconfigurable: ready.GetReconfigurable(), byID: map[endpointID]*openEndpoint{}}
 	o.ctx, o.cancel = context.WithCancel(r.h.ctx)
 	o.reopens = r.spec.Resolve != nil && (o.reconfigurable || ready.GetReopens())

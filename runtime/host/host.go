@@ -68,10 +68,8 @@ type Process interface {
 	exchange.Link
 	// Renew sends the process a new lease deadline.
 	Renew(deadline bootclock.Time)
-	// Rejected returns the endpoints that cannot work as configured.
-	Rejected() []*adapterpb.EndpointState
-	// Followers returns the send ports that accept messages whose content is still growing.
-	Followers() []string
+	// Ready returns the adapter's reply to Configure. The caller must not modify it.
+	Ready() *adapterpb.Ready
 	// Stop drains and stops the process within ctx. Kill kills it immediately. Both return once
 	// neither the process nor any descendant exists, or with ErrSurvives after a bounded time.
 	// Calling Kill again rechecks.

@@ -46,11 +46,10 @@ func (p *fakeProcess) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	return nil
 }
 
-func (p *fakeProcess) Done() <-chan struct{}                { return p.done }
-func (p *fakeProcess) Followers() []string                  { return nil }
-func (p *fakeProcess) Rejected() []*adapterpb.EndpointState { return p.rejected }
-func (p *fakeProcess) Err() error                           { return p.err }
-func (p *fakeProcess) PID() int                             { return p.pid }
+func (p *fakeProcess) Done() <-chan struct{}   { return p.done }
+func (p *fakeProcess) Ready() *adapterpb.Ready { return &adapterpb.Ready{Rejected: p.rejected} }
+func (p *fakeProcess) Err() error              { return p.err }
+func (p *fakeProcess) PID() int                { return p.pid }
 func (p *fakeProcess) Renew(d bootclock.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -26,12 +26,10 @@ type idleProcess struct {
 func (p idleProcess) Ready() *adapterpb.Ready {
 	return &adapterpb.Ready{Reconfigurable: p.reconfigurable}
 }
-func (idleProcess) Rejected() []*adapterpb.EndpointState { return nil }
-func (idleProcess) Followers() []string                  { return nil }
-func (idleProcess) Done() <-chan struct{}                { return nil }
-func (idleProcess) Renew(bootclock.Time)                 {}
-func (idleProcess) Kill() error                          { return nil }
-func (idleProcess) PID() int                             { return 1 }
+func (idleProcess) Done() <-chan struct{} { return nil }
+func (idleProcess) Renew(bootclock.Time)  {}
+func (idleProcess) Kill() error           { return nil }
+func (idleProcess) PID() int              { return 1 }
 
 type endlessLease struct{}
 

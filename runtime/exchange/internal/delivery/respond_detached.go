@@ -27,7 +27,7 @@ func (f *fanOut) isDetached(s *portSend) bool {
 
 // detach stores a response as a new item of the location, and queues it.
 func (p *responses) detach(ctx context.Context, port string, response *kept.Copy) error {
-	if guard, ok := p.journal.to.Loops.(responseGuard); ok {
+	if guard := p.journal.to.Loops; guard != nil {
 		guard.Responded(p.journal.sourceItem.GetContext(), port, p.journal.id)
 	}
 	isCall := response.Item.Context[itemcontext.ResponseCall] != ""

@@ -270,10 +270,6 @@ type LoopGuard interface {
 	Sending(properties map[string]string, port, deliveryID string)
 	// Wrote is called when a port reports where it has stored the item.
 	Wrote(properties map[string]string, port, written string)
-}
-
-// responseGuard is a LoopGuard that also follows responses.
-type responseGuard interface {
 	// Responded is called before a port's response to a message becomes an item.
 	Responded(properties map[string]string, port, messageID string)
 }
