@@ -28,7 +28,7 @@ func newAuthority(t *testing.T) *authority.Authority {
 // certify gives a server a certificate of the CA, and makes it trust only that CA.
 func certify(t *testing.T, s *queueserver.Settings, ca *authority.Authority) {
 	t.Helper()
-	pem, err := ca.Issue(s.Name, "127.0.0.1", time.Now())
+	pem, err := ca.Issue(s.Name, []string{"127.0.0.1"}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -152,7 +152,7 @@ func read(t *testing.T, path string) []byte {
 
 func issue(t *testing.T, a *authority.Authority, node string, at time.Time) []byte {
 	t.Helper()
-	data, err := a.Issue(node, "127.0.0.1", at)
+	data, err := a.Issue(node, []string{"127.0.0.1"}, at)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -403,7 +403,7 @@ func TestValidateReadsCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	elsewhere, err := ca.Issue("node-a", "10.0.0.1", time.Now())
+	elsewhere, err := ca.Issue("node-a", []string{"10.0.0.1"}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

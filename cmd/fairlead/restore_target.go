@@ -179,7 +179,7 @@ func (t *restoreTarget) credentials(node string, hosts ...string) (authority.Cre
 		t.notes = append(t.notes, "The backup has no certificate authority, so the cluster has a new one. Add other nodes with `fairlead cluster token create`.")
 		return authority.NewCluster(b.GetCluster(), node, hosts)
 	}
-	cert, err := b.ca.IssueFor(node, hosts, time.Now())
+	cert, err := b.ca.Issue(node, hosts, time.Now())
 	return authority.Credentials{
 		CA: b.ca.PEM(), Node: cert, GossipKey: []byte(base64.StdEncoding.EncodeToString(b.GetGossipKey()) + "\n"),
 	}, err

@@ -169,7 +169,7 @@ func (v *validator) examineOne(e *endpointResult, env []string, properties map[s
 	endpoint := &adapterpb.Endpoint{
 		Name: e.Name, Receive: e.Side == locationSide, Properties: resolved, MaxInFlight: 1, Ordered: ordered,
 	}
-	found, err := handler.ExamineWith(ctx, binary, env, &adapterpb.ExamineRequest{Endpoint: endpoint, Most: int32(v.live.items), WriteTest: v.live.write})
+	found, err := handler.Examine(ctx, binary, env, &adapterpb.ExamineRequest{Endpoint: endpoint, Most: int32(v.live.items), WriteTest: v.live.write})
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		e.Problem = fmt.Sprintf("timed out after %v; increase --endpoint-timeout", v.live.timeout)

@@ -76,7 +76,8 @@ func connector(t *testing.T, adapter string, receive bool) func(context.Context,
 	binary := handler.Inspect(t.Context(), filepath.Join(testcluster.BinDir(t), "adapters", "fairlead-adapter-"+adapter), nil)
 	check(t, binary.Err)
 	return func(ctx context.Context, properties []byte) string {
-		return fmt.Sprint(handler.Examine(ctx, binary, &adapterpb.Endpoint{Name: "test", Receive: receive, Properties: properties}, 1, false))
+		endpoint := &adapterpb.Endpoint{Name: "test", Receive: receive, Properties: properties}
+		return fmt.Sprint(handler.Examine(ctx, binary, nil, &adapterpb.ExamineRequest{Endpoint: endpoint, Most: 1}))
 	}
 }
 

@@ -39,7 +39,7 @@ func newCA(t *testing.T, at time.Time) *authority.Authority {
 // issue returns the certificate and key of Node-A.
 func issue(t *testing.T, ca *authority.Authority, at time.Time) tls.Certificate {
 	t.Helper()
-	bundle, err := ca.Issue("Node-A", "192.0.2.1", at)
+	bundle, err := ca.Issue("Node-A", []string{"192.0.2.1"}, at)
 	check(t, err)
 	pair, err := tls.X509KeyPair(bundle, bundle)
 	check(t, err)

@@ -67,7 +67,7 @@ func NewCluster(cluster, node string, hosts []string) (Credentials, error) {
 	if err != nil {
 		return Credentials{}, err
 	}
-	cert, err := a.IssueFor(node, hosts, now)
+	cert, err := a.Issue(node, hosts, now)
 	if err != nil {
 		return Credentials{}, err
 	}

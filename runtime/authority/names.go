@@ -48,7 +48,7 @@ func subjectAltNames(node string, hosts []string) (dns []string, ips []net.IP) {
 	return dns, ips
 }
 
-// HasNames reports whether a certificate has every name that [Authority.IssueFor] would give it.
+// HasNames reports whether a certificate has every name that [Authority.Issue] would give it.
 func HasNames(cert *x509.Certificate, node string, hosts []string) bool {
 	dns, ips := subjectAltNames(node, hosts)
 	return !slices.ContainsFunc(dns, func(name string) bool { return !slices.Contains(cert.DNSNames, name) }) &&

@@ -25,13 +25,8 @@ type Request struct {
 const maxNames = 20
 
 // NewRequest generates a key and a certificate request, both in PEM format, for a node that is
-// reachable at host.
-func NewRequest(node, host string) (key, request []byte, err error) {
-	return NewRequestFor(node, []string{host})
-}
-
-// NewRequestFor is like NewRequest for a node that is reachable at several hosts.
-func NewRequestFor(node string, hosts []string) (key, request []byte, err error) {
+// reachable at the hosts.
+func NewRequest(node string, hosts ...string) (key, request []byte, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, nil, fmt.Errorf("generate node key: %w", err)
@@ -70,13 +65,8 @@ func ParseRequest(data []byte) (*Request, error) {
 
 // Issue generates a key and a certificate for a node. They are returned as one PEM bundle, so
 // that both can be replaced atomically.
-func (a *Authority) Issue(node, host string, at time.Time) ([]byte, error) {
-	return a.IssueFor(node, []string{host}, at)
-}
-
-// IssueFor is like Issue for a node that is reachable at several hosts.
-func (a *Authority) IssueFor(node string, hosts []string, at time.Time) ([]byte, error) {
-	key, request, err := NewRequestFor(node, hosts)
+func (a *Authority) Issue(node string, hosts []string, at time.Time) ([]byte, error) {
+	key, request, err := NewRequest(node, hosts...)
 	if err != nil {
 		return nil, err
 	}

@@ -50,11 +50,8 @@ func (v *Version) stepIDsOf(endpoint string) *stepIDs {
 
 // FindRetained calls match with the deployments that the ledger retains, newest first, and reports
 // whether it returned true for one. The latest match is cached, because the items that need an
-// earlier deployment usually need the same one.
-func (c *Cache) FindRetained(match func(*Version) bool) bool { return c.FindRetainedIn(match) }
-
-// FindRetainedIn is like FindRetained. If applications are given, only they are searched.
-func (c *Cache) FindRetainedIn(match func(*Version) bool, applications ...string) bool {
+// earlier deployment usually need the same one. If applications are given, only they are searched.
+func (c *Cache) FindRetained(match func(*Version) bool, applications ...string) bool {
 	wanted := func(name string) bool { return len(applications) == 0 || slices.Contains(applications, name) }
 	var retained *pb.State
 	c.View(func(s *pb.State) { retained = deploymentsIn(s) })

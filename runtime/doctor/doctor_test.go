@@ -156,7 +156,7 @@ func TestBuiltInCertificateRemedies(t *testing.T) {
 			t.Fatal(err)
 		}
 		files := authority.FilesIn(t.TempDir())
-		node, err := ca.Issue("a", "10.0.0.1", today.AddDate(0, 0, -age.node))
+		node, err := ca.Issue("a", []string{"10.0.0.1"}, today.AddDate(0, 0, -age.node))
 		if err == nil {
 			err = files.Write(authority.Credentials{CA: ca.PEM(), Node: node})
 		}

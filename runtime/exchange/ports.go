@@ -39,8 +39,6 @@ type (
 	Reply = ports.Reply
 	// Result is a Reply or an error.
 	Result = ports.Result
-	// Waiter gets the result of one Request before its batch is complete.
-	Waiter = ports.Waiter
 	// AdapterError is an error returned by an adapter.
 	AdapterError = ports.AdapterError
 	// Spool is a size-limited directory for large content in transit.

@@ -56,13 +56,8 @@ func (e *Exchange) Waiting(location string, before time.Time) (all []Waiting) {
 	return all
 }
 
-// PreviewRelease lists the items that releasing a held location would affect. It returns nil if
-// the location is not running on this node.
-func (e *Exchange) PreviewRelease(ctx context.Context, location string) (*apitypes.ReleasePreview, error) {
-	return e.PlanRelease(ctx, location, time.Time{})
-}
-
-// PlanRelease is PreviewRelease for a restored cluster whose predecessor stopped at the given time.
+// PlanRelease lists the items that releasing a held location would affect. stopped is when a restored
+// cluster's predecessor stopped, or zero. It returns nil if the location is not running on this node.
 func (e *Exchange) PlanRelease(ctx context.Context, location string, stopped time.Time) (*apitypes.ReleasePreview, error) {
 	r := e.receivers.get(location)
 	if r == nil {

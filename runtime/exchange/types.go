@@ -32,8 +32,6 @@ type (
 const (
 	// ClaimType is the content type of a claim.
 	ClaimType = delivery.ClaimType
-	// InspectMax is the size of the largest item that an operator can inspect.
-	InspectMax = delivery.InspectMax
 	// OfferInlineMax is the largest content that an offer may carry inline.
 	OfferInlineMax = 64 << 10
 )

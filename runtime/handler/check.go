@@ -15,13 +15,6 @@ type Problem struct {
 	Problem  string
 }
 
-// Check validates a single endpoint; see [Checks.Check].
-func Check(ctx context.Context, b Binary, receive bool, properties []byte) ([]Problem, error) {
-	c := NewChecks(b)
-	defer c.Close()
-	return c.Check(ctx, receive, properties)
-}
-
 // Checks validates many endpoints of one adapter in a single process, because starting a process
 // takes far longer than a check. Not safe for concurrent use.
 type Checks struct {

@@ -241,20 +241,14 @@ func side(s *adapterpb.Side) *Side {
 	return &Side{Schema: defaults.InSchema(s.GetSchema()), Exclusive: s.GetExclusive(), Probes: s.GetProbes(), DeliveryIDs: s.GetDeliveryIds()}
 }
 
-// Examine tests an endpoint in a temporary process: the adapter opens the endpoint, examines the
-// remote side, and closes it. The process is stopped when ctx is done. The endpoint's references
-// must already be resolved. Examine changes nothing remotely, unless writeTest requests a test
-// write to a sink. most limits the number of names returned, both for items that would be picked
-// up and for each reason for skipping items.
-func Examine(ctx context.Context, b Binary, endpoint *adapterpb.Endpoint, most int, writeTest bool) (*adapterpb.Examination, error) {
-	return ExamineWith(ctx, b, nil, &adapterpb.ExamineRequest{Endpoint: endpoint, Most: int32(min(most, 1000)), WriteTest: writeTest})
-}
-
 // ErrCannotExamine is returned for an adapter that does not implement Examine.
 var ErrCannotExamine = errors.New("the adapter cannot examine endpoints")
 
-// ExamineWith is [Examine] with additional environment variables for the process.
-func ExamineWith(ctx context.Context, b Binary, env []string, r *adapterpb.ExamineRequest) (*adapterpb.Examination, error) {
+// Examine tests an endpoint in a temporary process: the adapter opens the endpoint, examines the
+// remote side, and closes it. The process gets the additional environment variables in env, and is
+// stopped when ctx is done. The endpoint's references must already be resolved. Examine changes
+// nothing remotely, unless r requests a test write to a sink.
+func Examine(ctx context.Context, b Binary, env []string, r *adapterpb.ExamineRequest) (*adapterpb.Examination, error) {
 	if b.Err != nil {
 		return nil, b.Err
 	}

@@ -121,18 +121,20 @@ func TestLookupErrorListsDirectories(t *testing.T) {
 }
 
 func TestCheckReportsTheAdaptersProblems(t *testing.T) {
-	b := binary(t, "good")
-	problems, err := Check(t.Context(), b, true, []byte(`{"colour":1}`))
+	good, crashing := NewChecks(binary(t, "good")), NewChecks(binary(t, "crash"))
+	defer good.Close()
+	defer crashing.Close()
+	problems, err := good.Check(t.Context(), true, []byte(`{"colour":1}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(problems) != 1 || problems[0] != (Problem{"colour", "receive=true: unknown"}) {
 		t.Errorf("got %v", problems)
 	}
-	if problems, err := Check(t.Context(), b, false, []byte(`{}`)); err != nil || len(problems) != 0 {
+	if problems, err := good.Check(t.Context(), false, []byte(`{}`)); err != nil || len(problems) != 0 {
 		t.Errorf("got %v, %v; want neither", problems, err)
 	}
-	if _, err := Check(t.Context(), binary(t, "crash"), true, nil); err == nil {
+	if _, err := crashing.Check(t.Context(), true, nil); err == nil {
 		t.Error("a crashing adapter checked")
 	}
 }

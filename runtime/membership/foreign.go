@@ -38,16 +38,6 @@ func (m *Membership) Foreign() []Member {
 	return list
 }
 
-// OtherClusters returns the IDs of the clusters with the same name and key whose nodes were
-// rejected.
-func (m *Membership) OtherClusters() (ids []string) {
-	for _, node := range m.table.allForeign() {
-		ids = append(ids, node.ClusterID)
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
-}
-
 // probeForeign pings the rejected nodes, because memberlist probes only members.
 func (m *Membership) probeForeign() {
 	pause.Every(m.ctx, probeForeignEvery, func() {

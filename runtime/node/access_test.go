@@ -46,7 +46,7 @@ func startGuarded(t *testing.T) *guarded {
 	if err != nil {
 		t.Fatal(err)
 	}
-	node, err := a.Issue("node-a", "127.0.0.1", time.Now())
+	node, err := a.Issue("node-a", []string{"127.0.0.1"}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func TestConsoleCertificateIsReloaded(t *testing.T) {
 	}
 	write := func(host string, cut int) {
 		t.Helper()
-		data, err := ca.IssueFor("Node-A", []string{"10.0.0.11", "0.0.0.0", host}, time.Now())
+		data, err := ca.Issue("Node-A", []string{"10.0.0.11", "0.0.0.0", host}, time.Now())
 		if err == nil {
 			err = os.WriteFile(file, data[:len(data)-cut], 0o600)
 		}

@@ -13,14 +13,9 @@ import (
 // SeriesFilter selects series by their labels.
 type SeriesFilter = func(labels map[string]string) bool
 
-// NewFilteredMetrics is like NewMetrics, but serves only the series that the request's filter
-// selects. A nil filter selects all.
-func NewFilteredMetrics(snapshot func() Snapshot, filterFor func(context.Context) SeriesFilter) http.Handler {
-	return NewScopedMetrics(snapshot, filterFor, func(context.Context) Snapshot { return snapshot() })
-}
-
-// NewScopedMetrics is like NewFilteredMetrics, but applies a filter to the request's own snapshot.
-// A series can then count only what the caller may see.
+// NewScopedMetrics is like NewMetrics, but serves only the series that the request's filter selects.
+// A nil filter selects all. A filter applies to the request's own snapshot, so that a series counts
+// only what the caller may see.
 func NewScopedMetrics(snapshot func() Snapshot, filterFor func(context.Context) SeriesFilter, snapshotFor func(context.Context) Snapshot) http.Handler {
 	all, slots := NewMetrics(snapshot), make(chan struct{}, maxScrapes)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -13,12 +13,7 @@ import (
 )
 
 // AddWarning adds an adapter's warning about a receive location (if receive is true) or a send port.
-func (r *Report) AddWarning(endpoint string, receive bool, text string) {
-	r.AddCodedWarning(endpoint, receive, "", text)
-}
-
-// AddCodedWarning is AddWarning for a warning that has a code.
-func (r *Report) AddCodedWarning(endpoint string, receive bool, code, text string) {
+func (r *Report) AddWarning(endpoint string, receive bool, code, text string) {
 	if r.WarningCodes == nil {
 		r.WarningCodes = map[string][]string{}
 	}

@@ -13,8 +13,8 @@ import (
 func TestOneNodesEventDoesNotHideANewerOne(t *testing.T) {
 	older, newer := pastevent.Warning(time.Unix(1, 0), "refused"), pastevent.Warning(time.Unix(2, 0), "refused")
 	var a, b Report
-	a.AddWarning("out", false, "a condition"+pastevent.Separator+older)
-	b.AddWarning("out", false, newer)
+	a.AddWarning("out", false, "", "a condition"+pastevent.Separator+older)
+	b.AddWarning("out", false, "", newer)
 	if text, _ := warningOf(map[string]Report{"a": a, "b": b}, "out", false); !strings.Contains(text, newer) || !strings.Contains(text, "a condition") {
 		t.Errorf("got %q, want the warnings of both nodes", text)
 	}

@@ -70,7 +70,7 @@ func (e enrollment) renewFromLedger() error {
 	if trusted, _ := os.ReadFile(e.files.CA()); !issuer.Pin().In(trusted) {
 		return errors.New("the CA in this node's ledger is not in tls.ca")
 	}
-	renewed, err := issuer.IssueFor(node.Name, e.file.CertificateHosts(), time.Now())
+	renewed, err := issuer.Issue(node.Name, e.file.CertificateHosts(), time.Now())
 	if err != nil {
 		return err
 	}

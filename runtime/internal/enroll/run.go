@@ -104,7 +104,7 @@ func (e enrollment) ask(ctx context.Context, address string) (Status, error) {
 func (e enrollment) join(ctx context.Context, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	key, request, err := authority.NewRequestFor(e.file.Node.Name, e.file.CertificateHosts())
+	key, request, err := authority.NewRequest(e.file.Node.Name, e.file.CertificateHosts()...)
 	if err != nil {
 		return err
 	}

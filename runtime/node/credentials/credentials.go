@@ -255,7 +255,7 @@ func (c *Credentials) renew(now time.Time) error {
 	if needed := same && due || outdated && c.catchUp(); !needed {
 		return nil
 	}
-	data, err := a.IssueFor(c.file.Node.Name, hosts, now)
+	data, err := a.Issue(c.file.Node.Name, hosts, now)
 	if err != nil {
 		return err
 	}

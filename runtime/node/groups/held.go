@@ -32,12 +32,8 @@ func (gs *Groups) endHold(ctx context.Context, record, notSkipped string) {
 	}
 }
 
-// PreviewRelease lists the source of a held location.
-func (gs *Groups) PreviewRelease(ctx context.Context, location string) (*api.ReleasePreview, error) {
-	return gs.PlanRelease(ctx, location, 0)
-}
-
-// PlanRelease is PreviewRelease for a restored cluster whose predecessor stopped at the given time.
+// PlanRelease lists the source of a held location. stoppedMs is when a restored cluster's predecessor
+// stopped, or 0.
 func (gs *Groups) PlanRelease(ctx context.Context, location string, stoppedMs int64) (*api.ReleasePreview, error) {
 	for _, e := range gs.exchanges() {
 		if preview, err := e.PlanRelease(ctx, location, timeOrZero(stoppedMs)); preview != nil || err != nil {

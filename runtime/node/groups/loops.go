@@ -96,7 +96,7 @@ func (gs *Groups) reportLoops(to *view.Report, p *plan) {
 	}
 	for name := range p.locations {
 		if warning := gs.trails.Warning(flows, name); warning != "" {
-			to.AddCodedWarning(name, true, reasons.Loop, warning)
+			to.AddWarning(name, true, reasons.Loop, warning)
 		}
 	}
 }

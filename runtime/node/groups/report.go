@@ -28,7 +28,7 @@ func (gs *Groups) Report(to *view.Report) {
 	}
 	for e, text := range gs.renewals.Warnings() {
 		if _, runs := to.Hosts[gs.hostOf(e)]; runs {
-			to.AddCodedWarning(e.Name, e.Receive, "renewal", text)
+			to.AddWarning(e.Name, e.Receive, "renewal", text)
 		}
 	}
 	to.Obstacles = slices.Concat(to.Obstacles, gs.standby.Obstacles())
@@ -55,12 +55,12 @@ func (g *group) report(to *view.Report, p *plan) (running []handlerHosts) {
 		hosts[h.id.host] = append(hosts[h.id.host], status)
 		maps.Copy(listing, h.Listing(time.Now()))
 		for _, w := range h.Warnings() {
-			to.AddCodedWarning(w.Endpoint, w.Receive, w.Codes, w.Text)
+			to.AddWarning(w.Endpoint, w.Receive, w.Codes, w.Text)
 		}
 		running = append(running, g.hostsOf(h))
 	}
 	for e, text := range g.search.Warnings() {
-		to.AddCodedWarning(e.Name, e.Receive, reasons.PartnerUnreachable, text)
+		to.AddWarning(e.Name, e.Receive, reasons.PartnerUnreachable, text)
 	}
 	for name, handlers := range hosts {
 		to.Hosts[name] = view.HostReport{Epoch: g.tenure.Epoch, Draining: g.draining.Load(), Handlers: handlers, Addresses: g.addresses.Status()}

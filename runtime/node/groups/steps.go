@@ -108,7 +108,7 @@ func (g *group) earlierSteps(id uint64) (exchange.Pipeline, func()) {
 		facts, applications = planning.FactsOf(s, g.tenure.Group), applicationsOf(s, g.tenure.Group)
 	})
 	var steps *planning.Steps
-	if g.cfg.Deployed.FindRetainedIn(func(v *deployed.Version) bool {
+	if g.cfg.Deployed.FindRetained(func(v *deployed.Version) bool {
 		_ = g.cfg.Adapters.Load(g.ctx, adapterinfo.UsedBy(v.Deployment)) // fails only if the group is killed
 		node := g.node()
 		node.Binary = chosenBinaries{}.chooser(g.cfg.Adapters, v, nil)

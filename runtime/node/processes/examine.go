@@ -147,7 +147,7 @@ func (l *Launcher) examine(ctx context.Context, e examination) (problem string, 
 	if err != nil {
 		return err.Error(), nil
 	}
-	found, err := handler.ExamineWith(ctx, binary, l.cfg.Env, &adapterpb.ExamineRequest{
+	found, err := handler.Examine(ctx, binary, l.cfg.Env, &adapterpb.ExamineRequest{
 		Endpoint: &adapterpb.Endpoint{Name: e.name, Receive: e.receive, Properties: properties, MaxInFlight: 1},
 	})
 	switch {

@@ -78,11 +78,6 @@ func (rn *Runner) previewHere(ctx context.Context, r *peerpb.PollRequest) (*api.
 	return preview, err
 }
 
-// ServePreview is ServePlan for a request that has only a location.
-func (rn *Runner) ServePreview(ctx context.Context, location string) (*peerpb.PollReply, error) {
-	return rn.ServePlan(ctx, &peerpb.PollRequest{Location: location})
-}
-
 // ServePlan serves another node's request for a preview.
 func (rn *Runner) ServePlan(ctx context.Context, r *peerpb.PollRequest) (reply *peerpb.PollReply, err error) {
 	reply = &peerpb.PollReply{}
