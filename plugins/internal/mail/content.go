@@ -27,11 +27,6 @@ const (
 // rawType is the content type of an email that is delivered whole.
 const rawType = "message/rfc822"
 
-// Open is like [PartOptions.Open] with default options.
-func Open(r io.ReadCloser, content, uid string) (*sdk.Content, error) {
-	return PartOptions{}.Open(r, content, uid)
-}
-
 // Open converts the email in r to a message. It closes r, immediately on failure. An error from
 // r, including from Close after EOF, means that the email was not read completely.
 //

@@ -30,7 +30,7 @@ func open(t testing.TB, mail, content string) ([]got, map[string]string) {
 }
 
 func tryOpen(r io.ReadCloser, content string) (parts []got, context map[string]string, err error) {
-	c, err := Open(r, content, "uid-1")
+	c, err := PartOptions{}.Open(r, content, "uid-1")
 	if err != nil {
 		return nil, nil, err
 	}

@@ -166,7 +166,7 @@ func TestDroppedPartsAreReported(t *testing.T) {
 	if !slices.Equal(c.Dropped, want) {
 		t.Errorf("split: got %v, want %v", c.Dropped, want)
 	}
-	c, err := Open(io.NopCloser(strings.NewReader(mail)), ContentBody, "1")
+	c, err := PartOptions{}.Open(io.NopCloser(strings.NewReader(mail)), ContentBody, "1")
 	if err != nil {
 		t.Fatal(err)
 	}

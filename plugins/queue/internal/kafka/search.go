@@ -53,12 +53,6 @@ func NewSearch(cfg Config, final bool) *Search {
 	return &Search{broker: newBroker(cfg), topic: cfg.Topic, transactions: cfg.Split != "" && final, token: make(chan struct{}, 1)}
 }
 
-// Find is like Locate, without the place.
-func (s *Search) Find(ctx context.Context, id string, made time.Time) (sdk.Arrival, error) {
-	arrival, _, err := s.Locate(ctx, id, made)
-	return arrival, err
-}
-
 // Locate reports whether the topic contains the message with this ID, which was created at made,
 // and where. Concurrent calls share one scan.
 func (s *Search) Locate(ctx context.Context, id string, made time.Time) (_ sdk.Arrival, place string, _ error) {
