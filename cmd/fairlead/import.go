@@ -13,8 +13,8 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/authoring/bindings"
 	"github.com/fairlead-io/fairlead/internal/authoring/migration"
+	"github.com/fairlead-io/fairlead/internal/contract/schedule"
 	"github.com/fairlead-io/fairlead/internal/lib/localpath"
-	"github.com/fairlead-io/fairlead/runtime/schedule"
 )
 
 func newImportCommand(c *cli) *cobra.Command {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/internal/contract/schedule"
 	"github.com/fairlead-io/fairlead/runtime/expect"
-	"github.com/fairlead-io/fairlead/runtime/schedule"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

@@ -1,7 +1,7 @@
 package config
 
 import (
-	"github.com/fairlead-io/fairlead/runtime/schedule"
+	"github.com/fairlead-io/fairlead/internal/contract/schedule"
 )
 
 // Drill schedules a host's failover drill.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/schedule"
 	"github.com/fairlead-io/fairlead/runtime/route"
-	"github.com/fairlead-io/fairlead/runtime/schedule"
 )
 
 // Values of ReceiveLocation's OnFailure, Delivery, Track and Keep. For the first three, an empty

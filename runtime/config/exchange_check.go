@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/schedule"
 	"github.com/fairlead-io/fairlead/runtime/route"
-	"github.com/fairlead-io/fairlead/runtime/schedule"
 )
 
 // routing validates the routes, and checks that every location has a destination.

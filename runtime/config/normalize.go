@@ -11,7 +11,7 @@ import (
 
 	"github.com/knadh/koanf/v2"
 
-	"github.com/fairlead-io/fairlead/runtime/schedule"
+	"github.com/fairlead-io/fairlead/internal/contract/schedule"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/schedule"
 	"github.com/fairlead-io/fairlead/internal/lib/filename"
-	"github.com/fairlead-io/fairlead/runtime/schedule"
 )
 
 // Rule is a parsed, immutable expectation. Create it with [Parse].

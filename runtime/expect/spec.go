@@ -7,7 +7,7 @@ import (
 	"path"
 	"time"
 
-	"github.com/fairlead-io/fairlead/runtime/schedule"
+	"github.com/fairlead-io/fairlead/internal/contract/schedule"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

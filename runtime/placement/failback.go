@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/fairlead-io/fairlead/runtime/schedule"
+	"github.com/fairlead-io/fairlead/internal/contract/schedule"
 )
 
 // Modes of failback. The empty mode means never.
