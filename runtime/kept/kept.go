@@ -74,7 +74,7 @@ type Copy struct {
 	// Only is set if this is the only copy, because the source no longer has the item.
 	Only bool
 	// MayInline lets a disk store small content in the header, as the queue servers do. That saves a synced
-	// file for each part, but releases up to 0.4.0 cannot read it.
+	// file for each part, but makes Open slower, which reads all headers.
 	MayInline bool
 }
 
