@@ -149,6 +149,7 @@ func TestFailedResponseStepIsResumedWithoutAnotherCall(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.useCalls("out")
+		w.settleAfter("call")
 		answer, _ := w.requestTerm(0, map[string]PortPolicy{"out": w.calling(rejecting("a"))})
 		wantVerdict(t, "before the fix", answer, undecided)
 
