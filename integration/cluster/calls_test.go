@@ -23,6 +23,7 @@ receive_locations:
     endpoint: {listen: %[1]q, path: /orders, auth: none, error_details: true}
     to: [customers]
     reply_from: erp
+    settle_after: call
 send_ports:
   customers:
     adapter: http

@@ -28,8 +28,8 @@ func TestSuspendedContentIsAvailableFromAnyNode(t *testing.T) {
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {intake: {clustered: true}}
 receive_locations:
-  plain: {host: intake, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}}
-  copied: {host: intake, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}, keep: suspended}
+  plain: {host: intake, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}, keep: none}
+  copied: {host: intake, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}}
 send_ports:
   out: {host: intake, adapter: file, endpoint: {directory: %q}}
 routes: [{when: 'location == "nowhere"', to: [out]}]

@@ -29,8 +29,14 @@ receive_locations:
   queued: {host: h, adapter: queue, track: content, to: [refusing, down], endpoint: {broker: "embedded:", queue: orders}}
   filtered: {host: h, adapter: queue, to: [checked], endpoint: {broker: "embedded:", queue: copies}}
 send_ports:
-  copy: {host: h, adapter: queue, endpoint: {broker: "embedded:", queue: copies}}
-  queue: {host: h, adapter: queue, endpoint: {broker: "embedded:", queue: orders}}
+  copy: {host: h, adapter: queue, endpoint: {broker: "embedded:", queue: copies, headers: ["*", http.query.pin]}}
+  queue:
+    host: h
+    adapter: queue
+    endpoint:
+      broker: "embedded:"
+      queue: orders
+      headers: ["*", http.header.x-auth-key, http.query, http.query.api_key, http.query.next, http.query.pin, http.query.state]
   refusing:
     host: h
     adapter: http
