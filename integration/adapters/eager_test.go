@@ -194,7 +194,7 @@ func startEagerFlows(t testing.TB, adapter string, options []testcluster.Option)
 		flows = append(flows, f)
 		locations += fmt.Sprintf("  %s-in: {host: h, adapter: %s, endpoint: {%s, stable_for: 0s, sort: name}, schedule: {every: 100ms}, ordered: %t, to: [%[1]s]}\n",
 			name, from, source, f.ordered)
-		ports += fmt.Sprintf("  %s: {host: h, adapter: %s, endpoint: {%s, name: %q}, ordered: %t, retry: {attempts: 100, interval: 200ms}}\n",
+		ports += fmt.Sprintf("  %s: {host: h, adapter: %s, endpoint: {%s, name: %q, if_exists: replace}, ordered: %t, retry: {attempts: 100, interval: 200ms}}\n",
 			name, to, destination, fileName, f.ordered)
 	}
 	add("ordered", "file", adapter, "{{file.name}}")

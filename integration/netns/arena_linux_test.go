@@ -50,7 +50,7 @@ receive_locations:
   files:
     host: intake
     adapter: ftp
-    endpoint: {address: "%[1]s", user: tester, password: secret, directory: /out, stable_for: 0s, timeout: 5s}
+    endpoint: {address: "%[1]s", user: tester, password: secret, tls: none, directory: /out, stable_for: 0s, timeout: 5s}
     schedule: {every: 200ms}
     max_in_flight: 8
     to: [partner]
@@ -58,7 +58,7 @@ send_ports:
   partner:
     host: intake
     adapter: ftp
-    endpoint: {address: "%[1]s", user: tester, password: secret, directory: /in, timeout: 5s, name: "{{ftp.name}}~{{fairlead.id}}"}
+    endpoint: {address: "%[1]s", user: tester, password: secret, tls: none, directory: /in, timeout: 5s, name: "{{ftp.name}}~{{fairlead.id}}"}
     retry: {attempts: 1000, interval: 500ms}
 `
 

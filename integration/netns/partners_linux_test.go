@@ -40,7 +40,7 @@ receive_locations:
   ftp:
     host: reader
     adapter: ftp
-    endpoint: {address: "HUB:2121", user: tester, password: secret, directory: /out, stable_for: 0s, timeout: 5s}
+    endpoint: {address: "HUB:2121", user: tester, password: secret, tls: none, directory: /out, stable_for: 0s, timeout: 5s}
     schedule: {every: 5s}
     to: [read]
 send_ports:
