@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
-	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
@@ -43,46 +41,4 @@ func changedDefaults(binaries *adapters.Binaries, before, after *config.Deployme
 func isUnchanged(written *config.Deployment, stored *pb.Deployment) bool {
 	was, err := config.DecodeStored(stored)
 	return err == nil && written.SameAs(was)
-}
-
-// keptSettings returns the defaults of an earlier release with which a stored deployment runs, and which
-// a parsed file leaves unset. stored may be nil.
-func keptSettings(binaries *adapters.Binaries, written *config.Deployment, stored *pb.Deployment) (lines []string) {
-	was, err := config.DecodeStored(stored)
-	if err != nil {
-		return nil
-	}
-	facts, end := binaries.With(was.Adapters).Facts()
-	end() // only their schemas are needed
-	kept := was.KeptSettings(facts.Adapters)
-	for _, name := range slices.Sorted(maps.Keys(written.ReceiveLocations)) {
-		l := written.ReceiveLocations[name]
-		for _, k := range kept {
-			continues := k.Location == name || k.Location == l.Was
-			if continues && l.Adapter == was.ReceiveLocations[k.Location].Adapter && !k.IsSetIn(l) {
-				lines = append(lines, fmt.Sprintf("receive_locations.%s.%s: is %v by an earlier release's default; set it to that, or to %v, with which %s",
-					name, k.Path(), k.Value, k.Default, k.Risk))
-			}
-		}
-	}
-	return lines
-}
-
-// checkKeptSettings refuses a change that would drop a kept setting without the user's decision.
-func (dp *Deployer) checkKeptSettings(ch *change, current *pb.Deployment) error {
-	if ch.rollbackTo == 0 {
-		if lines := keptSettings(dp.cfg.Adapters, ch.written, current); len(lines) > 0 {
-			return api.Invalid(lines...)
-		}
-		return nil
-	}
-	target, err := dp.storedDeployment(ch.rollbackTo)
-	if err != nil {
-		return err
-	}
-	if lines := keptSettings(dp.cfg.Adapters, ch.written, target); len(lines) > 0 {
-		return api.Conflict("the file of deployment %d lacks a setting; nothing was changed: get it with `fairlead application show %s %[1]d --dir DIR`, edit it and deploy it\n%[3]s",
-			ch.rollbackTo, ch.written.ApplicationName(), strings.Join(lines, "\n"))
-	}
-	return nil
 }

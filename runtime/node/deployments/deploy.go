@@ -219,7 +219,7 @@ func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, from origin)
 		removePluginChecks(&f)
 	}
 	d, err := config.ParseDeployment(r.Name, []byte(r.Source), f)
-	return d, invalid(err)
+	return d, invalid(err, rollbackRemedy(r.Application, from.rollbackTo)...)
 }
 
 // addressRefusals returns config.Facts.AddressRefusals. It includes nodes that are down, so that an outage
@@ -238,7 +238,7 @@ func (dp *Deployer) addressRefusals() map[string]string {
 
 // invalid converts a deployment file's findings to an API problem. Other errors are returned
 // unchanged.
-func invalid(err error) error {
+func invalid(err error, remedy ...string) error {
 	var findings config.Findings
 	if !errors.As(err, &findings) {
 		return err
@@ -247,5 +247,5 @@ func invalid(err error) error {
 	for _, f := range findings {
 		lines = append(lines, f.String())
 	}
-	return api.InvalidOf(findings.Errors(), lines...)
+	return api.InvalidOf(findings.Errors(), append(lines, remedy...)...)
 }

@@ -73,7 +73,11 @@ func (dp *Deployer) current(application string) (own *pb.Deployment, newest uint
 func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deployment, newest uint64) (*api.DeployReply, *pb.Deploy, error) {
 	reply := &api.DeployReply{Application: ch.written.Application, Version: current.GetVersion(), Warnings: api.List(ch.warnings)}
 	if isUnchanged(ch.written, current) && ch.removes == current.GetRemoved() {
-		for _, line := range keptSettings(dp.cfg.Adapters, ch.written, current) {
+		kept := unsetKeptSettings(dp.cfg.Adapters, ch.written, dp.retained())
+		if len(kept) == 0 && ch.rollbackTo != 0 { // the same file may have run with other defaults
+			return reply, nil, dp.checkKeptSettings(ch)
+		}
+		for _, line := range kept {
 			reply.Warnings = append(reply.Warnings, "warning: "+line)
 		}
 		return reply, nil, nil
@@ -85,7 +89,7 @@ func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deploym
 		}
 		return nil, nil, err
 	}
-	if err := dp.checkKeptSettings(ch, current); err != nil {
+	if err := dp.checkKeptSettings(ch); err != nil {
 		return nil, nil, err
 	}
 	var now *deployed.Version

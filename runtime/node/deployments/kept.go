@@ -1,0 +1,127 @@
+package deployments
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/node/adapters"
+)
+
+// A location from an earlier release keeps some of its defaults; see [config.KeptSetting]. The file that
+// continues it must set them, so that the user decides whether they change.
+
+// checkKeptSettings refuses a change that would drop a kept setting.
+func (dp *Deployer) checkKeptSettings(ch *change) error {
+	history := dp.retained()
+	if ch.rollbackTo != 0 { // it promises the behavior of that time
+		history = slices.DeleteFunc(history, func(d *pb.Deployment) bool { return d.GetVersion() > ch.rollbackTo })
+	}
+	if lines := unsetKeptSettings(dp.cfg.Adapters, ch.written, history); len(lines) > 0 {
+		return api.InvalidOf(len(lines), append(lines, rollbackRemedy(ch.written.ApplicationName(), ch.rollbackTo)...)...)
+	}
+	return nil
+}
+
+// rollbackRemedy says how to edit the file that a rollback has found invalid. version is 0 for other changes.
+func rollbackRemedy(application string, version uint64) []string {
+	if version == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("to return to deployment %d, run `fairlead application show %s %[1]d --dir DIR`, edit its file, and deploy DIR", version, application)}
+}
+
+// unsetKeptSettings describes the kept settings that a parsed file leaves unset. history has the
+// deployments of all applications, oldest first.
+func unsetKeptSettings(binaries *adapters.Binaries, written *config.Deployment, history []*pb.Deployment) (lines []string) {
+	search := newPredecessorSearch(binaries, written, history)
+	kept := map[*config.Deployment][]config.KeptSetting{}
+	for _, name := range slices.Sorted(maps.Keys(written.ReceiveLocations)) {
+		was, earlierName := search.find(name)
+		if _, known := kept[was]; was != nil && !known {
+			facts, end := binaries.With(was.Adapters).Facts()
+			end() // only their schemas are needed
+			kept[was] = was.KeptSettings(facts.Adapters)
+		}
+		for _, k := range kept[was] {
+			if k.Location == earlierName && !k.IsSetIn(written.ReceiveLocations[name]) {
+				lines = append(lines, fmt.Sprintf("receive_locations.%s.%s: is not set, and its default has changed; set it to %v to keep this location's behavior. With %v, %s",
+					name, k.Path(), k.Value, k.Default, k.Risk))
+			}
+		}
+	}
+	return lines
+}
+
+// predecessorSearch finds the locations that those of a file continue.
+type predecessorSearch struct {
+	binaries *adapters.Binaries
+	written  *config.Deployment
+	current  *pb.Deployment // of the file's application
+	// ended has the locations that will not run after the file is deployed, by folder, latest first.
+	ended   map[string][]storedLocation
+	decoded map[uint64]*config.Deployment
+}
+
+type storedLocation struct {
+	in   *pb.Deployment
+	name string
+}
+
+func newPredecessorSearch(binaries *adapters.Binaries, written *config.Deployment, history []*pb.Deployment) predecessorSearch {
+	running := ledger.Applications(&pb.State{Deployments: history})
+	s := predecessorSearch{binaries, written, running[written.ApplicationName()], map[string][]storedLocation{}, map[uint64]*config.Deployment{}}
+	seen := map[string]bool{}
+	for _, stored := range slices.Backward(history) {
+		for _, qualified := range slices.Sorted(maps.Keys(stored.GetSources())) {
+			name := appname.Local(qualified)
+			_, isInFile := written.ReceiveLocations[name]
+			stays := stored == running[ledger.ApplicationOf(stored)] && (stored != s.current || isInFile)
+			if !seen[qualified] && !stays {
+				folder := stored.GetSources()[qualified].GetFolder()
+				s.ended[folder] = append(s.ended[folder], storedLocation{stored, name})
+			}
+			seen[qualified] = true
+		}
+	}
+	return s
+}
+
+// find returns the last deployment of the location that a location continues, and its name there. That is
+// the running one of the same name, or else one that has read the same source and has ended.
+func (s predecessorSearch) find(name string) (*config.Deployment, string) {
+	l := s.written.ReceiveLocations[name]
+	if current := s.decode(s.current); current != nil {
+		for _, earlier := range []string{name, l.Was} {
+			if current.ReceiveLocations[earlier].Adapter == l.Adapter {
+				return current, earlier
+			}
+		}
+	}
+	binary, _ := s.binaries.Lookup(l.Adapter) // without it, all sources of the adapter look alike
+	for _, earlier := range s.ended[binary.Folder(l.Endpoint)] {
+		if d := s.decode(earlier.in); d != nil && sameSource(s.binaries, d.ReceiveLocations[earlier.name], l) {
+			return d, earlier.name
+		}
+	}
+	return nil, ""
+}
+
+func sameSource(binaries *adapters.Binaries, a, b config.ReceiveLocation) bool {
+	return a.Adapter == b.Adapter && binaries.Identity(a.Adapter, a.Endpoint) == binaries.Identity(b.Adapter, b.Endpoint)
+}
+
+// decode returns nil for a missing deployment, and for one that a later release has stored.
+func (s predecessorSearch) decode(stored *pb.Deployment) *config.Deployment {
+	d, known := s.decoded[stored.GetVersion()]
+	if !known {
+		d, _ = config.DecodeStored(stored)
+		s.decoded[stored.GetVersion()] = d
+	}
+	return d
+}
