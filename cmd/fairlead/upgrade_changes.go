@@ -20,8 +20,10 @@ type defaultChange struct {
 }
 
 type previewedEndpoint struct {
-	adapter    string
-	sends      bool
+	adapter string
+	sends   bool
+	// replies means that a location names the port in reply_from.
+	replies    bool
 	properties map[string]any
 	steps      []config.Step
 }
@@ -45,7 +47,7 @@ var defaultChanges = []defaultChange{
 	},
 	{
 		since: "0.8", subject: "Steps", isStep: true,
-		text:    "Mappings calculate exactly, and steps suspend a message instead of dropping or guessing a value. Run the new `fairlead test` on real messages.",
+		text:    "Mappings calculate exactly, and steps suspend a message instead of dropping or guessing a value. Try real messages with the new `fairlead test step`.",
 		affects: func(e previewedEndpoint) bool { return len(e.steps) > 0 },
 	},
 	{
@@ -55,8 +57,15 @@ var defaultChanges = []defaultChange{
 	},
 	{
 		since: "0.7", subject: "HTML responses", isStep: true,
-		text:    "With reply_from, an HTML page does not confirm a delivery, and is retried. Set expect if the service answers with pages.",
-		affects: func(e previewedEndpoint) bool { return e.sends && e.uses("http") && !e.sets("expect") },
+		text:    "An HTML page does not confirm a delivery, so the request is sent again. Set expect if the service answers with pages.",
+		affects: func(e previewedEndpoint) bool { return e.replies && e.uses("http") && !e.sets("expect") },
+	},
+	{
+		since: "0.8", subject: "max_write_pause", isStep: true,
+		text: "Every file waits that long, even if its writer has closed it. Remove the setting unless a writer reopens its files.",
+		affects: func(e previewedEndpoint) bool {
+			return e.uses("file") && e.sets("max_write_pause") && !e.sets("stable_for")
+		},
 	},
 	{
 		since: "0.8", subject: "Message headers",
@@ -82,13 +91,17 @@ var defaultChanges = []defaultChange{
 
 // endpointsIn returns the names of the affected locations and ports.
 func (c defaultChange) endpointsIn(d *config.Deployment) (names []string) {
+	replies := map[string]bool{}
+	for _, l := range d.ReceiveLocations {
+		replies[l.ReplyFrom] = true
+	}
 	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
-		if l := d.ReceiveLocations[name]; c.affects(previewedEndpoint{l.Adapter, false, l.Endpoint, l.Steps}) {
+		if l := d.ReceiveLocations[name]; c.affects(previewedEndpoint{l.Adapter, false, false, l.Endpoint, l.Steps}) {
 			names = append(names, "location "+name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
-		if p := d.SendPorts[name]; c.affects(previewedEndpoint{p.Adapter, true, p.Endpoint, p.AllSteps()}) {
+		if p := d.SendPorts[name]; c.affects(previewedEndpoint{p.Adapter, true, replies[name], p.Endpoint, p.AllSteps()}) {
 			names = append(names, "port "+name)
 		}
 	}

@@ -210,9 +210,9 @@ func renderUpgradePreview(p *page, u *upgradePreview) {
 			p.linef(bad, "    %s", f)
 		}
 		renderRows(p, warn, "Check", a.Steps)
-		renderRows(p, plain, "Change for", a.Changes)
+		renderRows(p, plain, "No action is needed for", a.Changes)
 		if len(a.KeptDefaults) > 0 {
-			p.linef(plain, "  It keeps these earlier defaults. Its next deployment must set each of them:")
+			p.linef(plain, "  It keeps these earlier defaults. Write them into its file before you change it, also on the running release:")
 		}
 		for _, k := range a.KeptDefaults {
 			p.linef(plain, "    %s: %v (%s)", k.Key, k.Value, strings.Join(k.Endpoints, ", "))

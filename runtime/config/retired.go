@@ -51,7 +51,7 @@ var retiredProperties = map[string]retiredSetting{
 	"key_order":          {stepsPlugin, "written", "write the keys in the order that the output needs, or use order_keys"},
 	"numeric_header":     {stepsPlugin, false, "skip such a header with skip_rows, and set header: false"},
 	"review":             {stepsPlugin, nil, ""},
-	"strict":             {stepsPlugin, true, "run `fairlead test`, whose errors say how to change the program"},
+	"strict":             {stepsPlugin, true, "try real messages with `fairlead test step`, whose errors say how to change the program"},
 }
 
 // retiredPortKeys were keys of a send port, by their path in it.
@@ -75,7 +75,7 @@ func (d *document) checkDefaultsLine() {
 	switch version {
 	case lastDefaults:
 	case "0.4", "0.5", "0.6", "0.7":
-		d.warnf(at, "remove the line, and see the changelog of release 0.9.0 for what changes", "has no effect: every file has the same defaults")
+		d.warnf(at, `remove the line, or use "0.8" if you may go back to that release`, "has no effect: every file has the same defaults")
 	default:
 		d.errorf(at, "remove the line", "has no such version: every file has the same defaults")
 		d.root.remove(defaultsKey)
@@ -130,7 +130,7 @@ func (d *document) removeRetired(at keyPath, setting retiredSetting) {
 	if setting.value == nil || fmt.Sprint(written.value) == fmt.Sprint(setting.value) {
 		d.warnf(at, "remove it", "has no effect")
 	} else {
-		d.errorf(at, "remove it; "+setting.remedy, "is no longer a setting: Fairlead always behaves as with %v", setting.value)
+		d.errorf(at, "remove it; "+setting.remedy, "is no longer a setting: the behavior of %s: %v always applies", at[len(at)-1], setting.value)
 	}
 	d.root = d.root.withoutPath(at)
 }

@@ -163,7 +163,7 @@ func (p *processing) runEarlier(ctx context.Context, m *Message, fate *pb.Fate) 
 		}
 	}
 	return sent + ", but its steps now produce different parts, so continuing could lose or duplicate some; " +
-		"roll back their plugin if it has changed, or make the steps produce the same parts in every run; then resume the message, or discard it and submit the missing parts again", nil
+		"restore their earlier plugin or settings if an upgrade has changed them, or make the steps produce the same parts in every run; then resume the message, or discard it and submit the missing parts again", nil
 }
 
 // reprocess returns the message by which a known item would be routed now, or nil if there is none.
