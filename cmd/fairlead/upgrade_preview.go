@@ -167,7 +167,7 @@ func (a *applicationPreview) validate(file *api.DeploymentFile, installed *insta
 
 // listChanges describes the end of an earlier version of the defaults. It completes stored with d.
 func (a *applicationPreview) listChanges(d *config.Deployment, stored *pb.Deployment, adapters map[string]config.AdapterFacts) (err error) {
-	if d.Defaults == "0.8" {
+	if d.Defaults == config.LastDefaults {
 		return nil
 	}
 	if stored.Parsed, err = d.Encode(); err != nil {

@@ -223,7 +223,7 @@ func (d *Deployment) EncodeForLedger() ([]byte, error) {
 		return endpoint
 	}
 	out := *d
-	out.Defaults = lastDefaults
+	out.Defaults = LastDefaults
 	out.ReceiveLocations = maps.Clone(d.ReceiveLocations)
 	out.SendPorts = maps.Clone(d.SendPorts)
 	for name, l := range d.ReceiveLocations {

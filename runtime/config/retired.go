@@ -15,8 +15,8 @@ import (
 
 const (
 	defaultsKey = "defaults"
-	// lastDefaults is the version whose values are the only defaults.
-	lastDefaults = "0.8"
+	// LastDefaults is the version whose values are the only defaults.
+	LastDefaults = "0.8"
 )
 
 // retiredSetting is a setting of which only one value is left.
@@ -73,7 +73,7 @@ func (d *document) checkDefaultsLine() {
 	}
 	at, version := keyPath{defaultsKey}, defaultsVersion(line)
 	switch version {
-	case lastDefaults:
+	case LastDefaults:
 	case "0.4", "0.5", "0.6", "0.7":
 		d.warnf(at, `remove the line, or use "0.8" if you may go back to that release`, "has no effect: every file has the same defaults")
 	default:

@@ -40,5 +40,10 @@ func changedDefaults(binaries *adapters.Binaries, before, after *config.Deployme
 // isUnchanged reports whether a parsed file has the settings of a stored deployment, which may be nil.
 func isUnchanged(written *config.Deployment, stored *pb.Deployment) bool {
 	was, err := config.DecodeStored(stored)
-	return err == nil && written.SameAs(was)
+	if err != nil {
+		return false
+	}
+	// Adding the line prepares for a return to release 0.8.0, which needs it in the stored deployment.
+	addsLine := written.Defaults == config.LastDefaults && was.Defaults != config.LastDefaults
+	return !addsLine && written.SameAs(was)
 }

@@ -3,6 +3,7 @@ package deployments
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
@@ -83,7 +84,7 @@ func newPredecessorSearch(binaries *adapters.Binaries, written *config.Deploymen
 			_, isInFile := written.ReceiveLocations[name]
 			stays := stored == running[ledger.ApplicationOf(stored)] && (stored != s.current || isInFile)
 			if !seen[qualified] && !stays {
-				folder := stored.GetSources()[qualified].GetFolder()
+				folder := path.Clean(stored.GetSources()[qualified].GetFolder())
 				s.ended[folder] = append(s.ended[folder], storedLocation{stored, name})
 			}
 			seen[qualified] = true
@@ -104,7 +105,7 @@ func (s predecessorSearch) find(name string) (*config.Deployment, string) {
 		}
 	}
 	binary, _ := s.binaries.Lookup(l.Adapter) // without it, all sources of the adapter look alike
-	for _, earlier := range s.ended[binary.Folder(l.Endpoint)] {
+	for _, earlier := range s.ended[path.Clean(binary.Folder(l.Endpoint))] {
 		if d := s.decode(earlier.in); d != nil && sameSource(s.binaries, d.ReceiveLocations[earlier.name], l) {
 			return d, earlier.name
 		}

@@ -42,6 +42,9 @@ func TestFileMustSetWhatItsLocationKeeps(t *testing.T) {
 	if !isUnchanged(parse(file("a", in)), earlier) {
 		t.Error("deploying the same file would drop the kept setting")
 	}
+	if isUnchanged(parse("defaults: 0.8\n"+file("a", in)), earlier) {
+		t.Error("the line defaults would not be stored")
+	}
 	removed := store(2, file("a", ""), (*config.Deployment).EncodeForLedger)
 	decided := store(2, file("a", location("in", "orders", "search: auto")), (*config.Deployment).EncodeForLedger)
 	kept := location("in", "orders", "search: unseen")
@@ -53,6 +56,7 @@ func TestFileMustSetWhatItsLocationKeeps(t *testing.T) {
 		"edited":                 {nil, file("a", location("in", "orders", "timeout: 1m")), true},
 		"renamed":                {nil, file("a", location("mail", "orders", "")), true},
 		"added again":            {removed, file("a", in), true},
+		"spelled differently":    {removed, file("a", location("in", "orders/", "")), true},
 		"moved":                  {removed, file("b", location("mail", "orders", "")), true},
 		"kept":                   {nil, file("a", kept), false},
 		"changed":                {nil, file("a", location("in", "orders", "search: auto")), false},
