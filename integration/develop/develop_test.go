@@ -123,7 +123,7 @@ func TestTheReadmesFirstFlow(t *testing.T) {
 	p.run("dev", 1, "already running")
 
 	p.edit("app.yaml", "[outbox]", "[outbx]")
-	p.await("dev.log", "app.yaml:3:58: receive_locations.inbox.to[0]: there is no send port")
+	p.await("dev.log", "app.yaml:2:58: receive_locations.inbox.to[0]: there is no send port")
 	p.write("in/order.csv", "pencils")
 	p.await("out/order.csv", "pencils")
 	p.await("dev.log", "delivered  inbox/order.csv → outbox/order.csv (7 B)")
