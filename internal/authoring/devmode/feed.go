@@ -27,6 +27,8 @@ const (
 	// startGrace is how long hosts may take to start, as after every reload, without a warning.
 	startGrace   = 5 * time.Second
 	hostStarting = "host-starting"
+	// nodeStarting is reported while the queue server starts.
+	nodeStarting = "node-suspect"
 )
 
 // feed prints changes of messages and alerts. After an error, the next round catches up.
@@ -253,9 +255,9 @@ func (f *feed) reportAlerts(status *api.Status) {
 	f.alerts = now
 }
 
-// withoutBriefStart removes the alert about starting hosts until it has lasted for startGrace.
+// withoutBriefStart removes the alerts about a starting node or host until they have lasted for startGrace.
 func (f *feed) withoutBriefStart(alerts []api.Attention, now time.Time) []api.Attention {
-	isStarting := func(a api.Attention) bool { return a.Type == hostStarting }
+	isStarting := func(a api.Attention) bool { return a.Type == hostStarting || a.Type == nodeStarting }
 	if !slices.ContainsFunc(alerts, isStarting) {
 		f.startingSince = time.Time{}
 		return alerts

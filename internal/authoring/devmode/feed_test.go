@@ -60,7 +60,7 @@ func TestOnlyASlowStartIsAWarning(t *testing.T) {
 	for i, round := range []struct {
 		alert string
 		want  int
-	}{{hostStarting, 0}, {hostStarting, 1}, {"port-down", 1}, {hostStarting, 0}} {
+	}{{hostStarting, 0}, {hostStarting, 1}, {"port-down", 1}, {nodeStarting, 0}, {hostStarting, 1}} {
 		now = now.Add(startGrace)
 		if got := f.withoutBriefStart([]api.Attention{{Type: round.alert}}, now); len(got) != round.want {
 			t.Errorf("round %d: got %v, want %d alerts", i, got, round.want)
