@@ -6,7 +6,6 @@ import "testing"
 
 func TestStepsAfterASplitSeePartIDs(t *testing.T) {
 	skipIfShort(t)
-	t.Parallel()
 	const want = `["2",true]`
 	p := newProject(t)
 	p.write("app.yaml", `
