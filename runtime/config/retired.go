@@ -130,7 +130,7 @@ func (d *document) removeRetired(at keyPath, setting retiredSetting) {
 	if setting.value == nil || fmt.Sprint(written.value) == fmt.Sprint(setting.value) {
 		d.warnf(at, "remove it", "has no effect")
 	} else {
-		d.errorf(at, "remove it; "+setting.remedy, "is no longer a setting: the behavior of %s: %v always applies", at[len(at)-1], setting.value)
+		d.errorf(at, "remove it; "+setting.remedy, "is no longer configurable, and is always %v", setting.value)
 	}
 	d.root = d.root.withoutPath(at)
 }

@@ -93,8 +93,8 @@ func newPredecessorSearch(binaries *adapters.Binaries, written *config.Deploymen
 	return s
 }
 
-// find returns the last deployment of the location that a location continues, and its name there. That is
-// the running one of the same name, or else one that has read the same source and has ended.
+// find returns the deployment and name of a location's predecessor. It prefers the running location of the
+// same name, and then a removed location with the same source.
 func (s predecessorSearch) find(name string) (*config.Deployment, string) {
 	l := s.written.ReceiveLocations[name]
 	if current := s.decode(s.current); current != nil {
@@ -117,7 +117,7 @@ func sameSource(binaries *adapters.Binaries, a, b config.ReceiveLocation) bool {
 	return a.Adapter == b.Adapter && binaries.Identity(a.Adapter, a.Endpoint) == binaries.Identity(b.Adapter, b.Endpoint)
 }
 
-// decode returns nil for a missing deployment, and for one that a later release has stored.
+// decode returns nil if the deployment is missing or cannot be decoded.
 func (s predecessorSearch) decode(stored *pb.Deployment) *config.Deployment {
 	d, known := s.decoded[stored.GetVersion()]
 	if !known {
