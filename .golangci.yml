@@ -137,6 +137,21 @@ linters:
           deny:
             - pkg: github.com/fairlead-io/fairlead/
               desc: "adapters' tests import these packages, so they must not reach the runtime"
+        journal:
+          files:
+            - "${base-path}/internal/journal/**"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
+            - github.com/fairlead-io/fairlead/internal/contract
+            - github.com/fairlead-io/fairlead/internal/journal
+            - github.com/fairlead-io/fairlead/runtime/api/apitypes
+            - github.com/fairlead-io/fairlead/runtime/datadir
+            - github.com/fairlead-io/fairlead/runtime/ledger
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "the journal only stores what the ledger commits: interpret its rows in the runtime"
         runtime-and-control:
           files:
             - "${base-path}/runtime/**"
@@ -152,6 +167,7 @@ linters:
             - github.com/fairlead-io/fairlead/internal/queue
             - github.com/fairlead-io/fairlead/internal/biztalk
             - github.com/fairlead-io/fairlead/internal/control
+            - github.com/fairlead-io/fairlead/internal/journal
             - github.com/fairlead-io/fairlead/runtime
           deny:
             - pkg: github.com/fairlead-io/fairlead/
@@ -178,6 +194,7 @@ linters:
             - github.com/fairlead-io/fairlead/internal/queue
             - github.com/fairlead-io/fairlead/internal/biztalk
             - github.com/fairlead-io/fairlead/internal/control
+            - github.com/fairlead-io/fairlead/internal/journal
             - github.com/fairlead-io/fairlead/runtime
             - github.com/fairlead-io/fairlead/internal/authoring
           deny:

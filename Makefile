@@ -6,7 +6,7 @@ VERSION  ?= $(SOURCE_VERSION)
 COMMIT   ?= $(shell git rev-parse --short=12 HEAD 2>/dev/null)
 ADAPTERS := $(notdir $(patsubst %/main.go,%,$(wildcard plugins/*/main.go)))
 TOOLS    := $(CURDIR)/bin/tools
-PROTOS   := sdk/proto/adapter.proto runtime/ledger/ledgerpb/ledger.proto runtime/transport/peerpb/adapters.proto runtime/transport/peerpb/history.proto runtime/transport/peerpb/peer.proto runtime/transport/peerpb/witness.proto runtime/transport/peerpb/traffic.proto runtime/transport/peerpb/drafts.proto runtime/transport/peerpb/waits.proto internal/contract/profiling/profilingpb/profiling.proto internal/control/keptdump/keptdumppb/keptdump.proto internal/control/journal/journalpb/journal.proto runtime/internal/erasure/erasurepb/erasure.proto runtime/internal/stored/storedpb/stored.proto runtime/internal/historypages/historypagespb/historypages.proto runtime/node/internal/sessionsync/sessionpb/session.proto
+PROTOS   := sdk/proto/adapter.proto runtime/ledger/ledgerpb/ledger.proto runtime/transport/peerpb/adapters.proto runtime/transport/peerpb/history.proto runtime/transport/peerpb/peer.proto runtime/transport/peerpb/witness.proto runtime/transport/peerpb/traffic.proto runtime/transport/peerpb/drafts.proto runtime/transport/peerpb/waits.proto internal/contract/profiling/profilingpb/profiling.proto internal/control/keptdump/keptdumppb/keptdump.proto internal/journal/journalpb/journal.proto runtime/internal/erasure/erasurepb/erasure.proto runtime/internal/stored/storedpb/stored.proto runtime/internal/historypages/historypagespb/historypages.proto runtime/node/internal/sessionsync/sessionpb/session.proto
 FUZZTIME ?= 20s
 CHAOS_ROUNDS ?= 20
 KILLS    ?= 200
@@ -235,7 +235,7 @@ generate: $(TOOLS)/protoc-gen-go-$(PROTOC_GEN_GO) $(TOOLS)/protoc-gen-go-grpc-$(
 	protoc -I . \
 		--plugin=protoc-gen-go-vtproto=$(TOOLS)/protoc-gen-go-vtproto-$(VTPROTOBUF) \
 		--go-vtproto_out=. --go-vtproto_opt=paths=source_relative,features=marshal+unmarshal+size+clone \
-		internal/control/journal/journalpb/journal.proto
+		internal/journal/journalpb/journal.proto
 	protoc -I sdk/proto --python_out=sdk/python/fairlead_sdk --pyi_out=sdk/python/fairlead_sdk adapter.proto
 
 # fuzz: every fuzz target for FUZZTIME (20s)

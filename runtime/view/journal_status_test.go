@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
-	"github.com/fairlead-io/fairlead/internal/control/journal"
+	"github.com/fairlead-io/fairlead/internal/journal"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 

@@ -10,8 +10,8 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
-	"github.com/fairlead-io/fairlead/internal/control/journal"
-	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
+	"github.com/fairlead-io/fairlead/internal/journal"
+	"github.com/fairlead-io/fairlead/internal/journal/journalpb"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	clusterjournal "github.com/fairlead-io/fairlead/internal/control/journal"
-	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
+	clusterjournal "github.com/fairlead-io/fairlead/internal/journal"
+	"github.com/fairlead-io/fairlead/internal/journal/journalpb"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 )
 

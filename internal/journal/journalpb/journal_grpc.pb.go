@@ -4,7 +4,7 @@
 // versions:
 // - protoc-gen-go-grpc v1.6.2
 // - protoc             v3.21.12
-// source: internal/control/journal/journalpb/journal.proto
+// source: internal/journal/journalpb/journal.proto
 
 package journalpb
 
@@ -128,5 +128,5 @@ var Journal_ServiceDesc = grpc.ServiceDesc{
 			ServerStreams: true,
 		},
 	},
-	Metadata: "internal/control/journal/journalpb/journal.proto",
+	Metadata: "internal/journal/journalpb/journal.proto",
 }

@@ -4,7 +4,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        v3.21.12
-// source: internal/control/journal/journalpb/journal.proto
+// source: internal/journal/journalpb/journal.proto
 
 package journalpb
 
@@ -61,11 +61,11 @@ func (x Exemption_Reason) String() string {
 }
 
 func (Exemption_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_internal_control_journal_journalpb_journal_proto_enumTypes[0].Descriptor()
+	return file_internal_journal_journalpb_journal_proto_enumTypes[0].Descriptor()
 }
 
 func (Exemption_Reason) Type() protoreflect.EnumType {
-	return &file_internal_control_journal_journalpb_journal_proto_enumTypes[0]
+	return &file_internal_journal_journalpb_journal_proto_enumTypes[0]
 }
 
 func (x Exemption_Reason) Number() protoreflect.EnumNumber {
@@ -74,7 +74,7 @@ func (x Exemption_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Exemption_Reason.Descriptor instead.
 func (Exemption_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{4, 0}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{4, 0}
 }
 
 // Record is one fact. It has no properties, content or error texts, because it is never erased.
@@ -94,7 +94,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[0]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -106,7 +106,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[0]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -119,7 +119,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{0}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Record) GetAtNs() int64 {
@@ -241,7 +241,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[1]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -253,7 +253,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[1]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -266,7 +266,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{1}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *Delivery) GetMessage() string {
@@ -435,7 +435,7 @@ type Receipt struct {
 
 func (x *Receipt) Reset() {
 	*x = Receipt{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[2]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -447,7 +447,7 @@ func (x *Receipt) String() string {
 func (*Receipt) ProtoMessage() {}
 
 func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[2]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -460,7 +460,7 @@ func (x *Receipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
 func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{2}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Receipt) GetDeployment() uint64 {
@@ -536,7 +536,7 @@ type Checksum struct {
 
 func (x *Checksum) Reset() {
 	*x = Checksum{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[3]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -548,7 +548,7 @@ func (x *Checksum) String() string {
 func (*Checksum) ProtoMessage() {}
 
 func (x *Checksum) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[3]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -561,7 +561,7 @@ func (x *Checksum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checksum.ProtoReflect.Descriptor instead.
 func (*Checksum) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{3}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Checksum) GetSize() int64 {
@@ -591,7 +591,7 @@ type Exemption struct {
 
 func (x *Exemption) Reset() {
 	*x = Exemption{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[4]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -603,7 +603,7 @@ func (x *Exemption) String() string {
 func (*Exemption) ProtoMessage() {}
 
 func (x *Exemption) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[4]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -616,7 +616,7 @@ func (x *Exemption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exemption.ProtoReflect.Descriptor instead.
 func (*Exemption) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{4}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Exemption) GetReason() Exemption_Reason {
@@ -662,7 +662,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[5]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -674,7 +674,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[5]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -687,7 +687,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{5}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Span) GetCluster() string {
@@ -740,7 +740,7 @@ type Summary struct {
 
 func (x *Summary) Reset() {
 	*x = Summary{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[6]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -752,7 +752,7 @@ func (x *Summary) String() string {
 func (*Summary) ProtoMessage() {}
 
 func (x *Summary) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[6]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -765,7 +765,7 @@ func (x *Summary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Summary.ProtoReflect.Descriptor instead.
 func (*Summary) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{6}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Summary) GetSpans() []*Span {
@@ -816,7 +816,7 @@ type Block struct {
 
 func (x *Block) Reset() {
 	*x = Block{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[7]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -828,7 +828,7 @@ func (x *Block) String() string {
 func (*Block) ProtoMessage() {}
 
 func (x *Block) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[7]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -841,7 +841,7 @@ func (x *Block) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Block.ProtoReflect.Descriptor instead.
 func (*Block) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{7}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Block) GetSummary() *Summary {
@@ -868,7 +868,7 @@ type Index struct {
 
 func (x *Index) Reset() {
 	*x = Index{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[8]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -880,7 +880,7 @@ func (x *Index) String() string {
 func (*Index) ProtoMessage() {}
 
 func (x *Index) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[8]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -893,7 +893,7 @@ func (x *Index) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Index.ProtoReflect.Descriptor instead.
 func (*Index) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{8}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Index) GetBlocks() []*Index_Entry {
@@ -915,7 +915,7 @@ type Wanted struct {
 
 func (x *Wanted) Reset() {
 	*x = Wanted{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[9]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -927,7 +927,7 @@ func (x *Wanted) String() string {
 func (*Wanted) ProtoMessage() {}
 
 func (x *Wanted) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[9]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -940,7 +940,7 @@ func (x *Wanted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wanted.ProtoReflect.Descriptor instead.
 func (*Wanted) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{9}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Wanted) GetExcept() []*Span {
@@ -968,7 +968,7 @@ type Chunk struct {
 
 func (x *Chunk) Reset() {
 	*x = Chunk{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[10]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -980,7 +980,7 @@ func (x *Chunk) String() string {
 func (*Chunk) ProtoMessage() {}
 
 func (x *Chunk) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[10]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -993,7 +993,7 @@ func (x *Chunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chunk.ProtoReflect.Descriptor instead.
 func (*Chunk) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{10}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Chunk) GetData() []byte {
@@ -1022,7 +1022,7 @@ type Index_Entry struct {
 
 func (x *Index_Entry) Reset() {
 	*x = Index_Entry{}
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[11]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1034,7 +1034,7 @@ func (x *Index_Entry) String() string {
 func (*Index_Entry) ProtoMessage() {}
 
 func (x *Index_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_control_journal_journalpb_journal_proto_msgTypes[11]
+	mi := &file_internal_journal_journalpb_journal_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1047,7 +1047,7 @@ func (x *Index_Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Index_Entry.ProtoReflect.Descriptor instead.
 func (*Index_Entry) Descriptor() ([]byte, []int) {
-	return file_internal_control_journal_journalpb_journal_proto_rawDescGZIP(), []int{8, 0}
+	return file_internal_journal_journalpb_journal_proto_rawDescGZIP(), []int{8, 0}
 }
 
 func (x *Index_Entry) GetSummary() *Summary {
@@ -1071,11 +1071,11 @@ func (x *Index_Entry) GetKeys() []uint32 {
 	return nil
 }
 
-var File_internal_control_journal_journalpb_journal_proto protoreflect.FileDescriptor
+var File_internal_journal_journalpb_journal_proto protoreflect.FileDescriptor
 
-const file_internal_control_journal_journalpb_journal_proto_rawDesc = "" +
+const file_internal_journal_journalpb_journal_proto_rawDesc = "" +
 	"\n" +
-	"0internal/control/journal/journalpb/journal.proto\x12\x13fairlead.journal.v1\x1a$runtime/ledger/ledgerpb/ledger.proto\"\x94\x02\n" +
+	"(internal/journal/journalpb/journal.proto\x12\x13fairlead.journal.v1\x1a$runtime/ledger/ledgerpb/ledger.proto\"\x94\x02\n" +
 	"\x06Record\x12\x13\n" +
 	"\x05at_ns\x18\x01 \x01(\x03R\x04atNs\x12;\n" +
 	"\bdelivery\x18\x02 \x01(\v2\x1d.fairlead.journal.v1.DeliveryH\x00R\bdelivery\x121\n" +
@@ -1165,23 +1165,23 @@ const file_internal_control_journal_journalpb_journal_proto_rawDesc = "" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x120\n" +
 	"\x04held\x18\x02 \x01(\v2\x1c.fairlead.journal.v1.SummaryR\x04held2L\n" +
 	"\aJournal\x12A\n" +
-	"\x04Copy\x12\x1b.fairlead.journal.v1.Wanted\x1a\x1a.fairlead.journal.v1.Chunk0\x01BDZBgithub.com/fairlead-io/fairlead/internal/control/journal/journalpbb\x06proto3"
+	"\x04Copy\x12\x1b.fairlead.journal.v1.Wanted\x1a\x1a.fairlead.journal.v1.Chunk0\x01B<Z:github.com/fairlead-io/fairlead/internal/journal/journalpbb\x06proto3"
 
 var (
-	file_internal_control_journal_journalpb_journal_proto_rawDescOnce sync.Once
-	file_internal_control_journal_journalpb_journal_proto_rawDescData []byte
+	file_internal_journal_journalpb_journal_proto_rawDescOnce sync.Once
+	file_internal_journal_journalpb_journal_proto_rawDescData []byte
 )
 
-func file_internal_control_journal_journalpb_journal_proto_rawDescGZIP() []byte {
-	file_internal_control_journal_journalpb_journal_proto_rawDescOnce.Do(func() {
-		file_internal_control_journal_journalpb_journal_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_internal_control_journal_journalpb_journal_proto_rawDesc), len(file_internal_control_journal_journalpb_journal_proto_rawDesc)))
+func file_internal_journal_journalpb_journal_proto_rawDescGZIP() []byte {
+	file_internal_journal_journalpb_journal_proto_rawDescOnce.Do(func() {
+		file_internal_journal_journalpb_journal_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_internal_journal_journalpb_journal_proto_rawDesc), len(file_internal_journal_journalpb_journal_proto_rawDesc)))
 	})
-	return file_internal_control_journal_journalpb_journal_proto_rawDescData
+	return file_internal_journal_journalpb_journal_proto_rawDescData
 }
 
-var file_internal_control_journal_journalpb_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_internal_control_journal_journalpb_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
-var file_internal_control_journal_journalpb_journal_proto_goTypes = []any{
+var file_internal_journal_journalpb_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_internal_journal_journalpb_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_internal_journal_journalpb_journal_proto_goTypes = []any{
 	(Exemption_Reason)(0),  // 0: fairlead.journal.v1.Exemption.Reason
 	(*Record)(nil),         // 1: fairlead.journal.v1.Record
 	(*Delivery)(nil),       // 2: fairlead.journal.v1.Delivery
@@ -1197,7 +1197,7 @@ var file_internal_control_journal_journalpb_journal_proto_goTypes = []any{
 	(*Index_Entry)(nil),    // 12: fairlead.journal.v1.Index.Entry
 	(*ledgerpb.Event)(nil), // 13: fairlead.ledger.v1.Event
 }
-var file_internal_control_journal_journalpb_journal_proto_depIdxs = []int32{
+var file_internal_journal_journalpb_journal_proto_depIdxs = []int32{
 	2,  // 0: fairlead.journal.v1.Record.delivery:type_name -> fairlead.journal.v1.Delivery
 	13, // 1: fairlead.journal.v1.Record.event:type_name -> fairlead.ledger.v1.Event
 	5,  // 2: fairlead.journal.v1.Record.exemption:type_name -> fairlead.journal.v1.Exemption
@@ -1223,12 +1223,12 @@ var file_internal_control_journal_journalpb_journal_proto_depIdxs = []int32{
 	0,  // [0:16] is the sub-list for field type_name
 }
 
-func init() { file_internal_control_journal_journalpb_journal_proto_init() }
-func file_internal_control_journal_journalpb_journal_proto_init() {
-	if File_internal_control_journal_journalpb_journal_proto != nil {
+func init() { file_internal_journal_journalpb_journal_proto_init() }
+func file_internal_journal_journalpb_journal_proto_init() {
+	if File_internal_journal_journalpb_journal_proto != nil {
 		return
 	}
-	file_internal_control_journal_journalpb_journal_proto_msgTypes[0].OneofWrappers = []any{
+	file_internal_journal_journalpb_journal_proto_msgTypes[0].OneofWrappers = []any{
 		(*Record_Delivery)(nil),
 		(*Record_Event)(nil),
 		(*Record_Exemption)(nil),
@@ -1238,18 +1238,18 @@ func file_internal_control_journal_journalpb_journal_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_internal_control_journal_journalpb_journal_proto_rawDesc), len(file_internal_control_journal_journalpb_journal_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_internal_journal_journalpb_journal_proto_rawDesc), len(file_internal_journal_journalpb_journal_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_internal_control_journal_journalpb_journal_proto_goTypes,
-		DependencyIndexes: file_internal_control_journal_journalpb_journal_proto_depIdxs,
-		EnumInfos:         file_internal_control_journal_journalpb_journal_proto_enumTypes,
-		MessageInfos:      file_internal_control_journal_journalpb_journal_proto_msgTypes,
+		GoTypes:           file_internal_journal_journalpb_journal_proto_goTypes,
+		DependencyIndexes: file_internal_journal_journalpb_journal_proto_depIdxs,
+		EnumInfos:         file_internal_journal_journalpb_journal_proto_enumTypes,
+		MessageInfos:      file_internal_journal_journalpb_journal_proto_msgTypes,
 	}.Build()
-	File_internal_control_journal_journalpb_journal_proto = out.File
-	file_internal_control_journal_journalpb_journal_proto_goTypes = nil
-	file_internal_control_journal_journalpb_journal_proto_depIdxs = nil
+	File_internal_journal_journalpb_journal_proto = out.File
+	file_internal_journal_journalpb_journal_proto_goTypes = nil
+	file_internal_journal_journalpb_journal_proto_depIdxs = nil
 }

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
+	"github.com/fairlead-io/fairlead/internal/journal/journalpb"
 )
 
 // A Reader caches this many indexes and blocks, because its lookups tend to be close to each other.

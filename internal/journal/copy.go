@@ -8,7 +8,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
+	"github.com/fairlead-io/fairlead/internal/journal/journalpb"
 )
 
 // Export writes the wanted blocks for [Store.Import], the newest segment first. nil wants all.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/klauspost/compress/flate"
 
-	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
+	"github.com/fairlead-io/fairlead/internal/journal/journalpb"
 )
 
 // maxRecordBytes limits a block's records once they are decompressed.

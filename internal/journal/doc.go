@@ -20,4 +20,10 @@
 //	DIR/00000001.index   its Summary and its Index; rebuilt if it is missing or damaged
 //
 // Both are sequences of frames; see frame.go. Only whole segments are deleted, the oldest first.
+//
+// # Imports
+//
+// The journal only stores records, and the runtime interprets them. Of the runtime, it may therefore
+// use only the ledger, datadir and apitypes, besides internal/contract and internal/lib. The sdk and
+// the plugins never import it.
 package journal

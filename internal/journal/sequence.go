@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/control/journal/journalpb"
+	"github.com/fairlead-io/fairlead/internal/journal/journalpb"
 )
 
 // ErrMissing means that the node does not have some of the entries that were asked for.
