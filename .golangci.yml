@@ -282,9 +282,12 @@ linters:
       errorf: false
     forbidigo:
       analyze-types: true
+      # The exclusions below say where these apply.
       forbid:
-        - pattern: ^time\.(Now|Since|Until|After|AfterFunc|NewTimer|NewTicker|Tick|Sleep)$
-          msg: "pure code knows no clock: take the time as an argument"
+        - pattern: ^(time\.(Now|Since|Until|After|AfterFunc|NewTimer|NewTicker|Tick|Sleep)|context\.With(Timeout|Deadline)(Cause)?|timestamppb\.Now|pause\.(For|Every))$
+          msg: "the same input must give the same result on every node and in every replay: take the time as an argument"
+        - pattern: ^(rand\..*|uuid\.New.*|maphash\..*)$
+          msg: "the same input must give the same result on every node and in every replay: let the caller choose random values"
     gosec:
       excludes:
         - G104 # errcheck covers unchecked errors
@@ -313,9 +316,14 @@ linters:
       # Close on a path that already fails, printing to a terminal, and the like.
       - std-error-handling
     rules:
+      # No clock or randomness in the ledger, the intake and placement, including their new files.
       - linters: [forbidigo]
-        path-except: runtime/(placement/|exchange/internal/intake/[a-z]+\.go|ledger/(machine|fates)\.go)
-      - linters: [errcheck, bodyclose, revive, misspell, gosec]
+        path-except: ^runtime/(ledger|exchange/internal/intake|placement)/
+      # These files run Raft and propose commands. Keep the state machine's code out of them: a file
+      # that has both marks each exception with nolint.
+      - linters: [forbidigo]
+        path: ^runtime/ledger/(internal/raftfix/|(identity|ledger|pace|pause|progress|propose|resign|reviewer|servers|slowdisk|stuck|transfer)\.go$)
+      - linters: [errcheck, bodyclose, revive, misspell, gosec, forbidigo]
         path: _test\.go$
       # gosec runs only on packages that handle keys or untrusted input. Add new packages here.
       - linters: [gosec]

@@ -115,7 +115,8 @@ func (m *Machine) restore(r Restored) {
 	}
 	m.s.ClusterId = successorID(m.s.ClusterId)
 	m.index = m.s.Index
-	m.at = time.Now().UnixMilli() // wall time; items older than the restore are in doubt
+	// Wall time; items older than the restore are in doubt.
+	m.at = time.Now().UnixMilli() //nolint:forbidigo // one node restores, and the others get its snapshot
 	for name, t := range m.s.Tokens {
 		if t.GetRole() == RoleNode || slices.Contains(r.RevokedTokens, name) { // a join token may have been used since
 			delete(m.s.Tokens, name)

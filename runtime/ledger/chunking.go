@@ -37,7 +37,7 @@ func (l *Ledger) applyLarge(ctx context.Context, data []byte) (uint64, error) {
 	case <-ctx.Done():
 		return 0, fmt.Errorf("not proposed: %w", ctx.Err())
 	}
-	id := rand.Text()
+	id := rand.Text() //nolint:forbidigo // chosen before the command is proposed
 	for offset := 0; ; offset += pieceSize {
 		end := min(offset+pieceSize, len(data))
 		p := &pb.Piece{Command: id, Offset: uint64(offset), Data: data[offset:end], Last: end == len(data)}

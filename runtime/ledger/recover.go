@@ -185,7 +185,7 @@ func (f *recovering) Snapshot() (raft.FSMSnapshot, error) {
 	m := f.machine
 	m.s.ClusterId = f.cluster
 	m.index = m.s.Index
-	m.at = time.Now().UnixMilli() // wall time, for display only
+	m.at = time.Now().UnixMilli() //nolint:forbidigo // for display only; one node recovers, and the others get its snapshot
 	m.doubtUnfinished()
 	m.holdCounters("the cluster was recovered from one node")
 	if f.queues != nil {
