@@ -167,7 +167,7 @@ check: lint all $(GOTESTSUM)
 	@$(TESTRUN) -base $(BASE) -count $(COUNT) affected
 
 # servers: unpack the real servers that tests use, from Debian's packages, where that is possible
-GATE_SERVERS := vsftpd sshd samba seaweedfs azurite rclone dovecot exim rabbitmq postgres mariadb nginx nginx-stream xml mono hl7 kafka artemis classic jms mina camel as2lib
+GATE_SERVERS := vsftpd sshd samba seaweedfs azurite rclone dovecot exim rabbitmq postgres mariadb nginx nginx-stream xml mono hl7 kafka artemis classic jms mina camel as2lib guest
 servers: gate-servers
 	$(call servers,proftpd pureftpd pyftpd courier zeep nats kcat lftp archivers msi gnupg rabbitmq4 proton kdc pgtools pgbouncer postgres18 mariadb-client mysql minio languages prometheus haproxy helm keepalived msmq-relay openpyxl wine)
 	$(call servers,openapi-generator openapi-python podman)

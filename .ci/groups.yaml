@@ -209,6 +209,7 @@ long:
       - integration/netns TestFiveNodesSurviveFaults/owner/it_is_cut_off_from_the_nodes_but_not_from_the_server
       - integration/netns TestFiveNodesSurviveFaults/leader_is_cut_off
       - integration/netns TestFiveNodesSurviveFaults/verdict
+      - integration/shares TestFailoverOnNFS
       - integration/upgrade TestRollingUpgradeWithApplicationsAndBatches/0.8.0
       - integration/upgrade TestRollingUpgradeKeepsJournalErasuresAndRevocations
 
@@ -294,6 +295,10 @@ parts:
   - name: servers
     about: flows through real servers, with failovers
     tests: [integration/adapters, integration/servers, integration/bench]
+
+  - name: shares
+    about: the file adapter on real NFS and SMB mounts
+    tests: [integration/shares, internal/testkit/guest]
 
   - name: brokers
     about: flows through Kafka and JMS brokers, with failovers

@@ -38,6 +38,7 @@
 //	queues        embedded queues
 //	redeploy      random deployment changes under traffic
 //	regression    the output of the latest release, compared with the current code's
+//	shares        the file adapter on real NFS and SMB mounts
 //	soak          resource growth during long runs
 //	tables        the sql adapter on changing tables
 //	upgrade       rolling upgrades and downgrades

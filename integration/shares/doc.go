@@ -1,0 +1,5 @@
+// Package shares tests the file adapter on real NFS 4.2, NFS 3 and SMB 3 mounts with default options.
+// Each test runs in a guest of internal/testkit/guest, where each node and the partner has its own client.
+//
+// The tests need root, `make` and `integration/servers/install guest`.
+package shares
