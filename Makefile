@@ -1,4 +1,5 @@
 # Build, test and check Fairlead. `make` alone builds everything into bin/.
+# `make help` prints each comment that begins with "# TARGET: ".
 
 GO       ?= go
 SOURCE_VERSION := $(shell sed -n 's/^const Version = "\(.*\)".*/\1/p' internal/contract/product/product.go)
@@ -42,13 +43,18 @@ export GOTESTSUM := $(TOOLS)/gotestsum-$(GOTESTSUM_VERSION)
 TESTRUN := GO=$(GO) $(GO) run ./internal/testkit/testrun $(TESTFLAGS)
 
 .DEFAULT_GOAL := all
-.PHONY: all packages demo compile-demo bench bench-report vuln generate fuzz chaos soak clean servers gate-servers bin/fairlead
+.PHONY: all help one packages demo compile-demo bench bench-report vuln generate fuzz chaos soak clean servers gate-servers bin/fairlead
 .PHONY: image check-tag publish test-server test-kubernetes test-image test-ansible
 .PHONY: check test test-short test-gate test-all test-parts edited-parts test-long test-protocol1 test-race lint lint-go lint-java lint-python lint-workflows
 
 # all: bin/fairlead, and in bin/adapters one fairlead-adapter-NAME per folder in plugins/, the queue
 # server and the demo
 all: bin/fairlead bin/adapters/fairlead-queue-server bin/adapters/fairlead-demo $(ADAPTERS:%=bin/adapters/fairlead-adapter-%)
+
+# help: list the targets
+help:
+	@awk '/^# [a-z0-9-]+: / { printf "%-17s%s\n", $$2, substr($$0, length($$2) + 4); listed = 1; next } \
+		listed && /^# / { printf "%-17s%s\n", "", substr($$0, 3); next } { listed = 0 }' Makefile
 
 # These targets always run, because Go's build cache decides what is up to date.
 bin/fairlead:
@@ -94,7 +100,15 @@ TEST_PROGRAMS := bin/fairlead bin/adapters/fairlead-adapter-file
 test: $(TEST_PROGRAMS) $(GOTESTSUM)
 	@$(TESTRUN) quick
 
-# test-short: the same, with the short tests that `make test` leaves to the gate
+# one: the tests of the package PKG that match RUN, such as `make one PKG=runtime/config RUN=GuessedKeys`;
+# ARGS has more flags for go test. For a package in integration/ or configs/, it builds the programs first.
+ONE_DIR := $(patsubst ./%,%,$(PKG))
+one: export FAIRLEAD_ADAPTER_COPIES := off
+one: $(if $(filter integration/% configs/%,$(ONE_DIR)),all)
+	@[ -n "$(PKG)" ] || { echo "usage: make one PKG=DIRECTORY [RUN=REGEXP] [ARGS=FLAGS]" >&2; exit 2; }
+	$(GO) test ./$(ONE_DIR) -count=1 -v -run '$(subst ','\'',$(value RUN))' $(ARGS)
+
+# test-short: `make test`, with the short tests that `make test` leaves to the gate
 test-short: $(TEST_PROGRAMS) $(GOTESTSUM)
 	@$(TESTRUN) short
 
@@ -166,13 +180,15 @@ test-ansible:
 check: lint all $(GOTESTSUM)
 	@$(TESTRUN) -base $(BASE) -count $(COUNT) affected
 
-# servers: unpack the real servers that tests use, from Debian's packages, where that is possible
 GATE_SERVERS := vsftpd sshd samba seaweedfs azurite rclone dovecot exim rabbitmq postgres mariadb nginx nginx-stream xml mono hl7 kafka artemis classic jms mina camel as2lib guest
+
+# servers: unpack the real servers that tests use, from Debian's packages, where that is possible
 servers: gate-servers
 	$(call servers,proftpd pureftpd pyftpd courier zeep nats kcat lftp archivers msi gnupg rabbitmq4 proton kdc pgtools pgbouncer postgres18 mariadb-client mysql minio languages prometheus haproxy helm keepalived msmq-relay openpyxl wine)
 	$(call servers,openapi-generator openapi-python podman)
 	$(call servers,cyrus postfix squid glewlwyd openas2 pyas2 jq-manual e-invoice spring)
 
+# gate-servers: only the servers that the gate uses
 gate-servers:
 	$(call servers,$(GATE_SERVERS))
 
