@@ -1,4 +1,4 @@
-# Publishes the packages and the container image of a tag. See "Releases" in CONTRIBUTING.md.
+# Publishes the packages and the container image of a tag. See docs/contributing/releases.md.
 name: Release
 
 on:
