@@ -335,6 +335,10 @@ bin/packages/linux-%:
 	tar -C $@ --transform 's,^\.,fairlead-$(VERSION),' -czf bin/packages/fairlead-$(VERSION)-linux-$*.tar.gz .
 	for kind in deb rpm; do ARCH=$* VERSION=$(VERSION) DIST=$@ $(TOOLS)/nfpm-$(NFPM) package -f packaging/nfpm.yaml -p $$kind -t bin/packages/ || exit 1; done
 
+# packaging/try upgrades from this package, which has the same files under a lower version.
+bin/packages/earlier.rpm: packages
+	ARCH=$(firstword $(ARCHES)) VERSION=0.0.1 DIST=bin/packages/linux-$(firstword $(ARCHES)) $(TOOLS)/nfpm-$(NFPM) package -f packaging/nfpm.yaml -p rpm -t $@
+
 # image: the container image IMAGE (fairlead), tagged with the version, for this machine's architecture
 DOCKER ?= docker
 IMAGE  ?= fairlead

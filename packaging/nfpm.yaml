@@ -39,3 +39,9 @@ contents:
   - {src: "configs/*.yaml", dst: /usr/share/doc/fairlead/examples/}
   - {src: configs/recipes/, dst: /usr/share/doc/fairlead/examples/recipes/, type: tree}
   - {src: configs/schema/*.json, dst: /usr/share/fairlead/schema/}
+  # rpm removes only the directories that the package lists.
+  - {dst: /usr/lib/fairlead, type: dir, packager: rpm}
+  - {dst: /usr/share/fairlead, type: dir, packager: rpm}
+  - {dst: /usr/share/fairlead/schema, type: dir, packager: rpm}
+  - {dst: /usr/share/doc/fairlead, type: dir, packager: rpm}
+  - {dst: /usr/share/doc/fairlead/examples, type: dir, packager: rpm}
