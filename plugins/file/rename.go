@@ -26,6 +26,7 @@ type renamer interface {
 //
 // NFS and many other file systems have no such rename, and the SMB client checks first and then
 // overwrites. None of them creates a hard link over an existing file, so that is the fallback.
+// A check followed by a plain rename would overwrite a file that another program creates in between.
 // If links are unsupported too, the error is errors.ErrUnsupported.
 func noReplace(r renamer) error {
 	err := r.atomically()
@@ -64,17 +65,29 @@ func (w within) atomically() error {
 
 func (w within) byLink() error {
 	linking := files.LinkingName(w.from)
-	if err := w.root.Rename(w.from, linking); err != nil {
+	if err := w.renameTemporary(w.from, linking); err != nil {
 		return err
 	}
-	err := linked(w.root.Link(linking, w.to), w.root.Lstat, linking, w.to)
-	if err != nil {
-		return errors.Join(err, w.root.Rename(linking, w.from))
+	err := w.root.Link(linking, w.to)
+	if isOneOf(err, unreachableErrors) || errors.Is(err, syscall.EIO) {
+		return err // the server may have made the link, which only the linking name shows
+	}
+	if err = linked(err, w.root.Lstat, linking, w.to); err != nil {
+		return errors.Join(err, w.renameTemporary(linking, w.from))
 	}
 	if err := w.root.Remove(linking); err != nil {
 		return &notSyncedError{err}
 	}
+	unhide(w.root, w.to) // the SMB client hides a read-only file to delete one of its names
 	return nil
+}
+
+func (w within) renameTemporary(from, to string) error {
+	err := w.root.Rename(from, to)
+	if err == nil {
+		unhide(w.root, to)
+	}
+	return err
 }
 
 // between renames a file from one directory to another.

@@ -12,7 +12,8 @@ import (
 
 // On NFS, a crash can interrupt a rename by link before or after the link.
 func TestInterruptedRenameByLinkIsNeverInferredToBeADelivery(t *testing.T) {
-	for linked, want := range map[bool]sdk.Arrival{false: sdk.Unknown, true: sdk.Arrived} {
+	for state, want := range map[string]sdk.Arrival{"not linked": sdk.Unknown, "linked": sdk.Arrived, "moved away": sdk.Arrived} {
+		linked := state != "not linked"
 		dir := t.TempDir()
 		k := newSink(t, dir, map[string]any{"name": "{{file.name}}", "if_exists": "rename"}).(sdk.StagingSink)
 		m := &sdk.Message{ID: newID(t), Context: map[string]string{"file.name": "order.xml"}, Parts: []sdk.MessagePart{sdk.InlinePart("", "", []byte("order"))}}
@@ -25,7 +26,11 @@ func TestInterruptedRenameByLinkIsNeverInferredToBeADelivery(t *testing.T) {
 		if err := os.Rename(staged, files.LinkingName(staged)); err != nil {
 			t.Fatal(err)
 		}
-		if final := filepath.Join(dir, "order.xml"); linked {
+		final := filepath.Join(dir, "order.xml")
+		if state == "moved away" {
+			final = filepath.Join(t.TempDir(), "order.xml")
+		}
+		if linked {
 			err = os.Link(files.LinkingName(staged), final)
 		} else {
 			err = os.WriteFile(final, []byte("order"), 0o600) // another message with the same content
@@ -34,9 +39,9 @@ func TestInterruptedRenameByLinkIsNeverInferredToBeADelivery(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := k.Publish(t.Context(), m, receipt, true); got != (sdk.Publication{Arrival: want}) || err != nil {
-			t.Errorf("linked %v: %+v, %v, want arrival %d", linked, got, err, want)
+			t.Errorf("%s: %+v, %v, want arrival %d", state, got, err, want)
 		}
-		if err := k.Release(t.Context(), receipt); linked && (err != nil || len(names(t, dir)) != 1) {
+		if err := k.Release(t.Context(), receipt); state == "linked" && (err != nil || len(names(t, dir)) != 1) {
 			t.Errorf("release: %v, left %q", err, names(t, dir))
 		}
 	}

@@ -344,6 +344,7 @@ func (w *writer) wrote(n int64) {
 
 // SetFileMode implements [files.FileModeSetter].
 func (w *writer) SetFileMode(mode fs.FileMode) error {
+	unhide(w.dir.Root, w.name)
 	if err := w.Chmod(mode); err != nil {
 		return files.Refused(err)
 	}

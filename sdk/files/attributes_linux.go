@@ -25,3 +25,12 @@ func LocalChangeTime(info fs.FileInfo) time.Time {
 	}
 	return time.Unix(0, stat.Ctim.Nano())
 }
+
+// linkCount returns the number of names of a file that package os describes, or 0 if it is unknown.
+func linkCount(info fs.FileInfo) int {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok {
+		return 0
+	}
+	return int(stat.Nlink)
+}

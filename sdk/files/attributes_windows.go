@@ -28,3 +28,5 @@ func LocalChangeTime(info fs.FileInfo) time.Time {
 	}
 	return time.Unix(0, data.CreationTime.Nanoseconds())
 }
+
+func linkCount(fs.FileInfo) int { return 0 }

@@ -148,6 +148,14 @@ func (k *sink) tryRename(ctx context.Context, s *staged, name string, m *sdk.Mes
 	if k.Placement.IfExists == ExistsReplace {
 		return k.outcome(ctx, s, k.replace(ctx, s.path, target, s.id))
 	}
+	if k.Near && name == s.Second {
+		// No other writer can have this name, so the rename need not be a link, which a crash can interrupt.
+		err := isFree(ctx, k.server, target)
+		if err == nil {
+			err = renameAside(ctx, k.server, s.path, target)
+		}
+		return k.outcome(ctx, s, err)
+	}
 	var err error
 	s.lockLeft, err = renameFree(ctx, k.server, s.path, target)
 	if errors.Is(err, errLocked) && slices.Contains(k.ownLocks(s.place), lockName(target)) {

@@ -233,6 +233,9 @@ func (k *sink) isPublished(ctx context.Context, s *staged, m *sdk.Message, found
 			return true, nil
 		}
 	}
+	if linkCount(linking) > 1 { // a consumer has moved the file
+		return true, nil
+	}
 	return k.arrived(ctx, s.place, m, false)
 }
 
