@@ -33,7 +33,8 @@ Other commands in the application's directory connect to this node, unless you h
 node or one is installed on this machine. 'fairlead deploy' connects to it only with its address.
 
 Relative paths start at the application's directory instead of base_directory. Those of file endpoints are
-created, and polled four times a second unless they have a cron schedule.
+created, and polled four times a second unless they have a cron schedule. Except on macOS, a closed file in
+such a directory is picked up after 2 seconds instead of 30, unless the location sets a wait or a done file.
 
 Endpoints are real: delivered items are removed from their sources. The node's history, secrets,
 open batches and embedded queues are kept in .fairlead in the application's directory. The next run

@@ -11,7 +11,7 @@ import (
 
 // defaultChange is something that an upgrade changes for applications with earlier defaults.
 type defaultChange struct {
-	// since is the first version of the defaults that already had the new behavior.
+	// since is the first release whose defaults have the new behavior.
 	since         string
 	subject, text string
 	// isStep means that the user may have to act before the upgrade.
@@ -30,6 +30,10 @@ type previewedEndpoint struct {
 
 func (e previewedEndpoint) uses(adapters ...string) bool { return slices.Contains(adapters, e.adapter) }
 func (e previewedEndpoint) sets(property string) bool    { return e.properties[property] != nil }
+
+func (e previewedEndpoint) hasDefaultWait() bool {
+	return !e.sends && !slices.ContainsFunc([]string{"stable_for", "max_write_pause", "done_file"}, e.sets)
+}
 
 func (e previewedEndpoint) isLocal() bool {
 	address, _ := e.properties["address"].(string)
@@ -81,11 +85,13 @@ var defaultChanges = []defaultChange{
 	},
 	{
 		since: "0.6", subject: "Waiting for writers",
-		text: "A file whose writer cannot be seen is picked up after it has not changed for 30s. Set stable_for or done_file to wait less.",
-		affects: func(e previewedEndpoint) bool {
-			waits := !slices.ContainsFunc([]string{"stable_for", "max_write_pause", "done_file"}, e.sets)
-			return !e.sends && e.uses("azureblob", "file", "ftp", "sftp", "smb") && waits
-		},
+		text:    "A file is picked up after it has not changed for 30s. Set stable_for or done_file to wait less.",
+		affects: func(e previewedEndpoint) bool { return e.hasDefaultWait() && e.uses("azureblob", "ftp", "sftp", "smb") },
+	},
+	{
+		since: "0.9", subject: "Waiting for local writers", isStep: true,
+		text:    "A file that is not renamed into a local directory is picked up after it has not changed for 30s, or 65s on NFS. Set stable_for or done_file to wait less.",
+		affects: func(e previewedEndpoint) bool { return e.hasDefaultWait() && e.uses("file") },
 	},
 }
 

@@ -165,11 +165,8 @@ func (a *applicationPreview) validate(file *api.DeploymentFile, installed *insta
 	return d, nil
 }
 
-// listChanges describes the end of an earlier version of the defaults. It completes stored with d.
+// listChanges describes what the new defaults change for an application. It completes stored with d.
 func (a *applicationPreview) listChanges(d *config.Deployment, stored *pb.Deployment, adapters map[string]config.AdapterFacts) (err error) {
-	if d.Defaults == config.LastDefaults {
-		return nil
-	}
 	if stored.Parsed, err = d.Encode(); err != nil {
 		return err
 	}

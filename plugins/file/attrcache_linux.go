@@ -1,10 +1,9 @@
 package main
 
 import (
-	"fmt"
 	"os"
+	"path/filepath"
 	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -16,6 +15,11 @@ func refreshAttributes(path string) {
 	_ = unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW|unix.AT_STATX_FORCE_SYNC, unix.STATX_BASIC_STATS, &unused)
 }
 
+// refreshName makes an NFS client ask which file has a name. After a rename, it assumes that it has
+// moved the file that it knew, even if another had taken its place. Linking a directory always
+// fails, but only after a lookup of the new name that bypasses the cache.
+func refreshName(path string) { _ = unix.Link(filepath.Dir(path), path) }
+
 // onDisk reports whether a file is on a block device. Network and FUSE file systems have major
 // device number 0.
 func onDisk(info os.FileInfo) bool {
@@ -23,17 +27,10 @@ func onDisk(info os.FileInfo) bool {
 	return ok && unix.Major(uint64(stat.Dev)) != 0 //nolint:unconvert // the type differs between architectures
 }
 
-// cacheOf returns how long the kernel caches the size of a changing file in directory, or 0 if
-// unknown.
-func cacheOf(directory string) time.Duration {
-	var stat unix.Stat_t
-	if unix.Stat(directory, &stat) != nil {
-		return 0
+// dropListing makes the client of a share read a directory from the server. NFS 3 compares only
+// timestamps, so it would miss a change in the same clock tick as the last, until the next change.
+func dropListing(dir *os.File) {
+	if info, err := dir.Stat(); err == nil && !onDisk(info) {
+		_ = unix.Fadvise(int(dir.Fd()), 0, 0, unix.FADV_DONTNEED)
 	}
-	mounts, err := os.Open("/proc/self/mountinfo")
-	if err != nil {
-		return 0
-	}
-	defer mounts.Close()
-	return attributeCache(mounts, fmt.Sprintf("%d:%d", unix.Major(uint64(stat.Dev)), unix.Minor(uint64(stat.Dev)))) //nolint:unconvert // the type differs between architectures
 }

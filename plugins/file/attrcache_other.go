@@ -4,7 +4,6 @@ package main
 
 import (
 	"os"
-	"time"
 )
 
 // refreshAttributes is not available on this system, so a stat may return cached attributes.
@@ -12,4 +11,6 @@ func refreshAttributes(string) {}
 
 func onDisk(os.FileInfo) bool { return true }
 
-func cacheOf(string) time.Duration { return 0 }
+func dropListing(*os.File) {}
+
+func refreshName(string) {}

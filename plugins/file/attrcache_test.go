@@ -45,27 +45,6 @@ func TestAppendHiddenByAttributeCacheIsNotDeleted(t *testing.T) {
 	}
 }
 
-func TestWarnsIfStableForIsShorterThanAttributeCache(t *testing.T) {
-	const mountinfo = `22 1 8:1 / / rw - ext4 /dev/sda1 rw
-40 22 0:45 / /mnt/a rw,noatime shared:1 - nfs4 files:/a rw,vers=4.2,acregmin=30,acregmax=30,hard
-41 22 0:46 / /mnt/b rw - nfs files:/b rw,vers=3,hard
-42 22 0:47 / /mnt/c rw - nfs files:/c rw,noac,acregmin=0
-43 22 0:48 / /mnt/d rw - cifs //files/d rw,vers=3.1.1,actimeo=1,closetimeo=1
-44 22 0:49 / /mnt/e rw - smb3 //files/e rw,acdirmax=60,acregmax=10
-`
-	for device, want := range map[string]time.Duration{
-		"8:1": 0, "0:45": 30 * time.Second, "0:46": 3 * time.Second, "0:47": 0, "0:48": time.Second, "0:49": 10 * time.Second, "0:50": 0,
-	} {
-		got := attributeCache(strings.NewReader(mountinfo), device)
-		if got != want {
-			t.Errorf("the mount %s keeps sizes for %v, want %v", device, got, want)
-		}
-		if warned := strings.Contains(cacheWarning("/mnt", 2*time.Second, got), "set stable_for to "+want.String()); warned != (want > 2*time.Second) {
-			t.Errorf("cache time %v: warning %q", want, cacheWarning("/mnt", 2*time.Second, got))
-		}
-	}
-}
-
 func TestReceiveWithUnstableInodeNumbers(t *testing.T) {
 	share := newShare(t, quirks{renumbers: true})
 	write(t, share.server, "a.csv", "1")

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"sync"
@@ -27,12 +26,10 @@ const (
 // folder is the file system of a receive location.
 type folder struct {
 	directory string
-	stableFor time.Duration
 	granted   []string // see sdk.Env.GrantedDirectories
-	log       *slog.Logger
-	// cacheWarned limits the warning about a long attribute cache to one.
-	cacheWarned sync.Once
-	mount       *mount
+	mount     *mount
+	// systems has the systemKind of each device on which a directory was listed.
+	systems sync.Map
 	// writers is nil unless the location relies on seeing that a file is open for writing.
 	writers *writerDetector
 	// removals batches the directory syncs that make removals durable.
@@ -46,11 +43,19 @@ var (
 	_ files.PermissionChecker = (*folder)(nil)
 )
 
-func newFolder(directory string, stableFor time.Duration, env sdk.Env) *folder {
+func newFolder(directory string, env sdk.Env) *folder {
 	return &folder{
-		directory: directory, stableFor: stableFor, granted: env.GrantedDirectories, log: env.Log,
+		directory: directory, granted: env.GrantedDirectories,
 		mount: newMount(directory).remember(), removals: newGroupCommit(syncPaths),
 	}
+}
+
+// writeDelay is the [files.Location.WriteDelay] of the location.
+func (f *folder) writeDelay(info fs.FileInfo) time.Duration {
+	if system, _ := f.systems.Load(deviceNumber(info)); system == nfsSystem {
+		return nfsWriteDelay
+	}
+	return 0
 }
 
 // checkLinks returns an error if a link takes one of the paths out of the granted directories. A
@@ -101,22 +106,30 @@ func (f *folder) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 		if err := f.mount.check(); err != nil {
 			return nil, err
 		}
-		f.cacheWarned.Do(func() {
-			if warning := cacheWarning(dir, f.stableFor, cacheOf(dir)); warning != "" {
-				f.log.Warn("stable_for is too short for this share", "reason", warning)
-			}
-		})
 	}
 	open, err := os.Open(dir)
 	if err != nil {
 		return nil, f.classify(err)
 	}
 	defer open.Close()
+	info, err := open.Stat()
+	if err != nil {
+		return nil, f.classify(err)
+	}
+	system, err := systemOf(open)
+	if err != nil {
+		return nil, f.classify(err)
+	}
+	f.systems.Store(deviceNumber(info), system)
+	if f.writers != nil {
+		f.writers.beforeListing(dir, system)
+	}
 	entries, err := listAll(ctx, open)
 	return entries, f.classify(err)
 }
 
 func listAll(ctx context.Context, dir *os.File) (all []fs.FileInfo, err error) {
+	dropListing(dir)
 	for {
 		entries, err := dir.ReadDir(listBatch)
 		for _, e := range entries {
@@ -152,6 +165,9 @@ func (f *folder) Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]
 			return nil, err
 		}
 		all[i] = info
+	}
+	if f.writers != nil {
+		f.writers.afterListing()
 	}
 	return all, nil
 }
@@ -277,6 +293,7 @@ func (f *folder) Rename(_ context.Context, from, to string, replace bool) error 
 	case err != nil:
 		return f.classify(err)
 	case filepath.Dir(from) == filepath.Dir(to):
+		refreshName(to)
 		return nil
 	}
 	return errors.Join(f.removals.do(filepath.Dir(to)), f.removals.do(filepath.Dir(from)))
@@ -288,6 +305,9 @@ func (f *folder) Remove(_ context.Context, path string) error {
 		return err
 	}
 	path = native(path)
+	if err := f.checkClosed(path); err != nil {
+		return err
+	}
 	if err := withoutWriters(path, func() error { return os.Remove(path) }); err != nil {
 		return f.classify(err)
 	}

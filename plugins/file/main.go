@@ -43,8 +43,13 @@ func adapter() sdk.Adapter {
 	}
 }
 
-// defaultWritePause is the wait for a file whose writer cannot be seen.
-const defaultWritePause = 30 * time.Second
+const (
+	// defaultWritePause is the wait for a file that is not known to be complete.
+	defaultWritePause = 30 * time.Second
+	// nfsWriteDelay is how long a Linux client keeps written data: vm.dirty_expire_centisecs, and one
+	// period of vm.dirty_writeback_centisecs.
+	nfsWriteDelay = 35 * time.Second
+)
 
 func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.PolledSource, error) {
 	if err := checkSystem(p.Directory); err != nil {
@@ -56,17 +61,18 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 		Protocol: "file", Directory: directory, Selection: p.Selection, Taking: p.PickupOptions, Marker: p.Marker,
 		SizeIs: sdk.Exact, Near: true, IgnoresCase: onWindows, NativePath: localpath.Native,
 		Keys:       files.Keys{Path: keyPath(directory), Version: versionText},
-		ChangeTime: files.LocalChangeTime, Checkpoint: true,
+		ChangeTime: files.LocalChangeTime, Checkpoint: true, ClaimToRemove: true,
 		AlwaysCompare: runtime.GOOS == "windows", // NTFS gives a replacement the old creation time
 	}
-	if p.WritePauseUnset {
+	f := newFolder(native(directory), env)
+	l.WriteDelay = f.writeDelay
+	if p.MaxWritePauseUnset {
 		l.Taking.MaxWritePause = sdk.Duration(defaultWritePause)
 	}
-	f := newFolder(native(directory), l.Wait(env), env)
 	if p.StableForUnset && l.Taking.MaxWritePause > 0 {
 		f.writers = &writerDetector{}
-		if p.WritePauseUnset {
-			l.Guarded = f.writers.covers
+		if p.MaxWritePauseUnset {
+			l.Guarded = f.writers.isComplete
 		}
 	}
 	return files.NewSource(l, f, env)

@@ -70,17 +70,16 @@ func TestTwoNodesMoveOneNameOnAShareWithoutNoReplace(t *testing.T) {
 			here := newShare(t, m)
 			there := mountShare(t, here.server, m)
 			settle := func(s share, in string) error {
-				dir := filepath.Join(s.mount, in)
-				if err := os.MkdirAll(dir, 0o700); err != nil {
-					return err
-				}
-				write(t, dir, "a.txt", in)
-				source := newSource(t, dir, map[string]any{"after_delivery": "move", "move_to": filepath.Join(s.mount, "done")})
+				source := newSource(t, filepath.Join(s.mount, in), map[string]any{"after_delivery": "move", "move_to": filepath.Join(s.mount, "done")})
 				return source.Settle(t.Context(), one(t, source))
 			}
-			if err := os.Mkdir(filepath.Join(here.server, "done"), 0o700); err != nil {
-				t.Fatal(err)
+			for _, dir := range []string{"first", "second", "done"} {
+				if err := os.Mkdir(filepath.Join(here.server, dir), 0o700); err != nil {
+					t.Fatal(err)
+				}
 			}
+			write(t, here.server, "first/a.txt", "first")
+			write(t, here.server, "second/a.txt", "second")
 			second := here.beforeNameErr("a.txt", func() error { return settle(there, "second") })
 			firstErr := settle(here, "first")
 			secondErr := second()

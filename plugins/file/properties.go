@@ -19,9 +19,6 @@ type receiveProperties struct {
 	files.PickupOptions
 	Directory string `json:"directory" local:"true" in_flight:"128" jsonschema:"required,minLength=1" jsonschema_description:"Directory to read. Must be an absolute Unix or Windows path that refers to the same directory on every node that can own the host."`
 	Marker    string `json:"marker,omitempty" jsonschema_description:"Name of a file that must exist in directory. If it is missing, the endpoint waits. Use it to guard against an unmounted file system, whose mount point looks like an empty directory."`
-
-	// WritePauseUnset means that a closed file skips the pause.
-	WritePauseUnset bool `json:"-" unset:"max_write_pause"`
 }
 
 // Reads declares which files a location reads.
@@ -96,6 +93,6 @@ func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
 	inflight.Rule{Messages: 128}.Declare(s)
 	pause := s.Properties.Value("max_write_pause")
 	pause.Default = nil
-	pause.Description = "How long a file must stay unchanged if no done file shows that it is complete, even if its writer has closed it. " +
-		"If unset, a closed file waits for 2s, and a file whose writer cannot be seen waits for 30s. Ignored if stable_for is set."
+	pause.Description = "How long a file must stay unchanged if no done file shows that it is complete. " +
+		"If unset, that is 30s, or 65s on NFS, and a local file that was seen being renamed into place waits 2s. Ignored if stable_for is set."
 }

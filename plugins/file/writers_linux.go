@@ -3,16 +3,18 @@ package main
 import (
 	"errors"
 	"io/fs"
+	"os"
 	"sync"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-const zfsSuperMagic = 0x2fc12fc1
-
-// writerDetector finds out whether a file is open for writing: the kernel refuses a read lease on
-// such a file (fcntl(2)). Only the file's owner, or a process with CAP_LEASE, may ask for one.
+// writerDetector finds out whether a file's writer has finished. It sees an open file through leases
+// (fcntl(2)), for which only the file's owner, or a process with CAP_LEASE, may ask.
 type writerDetector struct {
 	// covered caches the result of covers by leaseScope, so that listings do not open every file.
 	covered sync.Map
@@ -23,44 +25,68 @@ type leaseScope struct {
 	owner  uint32
 }
 
-// covers reports whether isWriting works for a file.
+// beforeListing and afterListing keep isComplete up to date.
+func (*writerDetector) beforeListing(dir string, system systemKind) {
+	if system == localSystem {
+		renames.watch(dir)
+	}
+}
+
+func (*writerDetector) afterListing() { renames.update() }
+
+// isComplete reports whether a file is complete as soon as it is closed. Being closed is not enough,
+// because a script reopens its file for each line.
+func (d *writerDetector) isComplete(path string, info fs.FileInfo) bool {
+	if !d.covers(path, info) {
+		return false
+	}
+	// The file system is local, so its times come from this machine's clock.
+	return time.Since(files.LocalChangeTime(info)) >= defaultWritePause || renames.has(path)
+}
+
+// covers reports whether a file is local, and isWriting works for it.
 func (d *writerDetector) covers(path string, info fs.FileInfo) bool {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	if !ok || !info.Mode().IsRegular() {
 		return false
 	}
-	scope := leaseScope{uint64(stat.Dev), stat.Uid} //nolint:unconvert // the type differs between architectures
+	scope := leaseScope{deviceNumber(info), stat.Uid}
 	if covered, known := d.covered.Load(scope); known {
 		return covered.(bool)
 	}
-	err := tryLease(path)
-	if _, unopened := errors.AsType[*fs.PathError](err); unopened {
+	file, err := openReceived(path)
+	if err != nil {
 		return false // this says nothing about other files
 	}
-	covered := err == nil || errors.Is(err, unix.EAGAIN)
+	defer file.Close()
+	system, _ := systemOf(file)
+	err = takeLease(file, unix.F_RDLCK)
+	covered := system == localSystem && (err == nil || errors.Is(err, unix.EAGAIN))
 	d.covered.Store(scope, covered)
 	return covered
 }
 
-// isWriting reports whether a file is known to be open for writing.
-func (*writerDetector) isWriting(path string) bool { return errors.Is(tryLease(path), unix.EAGAIN) }
-
-// tryLease takes a read lease and releases it immediately, because it would block writers.
-func tryLease(path string) error {
+// isWriting reports whether a file is known to be open for writing, or on SMB, open at all.
+func (*writerDetector) isWriting(path string) bool {
 	file, err := openReceived(path)
 	if err != nil {
-		return err
+		return false
 	}
-	defer file.Close()
-	var system unix.Statfs_t
-	if err := unix.Fstatfs(int(file.Fd()), &system); err != nil {
-		return err
+	defer file.Close() // releases the lease, which would block writers
+	// Ask first, because an SMB server revokes its lease at the writer's next write.
+	readRefused := errors.Is(takeLease(file, unix.F_RDLCK), unix.EAGAIN)
+	switch system, _ := systemOf(file); system {
+	case localSystem:
+		return readRefused
+	case smbSystem:
+		// The server grants a write lease only to a file's sole user. If it refuses a read lease
+		// too, it grants none. A rename shows nothing, because Linux clients allow it on open files.
+		return !readRefused && errors.Is(takeLease(file, unix.F_WRLCK), unix.EAGAIN)
 	}
-	switch uint32(system.Type) { // magic numbers are 32 bits
-	case unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.BTRFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC,
-		unix.TMPFS_MAGIC, unix.OVERLAYFS_SUPER_MAGIC, zfsSuperMagic:
-		_, err = unix.FcntlInt(file.Fd(), unix.F_SETLEASE, unix.F_RDLCK)
-		return err
-	}
-	return errors.ErrUnsupported // the writer may be on another machine
+	return false // the writer may be on another machine
+}
+
+func takeLease(file *os.File, kind int) error {
+	_, err := unix.FcntlInt(file.Fd(), unix.F_SETLEASE, kind)
+	return err
 }

@@ -16,7 +16,7 @@ func TestOpenFileWaitsForItsWriter(t *testing.T) {
 		claim bool
 		pause string // JSON
 		wait  time.Duration
-	}{{false, "null", 2 * time.Second}, {true, "null", 2 * time.Second}, {false, `"30s"`, 30 * time.Second}, {false, `"20s"`, 20 * time.Second}} {
+	}{{false, "null", 30 * time.Second}, {true, "null", 30 * time.Second}, {false, `"20s"`, 20 * time.Second}} {
 		claim := c.claim
 		dir := t.TempDir()
 		path := filepath.Join(dir, "a.csv")

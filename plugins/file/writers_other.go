@@ -8,6 +8,10 @@ import "io/fs"
 // writes the file. Other systems do not show writers.
 type writerDetector struct{}
 
-func (*writerDetector) covers(string, fs.FileInfo) bool { return onWindows }
+func (*writerDetector) beforeListing(string, systemKind) {}
+
+func (*writerDetector) afterListing() {}
+
+func (*writerDetector) isComplete(string, fs.FileInfo) bool { return false }
 
 func (*writerDetector) isWriting(string) bool { return false }

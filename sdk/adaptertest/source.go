@@ -178,7 +178,9 @@ func (h *Handler) withShortWritePause(properties any) any {
 	_ = json.Unmarshal(d.GetReceive().GetSchema(), &schema)
 	var given map[string]json.RawMessage
 	_ = json.Unmarshal(propertiesJSON(h.t, properties), &given)
-	if schema.Properties[pause].Default != "30s" || given[pause] != nil {
+	property, exists := schema.Properties[pause]
+	waitsLong := exists && (property.Default == "30s" || property.Default == nil)
+	if !waitsLong || given[pause] != nil {
 		return properties
 	}
 	all := map[string]json.RawMessage{pause: json.RawMessage(`"2s"`)}

@@ -125,5 +125,9 @@ func (s *source) missing(ctx context.Context, l listed, err error) error {
 		s.claims.lost(l.name, s.versioned(l)) // the next attempt uses the listed name
 		return fmt.Errorf("file %q is claimed under another name and will be looked up again: %w", Text(l.name), err)
 	}
+	mayBeBack := l.claimed() && s.claimsLast()
+	if mayBeBack && slices.Contains(slices.Collect(names), path.Base(l.name)) {
+		return fmt.Errorf("file %q is no longer claimed and will be looked up again: %w", Text(l.name), err)
+	}
 	return sdk.Gone(fmt.Errorf("file %q no longer exists", Text(l.name)))
 }

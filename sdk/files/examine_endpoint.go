@@ -29,6 +29,7 @@ func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 	if err != nil {
 		return err
 	}
+	s.examineWait(ctx, x)
 	if s.Taking.AfterDelivery == AfterMove {
 		x.Step("move_to", s.Taking.Archive(s.Directory)+" (created if missing)")
 	}
@@ -80,6 +81,7 @@ func (s *source) examineChanges(ctx context.Context, x *sdk.Examination, items [
 		}
 		was, known := before[l.name]
 		was.group = l.group // each listing has its own
+		was.guarded = l.guarded
 		if known && was != l {
 			x.Warn("%s has a different time or size in each listing: either it is being written, or the server reports the current time for every file, in which case no file is ever picked up; set stable_for: 0s for such a server", Text(l.name))
 			break

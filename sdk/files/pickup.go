@@ -38,8 +38,9 @@ type PickupOptions struct {
 	Retake         string       `json:"retake" jsonschema:"enum=changed,enum=never,default=changed" jsonschema_description:"With after_delivery: keep, when to pick up a file again: changed (when its size or modification time changes) or never (not while a file with that name exists)."`
 	RetakeInterval sdk.Duration `json:"retake_interval" jsonschema:"default=0s" jsonschema_description:"With after_delivery: keep, pick up every file again at this interval, aligned to the Unix epoch in UTC. 0s disables this."`
 
-	// StableForUnset means that StableFor is the default, and not the user's choice.
-	StableForUnset bool `json:"-" unset:"stable_for"`
+	// StableForUnset and MaxWritePauseUnset mean that the value is the default, and not the user's choice.
+	StableForUnset     bool `json:"-" unset:"stable_for"`
+	MaxWritePauseUnset bool `json:"-" unset:"max_write_pause"`
 }
 
 // Problems returns the validation errors, each an [sdk.PropertyError]. directory is the

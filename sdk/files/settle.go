@@ -83,10 +83,14 @@ func (s *source) settle(ctx context.Context, work []*settlement) ([]error, error
 		}
 	}
 	var err error
-	switch s.Taking.AfterDelivery {
-	case AfterDelete:
+	switch {
+	case s.claimsLast():
+		for _, i := range unchanged {
+			outcomes[i] = s.removeUnderClaim(ctx, work[i], infos[i])
+		}
+	case s.Taking.AfterDelivery == AfterDelete:
 		err = s.deleteAll(ctx, paths, work, unchanged, outcomes)
-	case AfterMove:
+	case s.Taking.AfterDelivery == AfterMove:
 		err = s.moveAll(ctx, paths, work, unchanged, outcomes)
 	}
 	if err != nil {
@@ -116,21 +120,25 @@ func (s *source) deleteAll(ctx context.Context, paths []string, work []*settleme
 		server = s.ifMatch(work[0].listed.tag)
 	}
 	for at, err := range removeAll(ctx, server, leaving) {
-		if err == nil {
-			continue
-		}
 		i := indexes[at]
-		outcomes[i] = fmt.Errorf("delete %s: %w%s", Text(paths[i]), err, permissionHint(err))
-		if isConnectionError(err) {
+		if outcomes[i] = s.explainDelete(ctx, work[i].listed, err); isConnectionError(outcomes[i]) {
 			return outcomes[i]
-		}
-		if errors.Is(err, fs.ErrNotExist) { // either just deleted, or permission denied
-			if missing := s.missing(ctx, work[i].listed, err); sdk.IsGone(missing) {
-				outcomes[i] = missing
-			}
 		}
 	}
 	return nil
+}
+
+// explainDelete interprets the result of deleting a file.
+func (s *source) explainDelete(ctx context.Context, l listed, err error) error {
+	if err == nil {
+		return nil
+	}
+	if errors.Is(err, fs.ErrNotExist) { // either just deleted, or permission denied
+		if missing := s.missing(ctx, l, err); sdk.IsGone(missing) {
+			return missing
+		}
+	}
+	return fmt.Errorf("delete %s: %w%s", Text(s.path(l)), err, permissionHint(err))
 }
 
 func (s *source) moveAll(ctx context.Context, paths []string, work []*settlement, indexes []int, outcomes []error) error {

@@ -59,6 +59,12 @@ type Location struct {
 	// Guarded, if set, reports whether a file cannot be read while it is incomplete, because it appears
 	// atomically or because Open detects its writer. Such a file does not wait for max_write_pause.
 	Guarded func(path string, info fs.FileInfo) bool
+	// WriteDelay, if set, returns how long a writer's machine can hold back what it has written to a file
+	// or directory that List has reached. It extends the default of max_write_pause.
+	WriteDelay func(fs.FileInfo) time.Duration
+	// ClaimToRemove renames a delivered file to a claim before its last check, so that a writer who reuses
+	// its name cannot lose a version. Set it if renames are cheap, and trigger nothing on the server.
+	ClaimToRemove bool
 	// Checkpoint lets the source use the location's checkpoint, so that a new owner does not repeat
 	// long waits, and deletes leftover done files. Set it unless the adapter saves its own.
 	Checkpoint bool
@@ -181,6 +187,8 @@ type listed struct {
 	held     bool      // its done file does not release it
 	trailing bool      // modified after its done file
 	guarded  bool      // see [Location.Guarded]
+	// delay is the file's [Location.WriteDelay].
+	delay time.Duration
 	// group is set if claiming or removing the file must delete a done file.
 	group *doneGroup
 }
@@ -265,7 +273,8 @@ func (s *source) List(ctx context.Context) (items []sdk.Item, err error) {
 func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 	now := time.Now()
 	list := func() ([]listed, error) { return s.walk(ctx, now) }
-	if s.Taking.Claim {
+	claims := s.Taking.Claim || s.claimsLast()
+	if claims {
 		once := list
 		list = func() ([]listed, error) { return ListConsistently(s.claims, once, listed.file) }
 	}
@@ -281,7 +290,7 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 	if interval := s.Taking.RetakeInterval.D(); interval > 0 {
 		s.retakes.sort(taken, now, interval)
 	}
-	if s.Taking.Claim {
+	if claims && slices.ContainsFunc(taken, listed.claimed) {
 		sortVersions(taken)
 	}
 	items, last := make([]sdk.Item, len(taken)), make(map[string]sdk.Item, len(taken))
@@ -476,6 +485,7 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 		l := newListed(n.Path, n.At, info)
 		l.pending = n.Rejected != ""
 		l.guarded = s.isGuarded(n.At, info)
+		l.delay = s.writeDelay(info)
 		taken = append(taken, l)
 	}
 	return taken, below, nil

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"context"
 	"io/fs"
 	"time"
 
@@ -33,10 +34,12 @@ func (s *source) stableFor(l listed) time.Duration {
 	declaredComplete := s.filter.done != nil && s.filter.done.own && !l.trailing
 	switch {
 	case l.guarded, declaredComplete:
-	case l.trailing && (wait == 0 || s.Taking.StableForUnset): // stable_for: 0s relies on a done file that is written last
+	case l.trailing && (wait == 0 || s.Taking.StableForUnset), // stable_for: 0s relies on a done file that is written last
+		s.Taking.StableForUnset && !s.env.HoldsClaims:
 		wait = s.maxWritePause()
-	default:
-		wait = s.Wait(s.env)
+		if s.Taking.MaxWritePauseUnset {
+			wait += l.delay
+		}
 	}
 	return s.allowForTimestamps(l, wait)
 }
@@ -54,4 +57,33 @@ func (s *source) allowForTimestamps(l listed, wait time.Duration) time.Duration 
 
 func (s *source) isGuarded(at string, info fs.FileInfo) bool {
 	return s.Guarded != nil && s.Guarded(s.join(at), info)
+}
+
+func (s *source) writeDelay(info fs.FileInfo) time.Duration {
+	if s.WriteDelay == nil {
+		return 0
+	}
+	return s.WriteDelay(info)
+}
+
+// examineWait warns if the user has set a wait that the directory's write delay outlasts.
+func (s *source) examineWait(ctx context.Context, x *sdk.Examination) {
+	wait := s.Wait(s.env)
+	isDefault := s.Taking.StableForUnset && s.Taking.MaxWritePauseUnset
+	declaredComplete := wait == 0 || s.filter.done != nil && s.filter.done.own
+	if s.WriteDelay == nil || isDefault || declaredComplete {
+		return
+	}
+	info, err := s.server.Stat(ctx, s.Directory)
+	if err != nil {
+		return // the listing has reported it
+	}
+	property := "stable_for"
+	if s.Taking.StableForUnset {
+		property = "max_write_pause"
+	}
+	if delay := s.WriteDelay(info); wait <= delay {
+		x.Warn("%s is %v, but another client of this mount can hold back written data for %v, so an incomplete file can be delivered; "+
+			"remove %[1]s, or set it to %[3]v plus the writer's longest pause", property, wait, delay)
+	}
 }

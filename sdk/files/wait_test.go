@@ -2,10 +2,12 @@ package files_test
 
 import (
 	"context"
+	"encoding/json"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,23 +36,29 @@ func TestWaitForACompleteFile(t *testing.T) {
 		properties string
 		env        sdk.Env
 		guarded    bool
+		delay      time.Duration
 		seconds    time.Duration
 	}{
-		"frequent polls":      {env: every(time.Second), seconds: 30},
-		"cron":                {env: sdk.Env{Cron: true}, seconds: 30},
-		"pause":               {properties: pause, seconds: 45},
-		"no pause":            {properties: `"max_write_pause": "0s"`, env: every(time.Hour), seconds: 2},
-		"guarded":             {properties: pause, guarded: true, seconds: 2},
-		"kept":                {properties: `"after_delivery": "keep"`, seconds: 30},
-		"fixed done file":     {properties: `"done_file": "a.last"`, seconds: 30},
-		"claim checks":        {env: sdk.Env{HoldsClaims: true}, seconds: 2},
-		"stable_for":          {properties: pause + `, "stable_for": "2s"`, seconds: 2},
-		"no wait":             {properties: `"stable_for": "0s"`},
-		"done file last":      {properties: doneLast, seconds: 2},
-		"done file first":     {properties: doneFirst, seconds: 30},
-		"first, stable_for":   {properties: doneFirst + `, "stable_for": "5s"`, seconds: 5},
-		"first, no wait":      {properties: doneFirst + `, "stable_for": "0s"`, seconds: 30},
-		"first, time ignored": {properties: doneFirst + `, "done_file_time": "ignore"`, seconds: 2},
+		"frequent polls":         {env: every(time.Second), seconds: 30},
+		"cron":                   {env: sdk.Env{Cron: true}, seconds: 30},
+		"pause":                  {properties: pause, seconds: 45},
+		"no pause":               {properties: `"max_write_pause": "0s"`, env: every(time.Hour), seconds: 2},
+		"guarded":                {properties: pause, guarded: true, seconds: 2},
+		"kept":                   {properties: `"after_delivery": "keep"`, seconds: 30},
+		"fixed done file":        {properties: `"done_file": "a.last"`, seconds: 30},
+		"claim checks":           {env: sdk.Env{HoldsClaims: true}, seconds: 2},
+		"stable_for":             {properties: pause + `, "stable_for": "2s"`, seconds: 2},
+		"no wait":                {properties: `"stable_for": "0s"`},
+		"done file last":         {properties: doneLast, seconds: 2},
+		"done file first":        {properties: doneFirst, seconds: 30},
+		"first, stable_for":      {properties: doneFirst + `, "stable_for": "5s"`, seconds: 5},
+		"first, no wait":         {properties: doneFirst + `, "stable_for": "0s"`, seconds: 30},
+		"delay":                  {delay: 35 * time.Second, seconds: 65},
+		"delay, done file first": {properties: doneFirst, delay: 35 * time.Second, seconds: 65},
+		"delay, done file last":  {properties: doneLast, delay: 35 * time.Second, seconds: 2},
+		"delay, pause":           {properties: pause, delay: 35 * time.Second, seconds: 45},
+		"delay, stable_for":      {properties: `"stable_for": "5s"`, delay: 35 * time.Second, seconds: 5},
+		"first, time ignored":    {properties: doneFirst + `, "done_file_time": "ignore"`, seconds: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := doneFolder{newDisk(t), t}
@@ -63,6 +71,7 @@ func TestWaitForACompleteFile(t *testing.T) {
 			l := p.location()
 			l.Selection.Pattern = "*.xml"
 			l.Guarded = func(string, fs.FileInfo) bool { return c.guarded }
+			l.WriteDelay = func(fs.FileInfo) time.Duration { return c.delay }
 			src, err := files.NewSource(l, folder{d.dir}, c.env)
 			if err != nil {
 				t.Fatal(err)
@@ -71,6 +80,28 @@ func TestWaitForACompleteFile(t *testing.T) {
 				t.Errorf("the file waits for %v, want %v", got, want)
 			}
 		})
+	}
+}
+
+func TestExaminationWarnsOfAWaitThatTheMountOutlasts(t *testing.T) {
+	d := newDisk(t)
+	adapter := sdk.Adapter{Name: "test", Version: "1.0.0", Summary: "Reads a folder.", Receive: sdk.Polled(func(_ context.Context, p pickupProperties, env sdk.Env) (sdk.PolledSource, error) {
+		l := p.location()
+		l.WriteDelay = func(fs.FileInfo) time.Duration { return 35 * time.Second }
+		return files.NewSource(l, folder{d.dir}, env)
+	})}
+	for properties, want := range map[string]string{
+		`{"stable_for": "5s"}`:       "stable_for is 5s, but",
+		`{"max_write_pause": "30s"}`: "max_write_pause is 30s, but",
+		`{}`:                         "",
+		`{"stable_for": "0s"}`:       "",
+		`{"max_write_pause": "2m"}`:  "",
+		`{"stable_for": "5s", "done_file": "{{name}}.done"}`: "",
+	} {
+		got := strings.Join(adaptertest.Examine(t, adapter, true, json.RawMessage(properties)).GetWarnings(), "\n")
+		if !strings.HasPrefix(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: warned %q, want %q", properties, got, want)
+		}
 	}
 }
 

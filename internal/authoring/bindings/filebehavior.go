@@ -24,7 +24,7 @@ func (b *stepBuilder) dropEmptyFiles() {
 
 // warnAboutPickup reports how a FILE location differs in choosing its files.
 func (e *entry) warnAboutPickup(mask string) {
-	e.warn("a file is picked up once it has not changed for 30 seconds if its writer cannot be seen, whereas BizTalk waited for its writer to close it; raise max_write_pause if writers pause for longer")
+	e.warn("a file is picked up once it has not changed for 30 seconds, whereas BizTalk waited for its writer to close it; raise max_write_pause if writers pause for longer")
 	if mask == "" || strings.HasSuffix(mask, "*") {
 		e.warn("hidden files and names that end in .tmp, .part or .filepart are left in the folder; see pattern and include_hidden")
 	}

@@ -9,8 +9,10 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/localpath"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -198,11 +200,26 @@ func (r *reloader) prepareDirectories(d *config.Deployment) (inboxes, set []stri
 			return nil, nil, fmt.Errorf("receive location %s would pick up the application's own files; use a subdirectory such as in", name)
 		}
 		if dir != "" && l.Enabled && l.Schedule.Cron == "" {
-			inboxes = append(inboxes, fmt.Sprintf("%s: drop files into %s%c", name, dir, filepath.Separator))
+			inbox := fmt.Sprintf("%s: drop files into %s%c", name, dir, filepath.Separator)
+			if shortensWait(l) {
+				inbox += fmt.Sprintf(" (dev waits %v for a file's writer instead of 30s)", writePause)
+				set = append(set, fmt.Sprintf("receive_locations.%s.endpoint.max_write_pause=%s", name, writePause))
+			}
+			inboxes = append(inboxes, inbox)
 			set = append(set, fmt.Sprintf("receive_locations.%s.schedule.every=%s", name, interval))
 		}
 	}
 	return inboxes, set, err
+}
+
+// writePause replaces the default of max_write_pause, so that a dropped file arrives promptly.
+const writePause = 2 * time.Second
+
+// shortensWait reports whether a location gets writePause. On macOS, an open file cannot be detected,
+// so only the full wait protects a slow copy.
+func shortensWait(l config.ReceiveLocation) bool {
+	isSet := func(property string) bool { return l.Endpoint[property] != nil }
+	return runtime.GOOS != "darwin" && !slices.ContainsFunc([]string{"stable_for", "max_write_pause", "done_file"}, isSet)
 }
 
 func (r *reloader) reportSuccess(application string, reply *api.DeployReply, inboxes []string) {
