@@ -130,7 +130,7 @@ long:
   - name: journal
     in: [gate]
     tests:
-      - internal/control/journal TestSyncedEntriesSurviveAPowerCut
+      - internal/journal TestSyncedEntriesSurviveAPowerCut
       - integration/cluster TestSingleNodeKeepsEveryReceiptThroughKills
       - integration/cluster TestWitnessSuppliesTheJournalWhileTheOtherMemberIsDown
       - integration/cluster TestEraseOnEveryNode
