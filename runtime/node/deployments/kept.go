@@ -41,16 +41,19 @@ func rollbackRemedy(application string, version uint64) []string {
 // deployments of all applications, oldest first.
 func unsetKeptSettings(binaries *adapters.Binaries, written *config.Deployment, history []*pb.Deployment) (lines []string) {
 	search := newPredecessorSearch(binaries, written, history)
-	kept := map[*config.Deployment][]config.KeptSetting{}
+	kept := map[*config.Deployment]map[string][]config.KeptSetting{} // by location
 	for _, name := range slices.Sorted(maps.Keys(written.ReceiveLocations)) {
 		was, earlierName := search.find(name)
 		if _, known := kept[was]; was != nil && !known {
 			facts, end := binaries.With(was.Adapters).Facts()
 			end() // only their schemas are needed
-			kept[was] = was.KeptSettings(facts.Adapters)
+			kept[was] = map[string][]config.KeptSetting{}
+			for _, k := range was.KeptSettings(facts.Adapters) {
+				kept[was][k.Location] = append(kept[was][k.Location], k)
+			}
 		}
-		for _, k := range kept[was] {
-			if k.Location == earlierName && !k.IsSetIn(written.ReceiveLocations[name]) {
+		for _, k := range kept[was][earlierName] {
+			if !k.IsSetIn(written.ReceiveLocations[name]) {
 				lines = append(lines, fmt.Sprintf("receive_locations.%s.%s: is not set, and its default has changed; set it to %v to keep this location's behavior. With %v, %s",
 					name, k.Path(), k.Value, k.Default, k.Risk))
 			}
@@ -67,7 +70,11 @@ type predecessorSearch struct {
 	// ended has the locations that will not run after the file is deployed, by folder, latest first.
 	ended   map[string][]storedLocation
 	decoded map[uint64]*config.Deployment
+	// bySource has the latest ended location of each source, for the folders that were searched.
+	bySource map[string]map[sourceKey]storedLocation
 }
+
+type sourceKey struct{ adapter, identity string }
 
 type storedLocation struct {
 	in   *pb.Deployment
@@ -76,7 +83,10 @@ type storedLocation struct {
 
 func newPredecessorSearch(binaries *adapters.Binaries, written *config.Deployment, history []*pb.Deployment) predecessorSearch {
 	running := ledger.Applications(&pb.State{Deployments: history})
-	s := predecessorSearch{binaries, written, running[written.ApplicationName()], map[string][]storedLocation{}, map[uint64]*config.Deployment{}}
+	s := predecessorSearch{
+		binaries: binaries, written: written, current: running[written.ApplicationName()],
+		ended: map[string][]storedLocation{}, decoded: map[uint64]*config.Deployment{}, bySource: map[string]map[sourceKey]storedLocation{},
+	}
 	seen := map[string]bool{}
 	for _, stored := range slices.Backward(history) {
 		for _, qualified := range slices.Sorted(maps.Keys(stored.GetSources())) {
@@ -105,16 +115,27 @@ func (s predecessorSearch) find(name string) (*config.Deployment, string) {
 		}
 	}
 	binary, _ := s.binaries.Lookup(l.Adapter) // without it, all sources of the adapter look alike
-	for _, earlier := range s.ended[path.Clean(binary.Folder(l.Endpoint))] {
-		if d := s.decode(earlier.in); d != nil && sameSource(s.binaries, d.ReceiveLocations[earlier.name], l) {
-			return d, earlier.name
-		}
+	earlier, found := s.endedIn(path.Clean(binary.Folder(l.Endpoint)))[sourceKeyOf(s.binaries, l)]
+	if !found {
+		return nil, ""
 	}
-	return nil, ""
+	return s.decode(earlier.in), earlier.name
 }
 
-func sameSource(binaries *adapters.Binaries, a, b config.ReceiveLocation) bool {
-	return a.Adapter == b.Adapter && binaries.Identity(a.Adapter, a.Endpoint) == binaries.Identity(b.Adapter, b.Endpoint)
+func (s predecessorSearch) endedIn(folder string) map[sourceKey]storedLocation {
+	if s.bySource[folder] == nil {
+		s.bySource[folder] = map[sourceKey]storedLocation{}
+		for _, earlier := range slices.Backward(s.ended[folder]) {
+			if d := s.decode(earlier.in); d != nil {
+				s.bySource[folder][sourceKeyOf(s.binaries, d.ReceiveLocations[earlier.name])] = earlier
+			}
+		}
+	}
+	return s.bySource[folder]
+}
+
+func sourceKeyOf(binaries *adapters.Binaries, l config.ReceiveLocation) sourceKey {
+	return sourceKey{l.Adapter, binaries.Identity(l.Adapter, l.Endpoint)}
 }
 
 // decode returns nil if the deployment is missing or cannot be decoded.
