@@ -1,14 +1,13 @@
 package main
 
 import (
-	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -34,7 +33,7 @@ type mount struct {
 }
 
 func newMount(directory string) *mount {
-	return &mount{directory: directory, fstab: "/etc/fstab", mountinfo: mounttable.Path}
+	return &mount{directory: directory, fstab: mounttable.Fstab, mountinfo: mounttable.Path}
 }
 
 // remember records the current mounts, so that check also notices an unmount before its first call.
@@ -43,12 +42,9 @@ func (m *mount) remember() *mount {
 	return m
 }
 
-func (m *mount) mounted() (points []string) {
+func (m *mount) mounted() []string {
 	mounts, _ := mounttable.Read(m.mountinfo) // the file does not exist on every system
-	for _, entry := range mounts {
-		points = append(points, entry.Point)
-	}
-	return points
+	return mounts.Points()
 }
 
 // check returns an [sdk.Disconnected] error if the file system is not mounted. It reads the
@@ -87,14 +83,15 @@ func (m *mount) compare() error {
 		return nil //nolint:nilerr // as above
 	}
 	at += strings.TrimPrefix(m.directory, there)
-	point, want := mountPointOf(at, mountPoints(m.mountinfo, 4)), m.point
-	if !dangling && mountPointOf(at, []string{want}) == "" {
+	table, _ := os.ReadFile(m.mountinfo) // unlike mounted, this includes directories that are bound onto themselves
+	point, want := mounttable.Parse(bytes.NewReader(table)).At(at).Point, m.point
+	if !dangling && mounttable.Innermost(at, []string{want}) == "" {
 		want = "" // a symbolic link was retargeted
 	}
-	if configured := mountPointOf(at, mountPoints(m.fstab, 1)); len(configured) > len(want) {
+	if configured := mounttable.Innermost(at, mounttable.Configured(m.fstab)); len(configured) > len(want) {
 		want = configured
 	}
-	if initial := mountPointOf(at, m.initial); initial != "" && !slices.Contains(m.mounted(), initial) {
+	if initial := mounttable.Innermost(at, m.initial); initial != "" && !slices.Contains(m.mounted(), initial) {
 		want, point = initial, ""
 	}
 	if len(want) > len(point) {
@@ -102,54 +99,4 @@ func (m *mount) compare() error {
 	}
 	m.device, m.point = device, point
 	return nil
-}
-
-// mountPointOf returns the innermost mount point that contains path.
-func mountPointOf(path string, points []string) (innermost string) {
-	for _, point := range points {
-		inside := path == point || strings.HasPrefix(path, strings.TrimSuffix(point, "/")+"/")
-		if inside && len(point) > len(innermost) {
-			innermost = point
-		}
-	}
-	return innermost
-}
-
-// mountPoints returns the mount points in the given field of a mount table. It omits noauto
-// entries, which are allowed to be unmounted.
-func mountPoints(name string, field int) (points []string) {
-	file, err := os.Open(name)
-	if err != nil {
-		return nil // the file does not exist on every system
-	}
-	defer file.Close()
-	for lines := bufio.NewScanner(file); lines.Scan(); {
-		fields := strings.Fields(lines.Text())
-		if len(fields) <= field || strings.HasPrefix(fields[0], "#") {
-			continue
-		}
-		if field == 1 && len(fields) > 3 && slices.Contains(strings.Split(fields[3], ","), "noauto") {
-			continue
-		}
-		if point := unescapePoint(fields[field]); filepath.IsAbs(point) {
-			points = append(points, filepath.Clean(point))
-		}
-	}
-	return points
-}
-
-// unescapePoint decodes octal escapes such as \040 in a mount point.
-func unescapePoint(text string) string {
-	var b strings.Builder
-	for i := 0; i < len(text); i++ {
-		if text[i] == '\\' && i+3 < len(text) {
-			if n, err := strconv.ParseUint(text[i+1:i+4], 8, 8); err == nil {
-				b.WriteByte(byte(n))
-				i += 3
-				continue
-			}
-		}
-		b.WriteByte(text[i])
-	}
-	return b.String()
 }

@@ -75,15 +75,6 @@ func TestDirectoryIsNotCreatedOnUnmountedFileSystem(t *testing.T) {
 	}
 }
 
-func TestMountPointsWithSpaces(t *testing.T) {
-	if got := unescapePoint(`/mnt/in\040coming\x`); got != `/mnt/in coming\x` {
-		t.Errorf("got %q", got)
-	}
-	if got := mountPointOf("/mnt/a b/c", []string{"/", "/mnt/a", "/mnt/a b"}); got != "/mnt/a b" {
-		t.Errorf("on %q", got)
-	}
-}
-
 func TestDetectsUnmountBeforeFirstUse(t *testing.T) {
 	m, says := mounted(t)
 	selfBind := fmt.Sprintf("%s29 22 8:1 %[2]s %[2]s rw - ext4 /dev/sda1 rw\n", rootMount, m.directory)

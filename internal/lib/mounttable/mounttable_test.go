@@ -19,8 +19,27 @@ func TestReadOmitsSelfBinds(t *testing.T) {
 	if err := os.WriteFile(file, []byte(table), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got, err := Read(file)
+	mounts, err := Read(file)
+	var got []Mount
+	for _, e := range mounts {
+		got = append(got, e.Mount)
+	}
 	if want := []Mount{{"1", "/", "ext4"}, {"3", "/mnt/bound", "ext4"}, {"4", "/mnt/a b", "cifs"}}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
+	}
+}
+
+func TestConfiguredOmitsOptionalMounts(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "fstab")
+	fstab := `# nas:/old /mnt/old nfs defaults 0 0
+nas:/orders /mnt/new\040orders/ nfs defaults,_netdev 0 0
+//nas/pay /mnt/pay cifs noauto,user 0 0
+/swapfile none swap sw 0 0
+truncated`
+	if err := os.WriteFile(file, []byte(fstab), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := Configured(file), []string{"/mnt/new orders"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -25,7 +25,7 @@ func isMounted(path string) (bool, error) {
 		return false, err
 	}
 	mounts, err := mounttable.Read(mounttable.Path)
-	return slices.ContainsFunc(mounts, func(m mounttable.Mount) bool { return m.Point == path && m.Type != "autofs" }), err
+	return slices.ContainsFunc(mounts, func(m mounttable.Entry) bool { return m.Point == path && m.Type != "autofs" }), err
 }
 
 // hasLiveMember ignores zombies, which a container's init process may never reap.
