@@ -3,12 +3,15 @@
 package main
 
 import (
+	"context"
 	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
 func TestShareErrorsDoNotUseAttempts(t *testing.T) {
@@ -31,6 +34,35 @@ func TestShareErrorsDoNotUseAttempts(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A rename that the share has not answered may have happened, so it is no refusal of the message.
+func TestRenameDuringAnOutageIsInterrupted(t *testing.T) {
+	for errno, outage := range map[syscall.Errno]bool{syscall.EHOSTDOWN: true, syscall.ESTALE: true, syscall.EIO: true, syscall.ENAMETOOLONG: false} {
+		dir := t.TempDir()
+		p, err := decode[sendProperties](t, map[string]any{"directory": dir, "name": "a.csv", "if_exists": "rename"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		port := files.Port{Directory: p.Directory, Name: p.Name, Placement: p.Placement}
+		s := files.NewSink(port, failingRename{newTarget(dir, quiet.Log), errno}, quiet)
+		if err := s.Send(t.Context(), message(newID(t), "a.csv", "1")); err == nil || sdk.IsUnanswered(err) != outage {
+			t.Errorf("%v: got %v, want an unanswered request: %t", errno, err, outage)
+		}
+	}
+}
+
+// failingRename is a port's file system whose renames to a.csv fail in the kernel.
+type failingRename struct {
+	*target
+	errno syscall.Errno
+}
+
+func (f failingRename) Rename(ctx context.Context, from, to string, replace bool) error {
+	if filepath.Base(to) != "a.csv" {
+		return f.target.Rename(ctx, from, to, replace)
+	}
+	return pendingRename{to: to}.explain(&os.LinkError{Op: "rename", Old: from, New: to, Err: f.errno})
 }
 
 func TestLocalDiskErrorUsesAnAttempt(t *testing.T) {

@@ -5,6 +5,8 @@ package main
 import (
 	"errors"
 	"syscall"
+
+	"github.com/fairlead-io/fairlead/internal/lib/mounttable"
 )
 
 // inUseErrors mean that another program has the file open. SMB mounts report sharing violations
@@ -20,10 +22,7 @@ var unreachableErrors = []error{
 // isTransient reports whether a read error is temporary and not caused by the file. EIO counts
 // only on a share, because on a local disk it means hardware failure.
 func isTransient(err error, directory string) bool {
-	return isOneOf(err, inUseErrors) || isOneOf(err, unreachableErrors) || errors.Is(err, syscall.EIO) && onShare(directory)
+	return isInUse(err) || errors.Is(err, syscall.EIO) && onShare(directory, mounttable.Path)
 }
 
 const errCrossDevice = syscall.EXDEV
-
-// lostShare returns nil: on this system, no error of an unreachable share looks like a missing file.
-func lostShare(error) error { return nil }

@@ -1,10 +1,6 @@
 package main
 
-import (
-	"errors"
-
-	"golang.org/x/sys/windows"
-)
+import "golang.org/x/sys/windows"
 
 // inUseErrors mean that another program has the file open, locked or mapped.
 var inUseErrors = []error{windows.ERROR_SHARING_VIOLATION, windows.ERROR_LOCK_VIOLATION, windows.ERROR_USER_MAPPED_FILE}
@@ -21,15 +17,4 @@ var unreachableErrors = []error{
 
 const errCrossDevice = windows.ERROR_NOT_SAME_DEVICE
 
-func isTransient(err error, _ string) bool { return isInUse(err) || isUnreachable(err) }
-
-func isUnreachable(err error) bool { return isOneOf(err, unreachableErrors) }
-
-// lostShare returns an error without a cause if err means that a share is unreachable, and nil
-// otherwise. ERROR_BAD_NETPATH matches fs.ErrNotExist, but proves nothing about the file.
-func lostShare(err error) error {
-	if !isUnreachable(err) {
-		return nil
-	}
-	return errors.New(err.Error())
-}
+func isTransient(err error, _ string) bool { return isInUse(err) }

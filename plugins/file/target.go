@@ -208,7 +208,7 @@ func (t *target) Mkdir(_ context.Context, path string) error {
 		if err := dir.Mkdir(name, directoryMode); err != nil && !errors.Is(err, fs.ErrExist) {
 			return refused(err)
 		}
-		return files.Refused(syncRoot(dir))
+		return refused(syncRoot(dir))
 	})
 }
 
@@ -219,7 +219,7 @@ func (t *target) SyncDirectory(_ context.Context, path string) error {
 		return err
 	}
 	defer dir.Close()
-	return files.Refused(syncRoot(dir.Root))
+	return refused(syncRoot(dir.Root))
 }
 
 // CheckName implements [files.NameChecker].
@@ -287,7 +287,7 @@ func (w *writer) Write(p []byte) (int, error) {
 	}
 	n, err := w.File.Write(p)
 	w.wrote(int64(n))
-	return n, files.Refused(err)
+	return n, refused(err)
 }
 
 // ReadFrom implements [io.ReaderFrom]. It avoids copying a section of another file if the file
@@ -297,7 +297,7 @@ func (w *writer) ReadFrom(r io.Reader) (written int64, err error) {
 		if source, isFile := part.R.(*os.File); isFile {
 			written, err = w.pass(source, part.N)
 			if part.N -= written; !errors.Is(err, errors.ErrUnsupported) {
-				return written, files.Refused(err)
+				return written, refused(err)
 			}
 		}
 	}
@@ -346,7 +346,7 @@ func (w *writer) wrote(n int64) {
 func (w *writer) SetFileMode(mode fs.FileMode) error {
 	unhide(w.dir.Root, w.name)
 	if err := w.Chmod(mode); err != nil {
-		return files.Refused(err)
+		return refused(err)
 	}
 	if info, err := w.Stat(); err == nil && info.Mode().Perm() != mode {
 		w.target.noModes.Do(func() {
@@ -358,13 +358,13 @@ func (w *writer) SetFileMode(mode fs.FileMode) error {
 
 // SetFileTime implements [files.FileTimeSetter].
 func (w *writer) SetFileTime(modified time.Time) error {
-	return files.Refused(w.setTime(modified))
+	return refused(w.setTime(modified))
 }
 
 // CloseUnsynced implements [files.UnsyncedCloser].
 func (w *writer) CloseUnsynced() error {
 	defer w.dir.Close()
-	return files.Refused(w.File.Close())
+	return refused(w.File.Close())
 }
 
 // Close makes the content and the name of a new file durable.
@@ -387,5 +387,5 @@ func (w *writer) Close() error {
 	if err == nil && syncName {
 		err = syncRoot(w.dir.Root)
 	}
-	return files.Refused(err)
+	return refused(err)
 }
