@@ -300,6 +300,13 @@ parts:
     about: the file adapter on real NFS and SMB mounts
     tests: [integration/shares, internal/testkit/guest]
 
+  - name: share-outages
+    about: hung and missing mounts, and outages of the file server
+    tests:
+      - integration/shares TestHostLeavesAHungMount
+      - integration/shares TestHostAvoidsMissingMounts
+      - integration/shares TestHostStaysWhileNoNodeHasTheShare
+
   - name: brokers
     about: flows through Kafka and JMS brokers, with failovers
     tests: [integration/brokers]

@@ -70,7 +70,8 @@ import (
 //
 // The tag local:"true" marks a path on the node. A host then runs only on nodes whose operating
 // system fits the value: Windows for C:\in or \\server\share, and any other for /in. Validate must
-// accept both forms, because any node may validate a deployment.
+// accept both forms, because any node may validate a deployment. If the property is required, nodes
+// also check the share that the path is on, and a host moves to a node that has it.
 //
 // The tag command:"true" marks a []string that holds a program and its arguments. The runtime
 // only allows programs in the node's secrets.command_dir.

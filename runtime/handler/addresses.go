@@ -14,14 +14,7 @@ import (
 // The result is nil if the adapter does not use the network or its schema marks no property. If
 // the endpoint uses a proxy, only the proxy's address is returned.
 func (b Binary) Addresses(receive bool, properties map[string]any) []string {
-	side := b.Send
-	if receive {
-		side = b.Receive
-	}
-	if side == nil {
-		return nil
-	}
-	schema := side.properties().withProxyMarked()
+	schema := b.propertiesOf(receive).withProxyMarked()
 	value := schema.valuesOf(properties)
 	var found []string
 	byProxy := false

@@ -91,7 +91,7 @@ func (s *peerServer) Poll(ctx context.Context, r *peerpb.PollRequest) (*peerpb.P
 // Reach implements peerpb.PeerServer.
 func (s *peerServer) Reach(ctx context.Context, r *peerpb.ReachRequest) (*peerpb.ReachReply, error) {
 	receive := r.GetPort() == ""
-	err := s.n.launcher.Probe(ctx, cmp.Or(r.GetPort(), r.GetEndpoint()), receive)
+	err := s.n.groups.Probe(ctx, cmp.Or(r.GetPort(), r.GetEndpoint()), receive)
 	reply := &peerpb.ReachReply{Reachable: err == nil, ProbesPorts: true} // release 0.8.0 requires ProbesPorts
 	if err != nil {
 		reply.Text = err.Error()

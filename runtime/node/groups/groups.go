@@ -89,6 +89,7 @@ type Groups struct {
 	survivors stuckProcesses
 	renewals  *renewal.Watcher
 	standby   *reach.Standby
+	mounts    *dependencies.Mounts
 	flowCache flowCache
 	trails    overlap.Trails
 	exits     exitLog
@@ -98,19 +99,21 @@ type Groups struct {
 
 	mu      sync.Mutex
 	running map[*group]bool
+	// failedMounts is the result of watchMounts, by group.
+	failedMounts map[string]mountProblems
 }
 
 // New returns an empty Groups. Begin adds groups to it.
 func New(cfg Config) *Groups {
-	gs := &Groups{cfg: cfg, running: map[*group]bool{}, leaving: make(chan struct{})}
+	gs := &Groups{cfg: cfg, running: map[*group]bool{}, leaving: make(chan struct{}), mounts: dependencies.NewMounts()}
 	gs.renewals = renewal.New(renewal.Config{Resolve: cfg.Launcher.ResolveReferences, Deployed: gs.isDeployed, Log: cfg.Log})
 	gs.standby = &reach.Standby{Node: cfg.Node, Deployed: cfg.Deployed, Probe: gs.probe}
 	return gs
 }
 
 // Run runs the background tasks shared by all groups until ctx is done: it kills stuck processes
-// again, records long-waiting items and exits, watches certificate files, probes partners as a standby, and
-// sheds groups when the node is overloaded.
+// again, records long-waiting items and exits, watches certificate files and mounts, probes partners as a
+// standby, and sheds groups when the node is overloaded.
 func (gs *Groups) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { gs.survivors.Run(ctx, gs.cfg.Log) })
@@ -120,6 +123,7 @@ func (gs *Groups) Run(ctx context.Context) {
 	tasks.Go(func() { gs.renewals.Run(ctx) })
 	if !gs.cfg.Witness {
 		tasks.Go(func() { gs.standby.Run(ctx) })
+		tasks.Go(func() { gs.watchMounts(ctx) })
 	}
 	tasks.Wait()
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/internal/readiness"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/view"
 )
@@ -31,7 +32,9 @@ func (gs *Groups) Report(to *view.Report) {
 			to.AddWarning(e.Name, e.Receive, "renewal", text)
 		}
 	}
-	to.Obstacles = slices.Concat(to.Obstacles, gs.standby.Obstacles())
+	explained := func(o readiness.Obstacle) bool { return len(gs.mountProblemsOf(o.Groups[0])) > 0 }
+	to.Obstacles = slices.Concat(to.Obstacles, slices.DeleteFunc(gs.standby.Obstacles(), explained))
+	gs.reportMounts(to)
 	to.Burden, to.Stuck = gs.OverloadReason(), gs.survivors.Report(running)
 }
 

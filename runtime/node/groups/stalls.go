@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/reach"
+	"github.com/fairlead-io/fairlead/runtime/node/processes"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
@@ -42,7 +43,8 @@ func (g *group) watchStalls() {
 			continue // it recovered during the probes
 		}
 		g.cfg.Succession.Direct(g.tenure.Group, move.Reason, move.To)
-		g.followsPartner.Store(true)
+		// A call on a hung mount does not time out, so a longer drain would not help.
+		g.followsPartner.Store(g.mountProblemsOf(g.tenure.Group)[move.For] == "")
 		if g.failOver(move.Reason) {
 			return
 		}
@@ -50,11 +52,13 @@ func (g *group) watchStalls() {
 	}
 }
 
-// stuckListing describes a location whose adapter hangs in a listing, or returns "".
+// stuckListing describes a location whose adapter hangs in a listing, or returns "". If its mount has
+// failed, the search decides instead, because the mount may hang on every node.
 func (g *group) stuckListing() string {
+	mounts := g.mountProblemsOf(g.tenure.Group)
 	for _, h := range g.runningHandlers() {
 		for _, s := range h.Stalled(time.Now()) {
-			if s.Polling {
+			if s.Polling && mounts[reach.Endpoint{Name: s.Location, Receive: true}] == "" {
 				return fmt.Sprintf("host %s: location %s has been stuck in a listing since %s", h.id.host, s.Location, s.Since.UTC().Format(time.RFC3339))
 			}
 		}
@@ -74,7 +78,8 @@ func (g *group) situation() reach.Situation {
 	return in
 }
 
-// downEndpoints returns the last error of each endpoint that has been disconnected for a minute.
+// downEndpoints returns the last error of each endpoint that has been disconnected for a minute, or whose
+// mount has failed.
 func (g *group) downEndpoints() map[reach.Endpoint]string {
 	down := g.downStores(time.Now())
 	for _, h := range g.runningHandlers() {
@@ -89,6 +94,7 @@ func (g *group) downEndpoints() map[reach.Endpoint]string {
 			down[reach.Endpoint{Name: port}] = text
 		}
 	}
+	maps.Copy(down, g.mountProblemsOf(g.tenure.Group))
 	return down
 }
 
@@ -126,7 +132,7 @@ func (gs *Groups) probe(ctx context.Context, node string, e reach.Endpoint) erro
 	ctx, cancel := context.WithTimeout(ctx, reachWithin)
 	defer cancel()
 	if node == gs.cfg.Node {
-		return gs.cfg.Launcher.Probe(ctx, e.Name, e.Receive)
+		return gs.Probe(ctx, e.Name, e.Receive)
 	}
 	client, err := gs.cfg.Peers.Client(node)
 	if err != nil {
@@ -146,6 +152,20 @@ func (gs *Groups) probe(ctx context.Context, node string, e reach.Endpoint) erro
 	return nil
 }
 
-// UnreachablePartner describes a partner of a group that its owner can reach and this node cannot, or
-// returns "".
-func (gs *Groups) UnreachablePartner(group string) string { return gs.standby.Problem(group) }
+// Probe returns nil if this node can reach an endpoint's server, or the share that its directory is on.
+func (gs *Groups) Probe(ctx context.Context, name string, receive bool) error {
+	err := gs.cfg.Launcher.Probe(ctx, name, receive)
+	if err != nil && !errors.Is(err, processes.ErrNoAddress) {
+		return err
+	}
+	if applies, mountErr := gs.mounts.Probe(ctx, reach.Endpoint{Name: name, Receive: receive}); applies {
+		return mountErr
+	}
+	return err
+}
+
+// UnreachablePartner describes a failed mount of a group, or a partner that its owner can reach and this
+// node cannot. Otherwise it returns "".
+func (gs *Groups) UnreachablePartner(group string) string {
+	return cmp.Or(gs.mountProblemsOf(group).first(), gs.standby.Problem(group))
+}

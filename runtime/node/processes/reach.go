@@ -19,6 +19,9 @@ import (
 // reachTimeout is the timeout for one attempt to connect to a server.
 const reachTimeout = 3 * time.Second
 
+// ErrNoAddress is the result of a probe for an endpoint without a server.
+var ErrNoAddress = errors.New("its adapter does not declare an address to connect to")
+
 // Probe opens and closes a TCP connection to an endpoint's server. It never logs in, and sends the server
 // nothing. A location with keep: cluster also needs this node's queue server.
 func (l *Launcher) Probe(ctx context.Context, name string, receive bool) error {
@@ -93,7 +96,7 @@ func routeOf(b handler.Binary, receive bool, properties map[string]any) probeRou
 
 func (r probeRoute) connect(ctx context.Context) error {
 	if len(r.addresses) == 0 {
-		return errors.New("its adapter does not declare an address to connect to")
+		return ErrNoAddress
 	}
 	dialer, err := r.via.Dialer(reachTimeout)
 	if err != nil {

@@ -3,6 +3,8 @@
 // Every member checks continuously for all hosts that it may run, and records each change in the
 // ledger. Everything else follows from there: placement avoids the node, its plans omit the host,
 // and senders use another node's ports. A takeover therefore waits for no port or command.
+//
+// [Mounts] applies the check of a mount to the directories of endpoints, without depends_on.
 package dependencies
 
 import (

@@ -4,9 +4,9 @@
 //
 // [Search] applies the rule on the owner. [Standby] keeps failback from undoing the move.
 //
-// The evidence is a probe, a TCP connection without a login. A failed probe costs the partner nothing
-// and is repeated often. Successful ones must stay rare, because some servers block a client that keeps
-// hanging up.
+// The evidence is a probe, a TCP connection without a login or the check of a mount. A failed probe costs
+// the partner nothing and is repeated often. Successful ones must stay rare, because some servers block a
+// client that keeps hanging up.
 package reach
 
 import (
@@ -19,6 +19,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
@@ -73,7 +74,8 @@ func (p Probe) all(ctx context.Context, node string, endpoints []Endpoint) (r re
 }
 
 // EndpointsOf returns the running endpoints that connect from a group's owner. They include the ports of
-// unclustered hosts that its locations send to, unless depends_on selects the node for those.
+// unclustered hosts that its locations send to, unless depends_on selects the node for those. The group
+// ownership.Local has the shared locations.
 func EndpointsOf(s *pb.State, d *config.Deployment, group string) (all []Endpoint) {
 	if d == nil {
 		return nil
@@ -86,7 +88,8 @@ func EndpointsOf(s *pb.State, d *config.Deployment, group string) (all []Endpoin
 	used := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		l := d.ReceiveLocations[name]
-		if !l.Enabled || !inGroup(l.Host) {
+		shared := group == ownership.Local && d.IsShared(name)
+		if !l.Enabled || !inGroup(l.Host) && !shared {
 			continue
 		}
 		if e := (Endpoint{Name: name, Receive: true}); runs(l.Host, e) {
