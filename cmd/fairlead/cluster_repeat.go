@@ -47,6 +47,9 @@ func (p *nodeSetup) hasFileOf(cluster string) bool {
 // writeOnce calls write under the data directory's lock, so that concurrent commands cannot mix
 // their credentials.
 func (p *nodeSetup) writeOnce(ctx context.Context, v nodeFileValues, c authority.Credentials) (*setupResult, error) {
+	if err := datadir.RefuseSMB(p.dataDir); err != nil {
+		return nil, err
+	}
 	lock, err := datadir.Open(ctx, p.dataDir, datadir.Private())
 	if err != nil {
 		return nil, err

@@ -362,6 +362,9 @@ func (b backup) restoreContent(ctx context.Context, cfg *config.Node) error {
 }
 
 func lockForRestore(ctx context.Context, dir string) (*datadir.Lock, error) {
+	if err := datadir.RefuseSMB(dir); err != nil {
+		return nil, err
+	}
 	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}

@@ -165,6 +165,9 @@ func hasAdapters(dirs []string) bool {
 const lockWait = 30 * time.Second
 
 func lockDataDir(ctx context.Context, cfg *config.Node, log *slog.Logger) (*datadir.Lock, error) {
+	if err := datadir.RefuseSMB(cfg.Node.DataDir); err != nil {
+		return nil, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, lockWait)
 	defer cancel()
 	return datadir.Open(ctx, cfg.Node.DataDir, datadir.WithLog(log))
