@@ -297,8 +297,21 @@ parts:
     tests: [integration/adapters, integration/servers, integration/bench]
 
   - name: shares
-    about: the file adapter on real NFS and SMB mounts
-    tests: [integration/shares, internal/testkit/guest]
+    about: slow writers, changed files and outages on real NFS and SMB mounts
+    tests: [integration/shares]
+
+  - name: shares-crash
+    about: the conformance checks, crash points and eager consumer on real NFS and SMB mounts
+    race: true
+    tests:
+      - internal/testkit/guest
+      - plugins/file TestConformanceOnShares
+      - integration/crash TestNodeCrashAtAnyStepDeliversOnceOnShares
+      - integration/adapters TestAnEagerConsumerGetsEachFileOnceOnShares
+
+  - {name: shares-nfs4, about: "1,000 files through kills and outages on NFS 4.2", tests: [integration/shares TestThousandFilesSurviveFaults]}
+  - {name: shares-nfs3, about: "1,000 files through kills and outages on NFS 3", tests: [integration/shares TestThousandFilesSurviveFaults/nfs3]}
+  - {name: shares-smb, about: "1,000 files through kills and outages on SMB", tests: [integration/shares TestThousandFilesSurviveFaults/smb]}
 
   - name: share-outages
     about: hung and missing mounts, and outages of the file server

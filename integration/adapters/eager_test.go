@@ -157,9 +157,11 @@ func (f *eagerFlow) violations(found map[string][]string) {
 	}
 }
 
-// serveEnds starts an adapter's server. The returned function creates a flow's source or destination
-// there, and returns the endpoint's properties.
-func serveEnds(t testing.TB, adapter string) func(f *eagerFlow, source bool) string {
+// newEnd creates a flow's source or destination, and returns the endpoint's properties.
+type newEnd = func(f *eagerFlow, source bool) string
+
+// serveEnds starts an adapter's server.
+func serveEnds(t testing.TB, adapter string) newEnd {
 	if slices.Contains(servers.ObjectAdapters, adapter) {
 		return serveObjects(t, adapter)
 	}
@@ -180,8 +182,8 @@ func serveEnds(t testing.TB, adapter string) func(f *eagerFlow, source bool) str
 }
 
 // startEagerFlows deploys an ordered and an unordered flow to the adapter, and one from it.
-func startEagerFlows(t testing.TB, adapter string, options []testcluster.Option) (*testcluster.Cluster, []*eagerFlow) {
-	ends := map[string]func(*eagerFlow, bool) string{"file": serveEnds(t, "file"), adapter: serveEnds(t, adapter)}
+func startEagerFlows(t testing.TB, adapter string, end newEnd, options []testcluster.Option) (*testcluster.Cluster, []*eagerFlow) {
+	ends := map[string]newEnd{"file": serveEnds(t, "file"), adapter: end}
 	var flows []*eagerFlow
 	var locations, ports string
 	add := func(name, from, to, fileName string) {
@@ -202,7 +204,7 @@ func startEagerFlows(t testing.TB, adapter string, options []testcluster.Option)
 	if adapter != "file" {
 		add("inbound", adapter, "file", "{{"+adapter+".name}}")
 	}
-	c := testcluster.Start(t, 1, append(options, testcluster.Failover)...)
+	c := testcluster.Start(t, 1, append([]testcluster.Option{testcluster.Failover}, options...)...)
 	c.MustDeploy(t, "hosts: {h: {clustered: true, restart: {max: 10}}}\nreceive_locations:\n"+locations+"send_ports:\n"+ports)
 	return c, flows
 }
@@ -259,9 +261,9 @@ func killAndRefill(t testing.TB, n *cluster.Node, victim string, flows []*eagerF
 
 // killUnderBacklog kills a node's processes at random moments while they deliver backlogs to eager
 // consumers. It returns the affected files by kind of violation.
-func killUnderBacklog(t testing.TB, adapter string, kills int, options ...testcluster.Option) map[string][]string {
+func killUnderBacklog(t testing.TB, adapter string, end newEnd, kills int, options ...testcluster.Option) map[string][]string {
 	t.Helper()
-	c, flows := startEagerFlows(t, adapter, options)
+	c, flows := startEagerFlows(t, adapter, end, options)
 	random, victims := testcluster.Rand(t), []string{adapter, "file", nodeProcess, wholeNode}
 	for kill := range kills {
 		if kill%len(victims) == 0 { // the whole node stays last, because that resets the restart delays
@@ -307,7 +309,7 @@ func TestAnEagerConsumerGetsEachFileOnceThroughKills(t *testing.T) {
 	for _, adapter := range slices.Concat(fileAdapters, servers.ObjectAdapters) {
 		t.Run(adapter, func(t *testing.T) {
 			t.Parallel()
-			for kind, files := range killUnderBacklog(t, adapter, kills, testcluster.Adapters(t, "file", adapter)) {
+			for kind, files := range killUnderBacklog(t, adapter, serveEnds(t, adapter), kills, testcluster.Adapters(t, "file", adapter)) {
 				t.Errorf("%d %s files, including %q", len(files), kind, files[:min(len(files), 10)])
 			}
 		})
@@ -324,7 +326,7 @@ func BenchmarkKillsOfBaseline(b *testing.B) {
 	for _, adapter := range fileAdapters {
 		b.Run(adapter, func(b *testing.B) {
 			for b.Loop() {
-				found := killUnderBacklog(b, adapter, kills, testcluster.Baseline(b))
+				found := killUnderBacklog(b, adapter, serveEnds(b, adapter), kills, testcluster.Baseline(b))
 				b.ReportMetric(float64(len(found["lost"])), "lost")
 				b.ReportMetric(float64(len(found["duplicated"])), "duplicated")
 			}

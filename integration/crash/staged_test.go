@@ -50,21 +50,29 @@ func TestEagerConsumerGetsEachFileOnce(t *testing.T) {
 		t.Run(to, func(t *testing.T) {
 			t.Parallel()
 			c := newCampaign(t, w, "taking-"+to, "file", to)
-			out := c.to.(*folder)
-			var taken []string
-			for _, step := range []exchange.Failpoint{exchange.AtStored, exchange.AtStaged, exchange.AtSent, exchange.AtDelivered} {
-				c.node.running()
-				c.node.arm(step, 3, c.node.pid())
-				c.put()
-				c.node.died(step, 3)
-				taken = append(taken, out.take(t, "[^.]*")...)
-				c.node.start()
-				c.awaitIdle()
-				out.awaitCleanUp(t)
-				taken = append(taken, out.take(t, "[^.]*")...)
-				if v := cluster.Judge(c.all, taken); !v.OK() {
-					t.Fatalf("after a crash at step %q: %v", step, v)
-				}
+			c.crashWithEagerConsumer(exchange.AtStored, exchange.AtStaged, exchange.AtSent, exchange.AtDelivered)
+		})
+	}
+}
+
+// crashWithEagerConsumer kills the node at each step in turn, and empties the destination while it is down.
+func (c *campaign) crashWithEagerConsumer(steps ...exchange.Failpoint) {
+	c.t.Helper()
+	out := c.to.(*folder)
+	var taken []string
+	for _, step := range steps {
+		c.scene(fmt.Sprintf("the node dies at step %q", step), func() {
+			c.node.running()
+			c.node.arm(step, 3, c.node.pid())
+			c.put()
+			c.node.died(step, 3)
+			taken = append(taken, out.take(c.t, "[^.]*")...)
+			c.node.start()
+			c.awaitIdle()
+			out.awaitCleanUp(c.t)
+			taken = append(taken, out.take(c.t, "[^.]*")...)
+			if v := cluster.Judge(c.all, taken); !v.OK() {
+				c.t.Fatal(v)
 			}
 		})
 	}

@@ -39,6 +39,8 @@ type victim struct {
 	name   string
 	dir    string // short, because of the socket
 	client *api.Client
+	// wrap, if set, rewrites the node's command line.
+	wrap func(command []string) []string
 
 	cmd    *exec.Cmd
 	in     io.WriteCloser
@@ -131,7 +133,11 @@ func (v *victim) launch() {
 		v.t.Fatal(err)
 	}
 	defer log.Close()
-	v.cmd = exec.Command(self)
+	command := []string{self}
+	if v.wrap != nil {
+		command = v.wrap(command)
+	}
+	v.cmd = exec.Command(command[0], command[1:]...)
 	// Under -race, make a data race terminate the node. It would go unnoticed in the log.
 	v.cmd.Env = append(os.Environ(), nodeEnv+"="+v.file(), "GORACE=halt_on_error=1")
 	v.cmd.Stderr = log

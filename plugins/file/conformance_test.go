@@ -6,26 +6,30 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
 // place is a directory that can be made unreachable.
-type place struct{ dir string }
+type place struct {
+	// dir is the directory as the partner sees it, and endpoint as the adapter does. They differ on a share.
+	dir, endpoint string
+}
 
 func newPlace(t testing.TB) *place {
 	t.Helper()
-	p := &place{filepath.Join(t.TempDir(), "place")}
-	if err := os.Mkdir(p.dir, 0o700); err != nil {
+	dir := filepath.Join(t.TempDir(), "place")
+	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	return p
+	return &place{dir, dir}
 }
 
 func (p *place) rename(from, to string) func(testing.TB) {
 	return func(t testing.TB) {
 		t.Helper()
-		if err := os.Rename(p.dir+from, p.dir+to); err != nil {
+		if err := os.Rename(p.endpoint+from, p.endpoint+to); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -42,7 +46,7 @@ func (p *place) put(t testing.TB, name string, content []byte) {
 
 func (p *place) source(properties map[string]any) adaptertest.SourceFixture {
 	properties = maps.Clone(properties)
-	properties["directory"] = p.dir
+	properties["directory"] = p.endpoint
 	return adaptertest.SourceFixture{
 		Properties: properties,
 		Put:        p.put,
@@ -65,7 +69,12 @@ func (p *place) source(properties map[string]any) adaptertest.SourceFixture {
 	}.WithFolder(p.dir)
 }
 
-func TestSourceConformance(t *testing.T) {
+func TestSourceConformance(t *testing.T) { checkSources(t, newPlace, 0) }
+
+func TestSinkConformance(t *testing.T) { checkSinks(t, newPlace, 0) }
+
+// checkSources runs the conformance checks for each kind of location. A timeout of 0 is the default.
+func checkSources(t *testing.T, newPlace func(testing.TB) *place, timeout time.Duration) {
 	for name, c := range map[string]struct {
 		properties map[string]any
 		kept       bool
@@ -83,7 +92,7 @@ func TestSourceConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Concurrent: true, Local: true, SecondProcess: true,
+				Concurrent: true, Local: true, SecondProcess: true, Timeout: timeout,
 				Adapter:      adapter(),
 				New:          func(t testing.TB) adaptertest.SourceFixture { return newPlace(t).source(c.properties) },
 				NameProperty: "file.name",
@@ -93,7 +102,7 @@ func TestSourceConformance(t *testing.T) {
 	}
 }
 
-func TestSinkConformance(t *testing.T) {
+func checkSinks(t *testing.T, newPlace func(testing.TB) *place, timeout time.Duration) {
 	for name, properties := range map[string]map[string]any{
 		"name of its own":    {"name": "{{fairlead.id}}.bin"},
 		"name is never free": {"name": "{{fairlead.id}}", "if_exists": "fail"},
@@ -101,12 +110,12 @@ func TestSinkConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Sink(t, adaptertest.SinkCase{
-				Concurrent: true, Local: true, DeliveryIDs: true,
+				Concurrent: true, Local: true, DeliveryIDs: true, Timeout: timeout,
 				Adapter: adapter(),
 				New: func(t testing.TB) adaptertest.SinkFixture {
 					p := newPlace(t)
 					properties := maps.Clone(properties)
-					properties["directory"] = p.dir
+					properties["directory"] = p.endpoint
 					sameName := maps.Clone(properties)
 					sameName["name"] = "orders.edi"
 					return adaptertest.SinkFixture{

@@ -1,9 +1,11 @@
 package guest
 
 import (
+	"cmp"
 	"context"
 	"embed"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,13 +43,30 @@ func boot(ctx context.Context, tree, results string) error {
 	exitCh := make(chan error)
 	go func() {
 		runtime.LockOSThread() // never unlocked, so that the thread and its mounts end with the guest
-		err := protectFiles(results)
+		err := cmp.Or(protectFiles(results), pinToOneCore())
 		if err == nil {
 			err = cmd.Run()
 		}
 		exitCh <- err
 	}()
 	return <-exitCh
+}
+
+// pinToOneCore binds the calling thread to one of its cores. Each system call in the guest switches
+// between two processes of the machine, which is much slower across cores.
+func pinToOneCore() error {
+	var allowed, chosen unix.CPUSet
+	if err := unix.SchedGetaffinity(0, &allowed); err != nil {
+		return fmt.Errorf("get the CPU affinity: %w", err)
+	}
+	for core, skip := 0, rand.IntN(allowed.Count()); chosen.Count() == 0; core++ {
+		if allowed.IsSet(core) {
+			if skip--; skip < 0 {
+				chosen.Set(core)
+			}
+		}
+	}
+	return unix.SchedSetaffinity(0, &chosen)
 }
 
 // protectFiles gives the calling thread a mount namespace in which it can write only to results,

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# share.sh PROTOCOL COMMAND [CLIENT]: controls the server and the clients in the guest.
+# share.sh PROTOCOL COMMAND [CLIENT [VALUE]]: controls the server and the clients in the guest.
 set -euo pipefail
-protocol=$1 command=$2 client=${3:-}
+protocol=$1 command=$2 client=${3:-} value=${4:-}
 state=/run/clients/$client
 
 serve() {
@@ -99,5 +99,6 @@ mount_share() {
 unmount_share() { on_client umount --lazy /mnt/share; }
 cut_route() { ip link set "v$(cat "$state/subnet")" down; }
 restore_route() { ip link set "v$(cat "$state/subnet")" up; }
+delay_replies() { modprobe sch_netem && tc qdisc replace dev "v$(cat "$state/subnet")" root netem delay "$value"; }
 
 "$command"

@@ -2,6 +2,7 @@ package guest
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -107,6 +108,12 @@ func (c *Client) CutRoute(t testing.TB) {
 func (c *Client) RestoreRoute(t testing.TB) {
 	t.Helper()
 	c.share.control(t, "restore_route", c.name)
+}
+
+// DelayReplies delays the server's packets to the client, so that a test can act between a call and its reply.
+func (c *Client) DelayReplies(t testing.TB, d time.Duration) {
+	t.Helper()
+	c.share.control(t, "delay_replies", c.name, fmt.Sprint(d.Milliseconds(), "ms"))
 }
 
 // Unmount leaves the client with an empty mount point.
