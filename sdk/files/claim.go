@@ -128,6 +128,13 @@ func (c *Claims) Path(name, key string) (string, error) {
 	return dir + claimed, nil
 }
 
+// uniquePath is like Path, but returns a new name every time, so that no check for an existing file is
+// needed. The name may be too long.
+func (c *Claims) uniquePath(name, key string) string {
+	dir, base := path.Split(name)
+	return dir + claim{location: c.location, epoch: c.epoch, version: versionOf(key), process: newSalt(), name: base}.String()
+}
+
 // provisionalPath is like Path, for a file whose done file still exists.
 func (c *Claims) provisionalPath(name, key, doneTag string) (string, error) {
 	final, err := c.Path(name, key)

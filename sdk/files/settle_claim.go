@@ -2,8 +2,11 @@ package files
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io/fs"
 	"os"
+	"path"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -19,20 +22,18 @@ func (s *source) claimsLast() bool {
 // this process dies in between, the next owner lists the claim like any other.
 func (s *source) removeUnderClaim(ctx context.Context, w *settlement, checked fs.FileInfo) error {
 	l := w.listed
-	if l.claimed() {
+	claimed := s.claims.uniquePath(l.name, s.versioned(l))
+	if l.claimed() || len(path.Base(claimed)) > nameMax {
 		return s.remove(ctx, l, w.item)
 	}
-	claimed, err := s.claims.Path(l.name, s.versioned(l))
-	if err == nil {
-		err = s.renameToClaim(ctx, l, claimed)
-	}
-	// The name may be too long for a claim, the directory full, or the user only allowed to delete.
-	cannotClaim := sdk.IsPermanent(err) || isRefusal(err) && !sdk.IsBusy(err) && !sdk.IsGone(err)
-	if cannotClaim {
+	err := renameAside(ctx, s.server, s.path(l), s.join(claimed))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return s.missing(ctx, l, err)
+	case isRefusal(err) && !sdk.IsBusy(err): // the directory is full, or the user may only delete
 		return s.remove(ctx, l, w.item)
-	}
-	if err != nil {
-		return err
+	case err != nil:
+		return fmt.Errorf("claim %q: %w", Text(l.name), err)
 	}
 	l.at = claimed
 	if err = s.checkClaimed(ctx, l, checked); err == nil {
