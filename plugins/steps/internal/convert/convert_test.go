@@ -106,6 +106,7 @@ func TestErrorsNamePositionCauseAndRemedy(t *testing.T) {
 		{"from: json, to: json", "", "must differ"},
 		{"from: fixed, to: json", "", "fields: must list"},
 		{"from: fixed, to: json, fields: [{name: a}]", "", "fields[0].width: is required"},
+		{"from: json, to: csv, header: false", "", "fields: is required for CSV output without a header"},
 		{"from: csv, to: fixed, fields: [{name: a, width: 3, pad: '0', align: left}]", "", "would change the value"},
 		{"from: json, to: csv, encoding: cp1252", "", "set output_encoding"},
 		{toLines + ", fields: [{name: a}, {name: a}]", "", "listed twice"},
