@@ -107,12 +107,24 @@ func (e *endpoint) useFolder(t *testing.T, dir string) {
 		return taken, err
 	}
 	e.put = func(it *item) error {
-		f, err := os.Create(filepath.Join(dir, it.name))
-		if err != nil {
+		file := filepath.Join(dir, it.name)
+		if err := os.WriteFile(file, nil, 0o666); err != nil {
 			return err
 		}
-		return errors.Join(testserver.Chown(f.Name()), upload(f, it), f.Close(), e.sync())
+		return errors.Join(testserver.Chown(file), upload(reopenedFile(file), it), e.sync())
 	}
+}
+
+// reopenedFile is the path of a file that is closed after each write, as with >> in a script.
+type reopenedFile string
+
+func (path reopenedFile) Write(p []byte) (int, error) {
+	f, err := os.OpenFile(string(path), os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return 0, err
+	}
+	n, err := f.Write(p)
+	return n, errors.Join(err, f.Close())
 }
 
 // upload writes an item in three pieces, with its pause between them.
