@@ -58,6 +58,9 @@ const (
 	group, host    = "edi", "intake"
 	seed           = 20260101
 	maxLogins      = 10_000
+	// startTimeout is how long the cluster's start or a takeover may take. Emulated nodes on a busy
+	// machine need over 30 seconds to load their adapters.
+	startTimeout = 3 * time.Minute
 	// settleTimeout is how long the last items may take after the last fault.
 	settleTimeout = 60 * time.Second
 )
@@ -215,7 +218,7 @@ send_ports:
 // play generates the traffic, injects the faults and checks the deliveries.
 func (s *stage) play(ctx context.Context) (*Result, error) {
 	s.say("Fairlead demo: %d nodes deliver %d files (FTP) and %d emails (POP3) to a NATS JetStream stream.\n", s.o.Nodes, len(s.files), len(s.mails))
-	ready, cancel := context.WithTimeout(ctx, 30*time.Second)
+	ready, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	if err := s.cluster.Deploy(ready, "demo.yaml", s.deployment()); err != nil {
 		return nil, err
@@ -304,7 +307,7 @@ var faultActions = map[string]string{"kill": "Killed", "stop": "Froze", "move": 
 
 // injectFault applies one fault to the owner and waits for the takeover.
 func (s *stage) injectFault(ctx context.Context, cause string) (*Failover, error) {
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	st, err := s.cluster.WaitStatus(ctx, "the group has an owner", cluster.OwnedBy(host, ""))
 	if err != nil {
