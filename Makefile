@@ -44,7 +44,7 @@ TESTRUN := GO=$(GO) $(GO) run ./internal/testkit/testrun $(TESTFLAGS)
 
 .DEFAULT_GOAL := all
 .PHONY: all help one packages demo compile-demo bench bench-report vuln generate fuzz chaos soak clean servers gate-servers bin/fairlead
-.PHONY: image check-tag publish test-server test-kubernetes test-image test-ansible
+.PHONY: image check-tag publish test-server test-kubernetes test-image test-ansible test-arm64
 .PHONY: check test test-short test-gate test-all test-parts edited-parts test-long test-protocol1 test-race lint lint-go lint-java lint-python lint-workflows
 
 # all: bin/fairlead, and in bin/adapters one fairlead-adapter-NAME per folder in plugins/, the queue
@@ -174,6 +174,13 @@ test-ansible:
 	integration/servers/install ansible
 	$(MAKE) packages SYSTEMS=linux ARCHES=$(shell $(GO) env GOARCH)
 	packaging/ansible/try bin/packages/fairlead_*.deb
+
+# test-arm64: the demo of the arm64 build, under QEMU; needs root on Debian, and Linux 6.7 or later
+test-arm64:
+	GOARCH=arm64 $(BUILD) -o bin/arm64/fairlead ./cmd/fairlead
+	GOARCH=arm64 $(BUILD) -o bin/arm64/adapters/fairlead-demo ./cmd/fairlead-demo
+	$(foreach a,$(DEMO_ADAPTERS),GOARCH=arm64 $(BUILD) -o bin/arm64/adapters/fairlead-adapter-$(a) ./plugins/$(a) &&) true
+	packaging/try-arm64 bin/arm64 --items 100 --size 1000000 --rate 5
 
 # check: lint, and the tests that the changes since BASE (HEAD) affect, the short ones COUNT (3)
 # times under the race detector
