@@ -9,41 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
-
-// The client of a share caches sizes and times. Data that another client appends during that
-// time must not be deleted with the file.
-func TestAppendHiddenByAttributeCacheIsNotDeleted(t *testing.T) {
-	for _, after := range []map[string]any{nil, {"after_delivery": "move", "move_to": "done"}} {
-		share := newShare(t, quirks{cached: time.Hour})
-		write(t, share.server, "log.csv", "1\n2\n")
-		s := newSource(t, share.mount, after)
-		item := one(t, s)
-		c, err := s.Open(t.Context(), item)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, err := consume(t, c, nil); err != nil || got != "1\n2\n" {
-			t.Fatalf("read %q, %v", got, err)
-		}
-		share.appendTo(t, "log.csv", "3\n")
-		if info, err := os.Lstat(filepath.Join(share.mount, "log.csv")); err != nil || info.Size() != 4 {
-			t.Fatalf("the share's client keeps no sizes: %v, %v", info, err)
-		}
-		if err := s.Settle(t.Context(), item); !sdk.IsGone(err) {
-			t.Errorf("settle with %v: %v, want a Gone error", after, err)
-		}
-		if got := read(t, filepath.Join(share.server, "log.csv")); got != "1\n2\n3\n" {
-			t.Errorf("the file holds %q", got)
-		}
-		if _, err := s.Open(t.Context(), item); !sdk.IsGone(err) {
-			t.Errorf("open: %v, want a Gone error", err)
-		}
-	}
-}
 
 func TestReceiveWithUnstableInodeNumbers(t *testing.T) {
 	share := newShare(t, quirks{renumbers: true})

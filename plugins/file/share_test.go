@@ -5,7 +5,6 @@ package main
 import (
 	"context"
 	"errors"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,8 +16,9 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// share is a FUSE file system that behaves like a network share, backed by a directory that
-// plays the server. Changes made in that directory simulate another client.
+// share is a FUSE file system for what the real mounts of internal/testkit/guest cannot do: lack a
+// feature, fail with a chosen error, or let another client act just before a rename. A directory
+// plays the server.
 type share struct {
 	server string // the server's side
 	mount  string // this client's mount point
@@ -29,7 +29,6 @@ type share struct {
 type quirks struct {
 	noFlags   bool          // renames take no flags, as those of NFS
 	noLinks   bool          // there are no hard links, as on FAT
-	cached    time.Duration // how long the client caches sizes, times and names
 	renumbers bool          // every stat returns a different inode number
 	windows   bool          // some characters are rejected, and fsync and modes are unsupported
 	refuses   syscall.Errno // if not 0, the error for opening a file
@@ -78,7 +77,7 @@ func mountShare(t *testing.T, server string, m quirks) share {
 	data.RootNode = &shareNode{&fs.LoopbackNode{RootData: data}, m, s.before}
 	never := time.Duration(0)
 	client, err := fs.Mount(s.mount, data.RootNode, &fs.Options{
-		AttrTimeout: &m.cached, EntryTimeout: &m.cached, NegativeTimeout: &never,
+		AttrTimeout: &never, EntryTimeout: &never, NegativeTimeout: &never,
 		MountOptions: fuse.MountOptions{FsName: "share", DirectMountStrict: true},
 	})
 	if err != nil {
@@ -164,17 +163,4 @@ func (s share) beforeName(name string, do func()) {
 	s.before.mu.Lock()
 	defer s.before.mu.Unlock()
 	s.before.name, s.before.do = name, do
-}
-
-// appendTo appends to a file as another client, leaving the cached size stale.
-func (s share) appendTo(t *testing.T, name, more string) {
-	t.Helper()
-	file, err := os.OpenFile(s.server+"/"+name, os.O_APPEND|os.O_WRONLY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer file.Close()
-	if _, err := file.WriteString(more); err != nil {
-		t.Fatal(err)
-	}
 }
