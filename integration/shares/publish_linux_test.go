@@ -3,6 +3,7 @@ package shares
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
@@ -43,38 +44,49 @@ func TestFilesDeliveredToSambaAreNotHidden(t *testing.T) {
 	})
 }
 
-// The node is killed as the file appears, before it gets the server's reply, and the consumer takes the file.
-func TestCrashWhilePublishingDeliversOnce(t *testing.T) {
+// The node is killed between linking a file to its final name and removing its temporary name.
+func TestCrashWhilePublishing(t *testing.T) {
 	guest.RunEach(t, func(t *testing.T, s *guest.Share) {
-		s.Mkdir(t, "in", "out")
-		partner, c := s.Client(t, "partner"), startCluster(t, s, 1)
+		s.Mkdir(t, "in", "out", "taken")
+		consumer, c := s.Client(t, "consumer"), startCluster(t, s, 1)
 		c.MustDeploy(t, fmt.Sprintf(folderRecipe, "stable_for: 0s"), "edi")
-		node := c.Nodes[0]
-		pids, err := node.PIDs() // listing them later would take too long
-		must(t, err)
-		link := s.Client(t, node.Name)
-		link.DelayReplies(t, 200*time.Millisecond)
 
-		must(t, testcluster.PutFile(partner.Path("in", "payment.txt"), []byte("pay 100"), 0o644))
-		if !await.Every(t.Context(), 5*time.Millisecond, testcluster.Timeout, func() bool { return exists(s.Path("out", "payment.txt")) }) {
-			t.Fatal("the file was not delivered")
+		if killAsFileAppears(t, s, c, "moved.txt", func(path string) error { return os.Rename(path, consumer.Path("taken", "moved.txt")) }) {
+			t.Error("a file that the consumer had moved was delivered again")
 		}
-		for _, pid := range pids {
-			_ = syscall.Kill(pid, syscall.SIGKILL) // a process may have exited with its parent
-		}
-		must(t, cluster.Gone(pids, await.Limit))
-		if !exists(s.Path("in", "payment.txt")) {
-			t.Fatal("the kill came after the delivery was complete")
-		}
-		link.DelayReplies(t, 0)
-		await.Success(t, await.Limit, func() error { return os.Remove(partner.Path("out", "payment.txt")) })
-
-		must(t, node.Start())
-		testcluster.AwaitEmpty(t, s.Path("in"), testcluster.Timeout)
-		if again := testcluster.FinalNames(t, s.Path("out")); len(again) > 0 {
-			t.Errorf("the file was delivered again as %q", again)
+		// A deleted file leaves no evidence, so docs/guarantees.md allows a reported duplicate.
+		if killAsFileAppears(t, s, c, "deleted.txt", os.Remove) && reportedDuplicates(t, c)["deleted.txt"] == 0 {
+			t.Error("a file that the consumer had deleted was delivered again without a notice")
 		}
 	})
+}
+
+// killAsFileAppears sends a file, and kills the only node before it learns that the file has its name.
+// It lets the consumer take the file, restarts the node, and reports whether the file arrives again.
+func killAsFileAppears(t *testing.T, s *guest.Share, c *testcluster.Cluster, name string, take func(path string) error) bool {
+	t.Helper()
+	node := c.Nodes[0]
+	client, consumer := s.Client(t, node.Name), s.Client(t, "consumer")
+	pids, err := node.PIDs() // listing them later would take too long
+	must(t, err)
+	client.DelayReplies(t, 200*time.Millisecond)
+	must(t, testcluster.PutFile(s.Client(t, "partner").Path("in", name), []byte("pay 100"), 0o644))
+	if !await.Every(t.Context(), 5*time.Millisecond, testcluster.Timeout, func() bool { return exists(s.Path("out", name)) }) {
+		t.Fatalf("%s was not delivered", name)
+	}
+	for _, pid := range pids {
+		_ = syscall.Kill(pid, syscall.SIGKILL) // a process may have exited with its parent
+	}
+	must(t, cluster.Gone(pids, await.Limit))
+	if left, _ := filepath.Glob(s.Path("out", ".fairlead-*")); len(left) == 0 {
+		t.Fatal("the kill came after the delivery was complete")
+	}
+	client.DelayReplies(t, 0)
+	await.Success(t, await.Limit, func() error { return take(consumer.Path("out", name)) })
+
+	must(t, node.Start())
+	testcluster.AwaitEmpty(t, s.Path("in"), testcluster.Timeout)
+	return len(testcluster.FinalNames(t, s.Path("out"))) > 0
 }
 
 func exists(path string) bool {

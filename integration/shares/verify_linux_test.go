@@ -1,7 +1,6 @@
 package shares
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -26,7 +25,7 @@ func (p *proof) verify() {
 	t.Log(status)
 
 	var lost, cut, duplicated, silent int
-	reports, whole := p.reportedDuplicates(), map[string]bool{}
+	reports, whole := reportedDuplicates(t, p.cluster), map[string]bool{}
 	for n, f := range p.sent {
 		whole[cluster.Hash(f.Content)] = true
 		copies := p.consumer.count(f)
@@ -87,38 +86,12 @@ func (p *proof) remainingMarkers() error {
 		return nil
 	}
 	p.t.Logf("%d markers remain: %q", len(markers), markers)
-	for _, m := range p.messages(api.MessageFilter{State: api.MessageSuspended}) {
+	for _, m := range messages(p.t, p.cluster, api.MessageFilter{State: api.MessageSuspended}) {
 		p.t.Logf("suspended: %s %s: %s", m.ID, m.Name, m.Reason)
 		markers = slices.DeleteFunc(markers, func(path string) bool { return strings.Contains(path, m.ID) })
 	}
-	if len(markers) > 0 && len(p.messages(api.MessageFilter{Notice: "cleanup-postponed"})) == 0 {
+	if len(markers) > 0 && len(messages(p.t, p.cluster, api.MessageFilter{Notice: "cleanup-postponed"})) == 0 {
 		return fmt.Errorf("markers remain without a notice: %q", markers)
 	}
 	return nil
-}
-
-// reportedDuplicates counts the possible-duplicate notices by file name.
-func (p *proof) reportedDuplicates() map[string]int {
-	const kind = "possible-duplicate"
-	reports := map[string]int{}
-	for _, m := range p.messages(api.MessageFilter{Notice: kind}) {
-		for _, notice := range m.Notices {
-			if notice.Kind == kind {
-				reports[m.Name]++
-				p.t.Logf("%s: %s: %s", kind, m.Name, notice.Text)
-			}
-		}
-	}
-	return reports
-}
-
-func (p *proof) messages(filter api.MessageFilter) []api.Message {
-	var list *api.MessageList
-	await.Success(p.t, testcluster.Timeout, func() error {
-		return p.cluster.CallAny(p.t.Context(), func(ctx context.Context, client *api.Client) (err error) {
-			list, err = client.Messages(ctx, filter)
-			return err
-		})
-	})
-	return list.Messages
 }
