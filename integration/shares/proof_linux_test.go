@@ -147,8 +147,6 @@ func (p *proof) cutOwnersRoute() {
 }
 
 func (p *proof) restartServer() {
-	p.share.Stop(p.t)
-	p.logFault("stopped the server")
-	time.Sleep(5 * time.Second)
-	p.share.Start(p.t)
+	p.logFault("restarting the server")
+	p.share.Restart(p.t, 5*time.Second)
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# share.sh PROTOCOL COMMAND [CLIENT [VALUE]]: controls the server and the clients in the guest.
+# share.sh PROTOCOL COMMAND [CLIENT] [DURATION]: controls the server and the clients in the guest.
 set -euo pipefail
-protocol=$1 command=$2 client=${3:-} value=${4:-}
+protocol=$1 command=$2 client=${3:-}
 state=/run/clients/$client
 
 serve() {
@@ -57,6 +57,8 @@ stop_server() {
   fi
 }
 
+restart_server() { stop_server; sleep "$1"; start_server; }
+
 # A client is a set of namespaces. Its /mnt is the test's /clients/NAME.
 add_client() {
   [ ! -d "$state" ] || return 0
@@ -99,6 +101,6 @@ mount_share() {
 unmount_share() { on_client umount --lazy /mnt/share; }
 cut_route() { ip link set "v$(cat "$state/subnet")" down; }
 restore_route() { ip link set "v$(cat "$state/subnet")" up; }
-delay_replies() { modprobe sch_netem && tc qdisc replace dev "v$(cat "$state/subnet")" root netem delay "$value"; }
+delay_replies() { modprobe sch_netem && tc qdisc replace dev "v$(cat "$state/subnet")" root netem delay "$2"; }
 
-"$command"
+"$command" "${@:3}"

@@ -50,6 +50,9 @@ func (s *Share) Mkdir(t testing.TB, names ...string) {
 }
 
 // Stop stops the server without notice to its clients, and loses their sessions. The disk keeps every write.
+//
+// If the test has a file open for writing, use [Share.Restart] instead. Starting any process, as
+// [Share.Start] does, flushes that file, and NFS then waits for the server forever.
 func (s *Share) Stop(t testing.TB) {
 	t.Helper()
 	s.control(t, "stop_server")
@@ -59,6 +62,12 @@ func (s *Share) Stop(t testing.TB) {
 func (s *Share) Start(t testing.TB) {
 	t.Helper()
 	s.control(t, "start_server")
+}
+
+// Restart stops the server, and starts it again after a pause.
+func (s *Share) Restart(t testing.TB, pause time.Duration) {
+	t.Helper()
+	s.control(t, "restart_server", fmt.Sprint(pause.Seconds()))
 }
 
 // Client returns the client with this host name. The first call creates it and mounts the share.
