@@ -71,6 +71,9 @@ type Env struct {
 	// HoldsClaims means that the endpoint reads or writes the content of claim checks. The runtime finds
 	// that content by the port's name property, and verifies it by checksum.
 	HoldsClaims bool
+	// MultiNode means that other nodes may run a send port, because its host can fail over or runs on
+	// every member. A port with a required local path is reopened when this changes.
+	MultiNode bool
 	// GrantedDirectories lists the directories on the node that the endpoint may access. It must
 	// not follow a link out of them. If the list is empty, access is not restricted. The SDK checks
 	// the paths in the properties before each operation; the adapter must check paths below those.

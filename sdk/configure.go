@@ -166,8 +166,8 @@ func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	e.debug = c.GetDebug()
 	o.endpoint = e
 	env := Env{Endpoint: ec.GetName(), Host: c.GetHost(), Node: c.GetNode(), Log: e.log, metrics: &o.scope.metrics, emit: e.emit,
-		HoldsClaims: ec.GetHoldsClaims(),
-		Cluster:     c.GetCluster(), Epoch: c.GetEpoch(), FormerNames: ec.GetFormerNames(), GrantedDirectories: ec.GetGrantedDirectories(),
+		HoldsClaims: ec.GetHoldsClaims(), MultiNode: ec.GetMultiNode(),
+		Cluster: c.GetCluster(), Epoch: c.GetEpoch(), FormerNames: ec.GetFormerNames(), GrantedDirectories: ec.GetGrantedDirectories(),
 		Ordered: ec.GetReceive() && ec.GetOrdered(), MaxInFlight: int(max(1, ec.GetMaxInFlight())), note: e.note, warn: e.warn, reportError: e.reportError, reportFull: e.reportFull}
 	ctx, cancel := context.WithTimeout(o.scope.ctx, e.timeout(openEndpointTimeout))
 	defer cancel()

@@ -5,7 +5,9 @@ import (
 	"net"
 	"net/url"
 	"slices"
+	"strings"
 
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -112,4 +114,24 @@ func (c defaultChange) endpointsIn(d *config.Deployment) (names []string) {
 		}
 	}
 	return names
+}
+
+// sharedAppends lists the ports that stop if their directory is on a share, which only their nodes can tell.
+func sharedAppends(d *config.Deployment, nodes []api.NodeStatus) []previewedChange {
+	members := slices.DeleteFunc(slices.Clone(nodes), func(n api.NodeStatus) bool { return n.Role == "witness" })
+	var ports []string
+	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
+		p := d.SendPorts[name]
+		fileName, _ := p.Endpoint["name"].(string)
+		sharesFile := fileName != "" && !strings.Contains(fileName, "fairlead.id")
+		appends := p.Adapter == "file" && p.Endpoint["if_exists"] == "append" && sharesFile
+		if appends && len(members) > 1 && len(d.Hosts[p.Host].PossibleOwners) != 1 {
+			ports = append(ports, "port "+name)
+		}
+	}
+	if len(ports) == 0 {
+		return nil
+	}
+	const text = "The port stops if its directory is on a network share, and its messages wait. Use a batch instead, or a clustered host with one node in possible_owners."
+	return []previewedChange{{"Appending", text, ports}}
 }

@@ -118,6 +118,7 @@ func previewUpgrade(ctx context.Context, n *api.Client, installed *installedAdap
 		a := applicationPreview{Name: cmp.Or(file.Application, appname.Default)}
 		d, err := a.validate(file, installed)
 		if d != nil && from <= lastReleaseWithVersions {
+			a.Steps = sharedAppends(d, status.Nodes)
 			err = a.listChanges(d, &pb.Deployment{Name: file.Name, Source: []byte(file.Source), InheritedDefaults: inherited}, installed.facts)
 		}
 		if err != nil {

@@ -85,10 +85,14 @@ func openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error
 	p = p.slashed()
 	target := newTarget(native(files.Fixed(p.Directory)), env.Log)
 	target.granted = env.GrantedDirectories
+	server, err := guardAppends(target, p, env)
+	if err != nil {
+		return nil, err
+	}
 	return files.NewSink(files.Port{
 		Directory: p.Directory, Name: p.Name, Placement: p.Placement, Marker: p.Marker, Near: true,
 		SizeIs: sdk.Exact, StagesAhead: true,
-	}, target, env), nil
+	}, server, env), nil
 }
 
 func main() { sdk.Serve(adapter()) }

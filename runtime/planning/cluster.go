@@ -3,6 +3,7 @@ package planning
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -124,6 +125,18 @@ func Quarantined(record *pb.Node, now time.Time) string {
 	}
 	return fmt.Sprintf("its lease expired %d times within %v; wait until %s or run `fairlead node uncordon`",
 		flapCount, last.Sub(first).Round(time.Second), until.UTC().Format(time.RFC3339))
+}
+
+// MultiNode reports whether a group's hosts may run on more than one node. Nodes that are down count.
+func MultiNode(s *pb.State, g config.Group) bool {
+	nodes := map[string]bool{}
+	for _, session := range s.GetSessions() {
+		possible := len(g.PossibleOwners) == 0 || slices.Contains(g.PossibleOwners, session.GetNode())
+		if possible && session.GetRole() != "witness" {
+			nodes[session.GetNode()] = true
+		}
+	}
+	return len(nodes) > 1
 }
 
 // Members counts the nodes that may own hosts.

@@ -2851,7 +2851,9 @@ type Endpoint struct {
 	ConfinedPaths []string `protobuf:"bytes,11,rep,name=confined_paths,json=confinedPaths,proto3" json:"confined_paths,omitempty"`
 	// The endpoint reads or writes the content of claim checks. The runtime finds that content by the
 	// port's name property, and verifies it by checksum.
-	HoldsClaims   bool `protobuf:"varint,12,opt,name=holds_claims,json=holdsClaims,proto3" json:"holds_claims,omitempty"`
+	HoldsClaims bool `protobuf:"varint,12,opt,name=holds_claims,json=holdsClaims,proto3" json:"holds_claims,omitempty"`
+	// Send only: other nodes may run the port, because its host can fail over or runs on every member.
+	MultiNode     bool `protobuf:"varint,13,opt,name=multi_node,json=multiNode,proto3" json:"multi_node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2966,6 +2968,13 @@ func (x *Endpoint) GetConfinedPaths() []string {
 func (x *Endpoint) GetHoldsClaims() bool {
 	if x != nil {
 		return x.HoldsClaims
+	}
+	return false
+}
+
+func (x *Endpoint) GetMultiNode() bool {
+	if x != nil {
+		return x.MultiNode
 	}
 	return false
 }
@@ -7842,7 +7851,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bdeployed\x18\x01 \x03(\v2\x1d.fairlead.adapter.v1.ListenerR\bdeployed\"6\n" +
 	"\bListener\x12\x16\n" +
 	"\x06listen\x18\x01 \x01(\tR\x06listen\x12\x12\n" +
-	"\x04path\x18\x02 \x01(\tR\x04path\"\x9a\x03\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\"\xb9\x03\n" +
 	"\bEndpoint\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x12\x1e\n" +
@@ -7858,7 +7867,9 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x13granted_directories\x18\n" +
 	" \x03(\tR\x12grantedDirectories\x12%\n" +
 	"\x0econfined_paths\x18\v \x03(\tR\rconfinedPaths\x12!\n" +
-	"\fholds_claims\x18\f \x01(\bR\vholdsClaims\"\x89\x03\n" +
+	"\fholds_claims\x18\f \x01(\bR\vholdsClaims\x12\x1d\n" +
+	"\n" +
+	"multi_node\x18\r \x01(\bR\tmultiNode\"\x89\x03\n" +
 	"\x05Ready\x12>\n" +
 	"\brejected\x18\x01 \x03(\v2\".fairlead.adapter.v1.EndpointStateR\brejected\x12\x1c\n" +
 	"\tfollowers\x18\x02 \x03(\tR\tfollowers\x12\x18\n" +

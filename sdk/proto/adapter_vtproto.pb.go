@@ -2923,6 +2923,16 @@ func (m *Endpoint) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.MultiNode {
+		i--
+		if m.MultiNode {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x68
+	}
 	if m.HoldsClaims {
 		i--
 		if m.HoldsClaims {
@@ -8408,6 +8418,9 @@ func (m *Endpoint) SizeVT() (n int) {
 		}
 	}
 	if m.HoldsClaims {
+		n += 2
+	}
+	if m.MultiNode {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -16486,6 +16499,26 @@ func (m *Endpoint) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.HoldsClaims = bool(v != 0)
+		case 13:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MultiNode", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.MultiNode = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -16,6 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/internal/restorerisk"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -99,10 +100,12 @@ func (gs *Groups) planFor(group string, running chosenBinaries) *plan {
 	var newest *deployed.Version
 	var facts planning.Facts
 	var named config.Group
+	var multiNode bool
 	node, draining := gs.node(), false
 	gs.cfg.Deployed.View(func(s *pb.State) {
 		newest, facts = gs.cfg.Deployed.Now(s), planning.FactsOf(s, group)
 		named, _ = gs.cfg.Deployed.Group(s, group)
+		multiNode = planning.MultiNode(s, named)
 		draining = s.GetNodes()[gs.cfg.Node].GetOrder() == pb.SetNode_DRAIN
 		node.Dependencies = planning.NewestSessions(s)[gs.cfg.Node].GetDependencies()
 	})
@@ -125,6 +128,9 @@ func (gs *Groups) planFor(group string, running chosenBinaries) *plan {
 		gs.cfg.Log.Error("the deployment's routes need a newer version of Fairlead on this node", "deployment", p.Version, "error", err)
 	}
 	gs.reopenOnNewGrants(p)
+	if multiNode {
+		reopenDirectoryPorts(p, binaries.Lookup)
+	}
 	gs.guardLoops(p)
 	gs.describeSources(p)
 	next := newPlan(p, rebuilt)
@@ -161,6 +167,18 @@ func (g *group) loadAndPlan(running chosenBinaries) *plan {
 func (gs *Groups) reopenOnNewGrants(p *planning.Group) {
 	extendFingerprints(p, func(adapter string, e host.Endpoint) string {
 		return strings.Join(gs.cfg.Launcher.Confinement(adapter, e).Directories, "\x00")
+	})
+}
+
+// reopenDirectoryPorts changes the fingerprint of each port that writes to a local directory, because its
+// adapter learns only when it opens that other nodes may run it.
+func reopenDirectoryPorts(p *planning.Group, lookup func(adapter string) (handler.Binary, error)) {
+	extendFingerprints(p, func(adapter string, e host.Endpoint) string {
+		binary, err := lookup(adapter)
+		if err != nil || e.Receive {
+			return ""
+		}
+		return binary.Directory(false, e.Properties)
 	})
 }
 

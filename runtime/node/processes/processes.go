@@ -147,7 +147,11 @@ func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*ad
 		GrantedDirectories: confined.Directories, ConfinedPaths: confined.Paths, HoldsClaims: e.HoldsClaims,
 	}
 	if !e.Receive {
-		l.cfg.Ledger.View(func(s *pb.State) { out.FormerNames = planning.FormerPortNames(s, e.Name) })
+		l.cfg.Deployed.View(func(s *pb.State) {
+			group, _ := l.cfg.Deployed.Group(s, h.Tenure.Group)
+			out.FormerNames = planning.FormerPortNames(s, e.Name)
+			out.MultiNode = planning.MultiNode(s, group)
+		})
 		return out, nil
 	}
 	stopped := false

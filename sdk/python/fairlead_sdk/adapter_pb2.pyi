@@ -228,12 +228,13 @@ class Dropped(_message.Message):
     def __init__(self, name: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
 
 class Endpoint(_message.Message):
-    __slots__ = ["confined_paths", "former_names", "granted_directories", "holds_claims", "max_in_flight", "name", "offer_inline_max", "ordered", "paused", "poll_every_ms", "properties", "receive"]
+    __slots__ = ["confined_paths", "former_names", "granted_directories", "holds_claims", "max_in_flight", "multi_node", "name", "offer_inline_max", "ordered", "paused", "poll_every_ms", "properties", "receive"]
     CONFINED_PATHS_FIELD_NUMBER: _ClassVar[int]
     FORMER_NAMES_FIELD_NUMBER: _ClassVar[int]
     GRANTED_DIRECTORIES_FIELD_NUMBER: _ClassVar[int]
     HOLDS_CLAIMS_FIELD_NUMBER: _ClassVar[int]
     MAX_IN_FLIGHT_FIELD_NUMBER: _ClassVar[int]
+    MULTI_NODE_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OFFER_INLINE_MAX_FIELD_NUMBER: _ClassVar[int]
     ORDERED_FIELD_NUMBER: _ClassVar[int]
@@ -246,6 +247,7 @@ class Endpoint(_message.Message):
     granted_directories: _containers.RepeatedScalarFieldContainer[str]
     holds_claims: bool
     max_in_flight: int
+    multi_node: bool
     name: str
     offer_inline_max: int
     ordered: bool
@@ -253,7 +255,7 @@ class Endpoint(_message.Message):
     poll_every_ms: int
     properties: bytes
     receive: bool
-    def __init__(self, name: _Optional[str] = ..., receive: bool = ..., properties: _Optional[bytes] = ..., poll_every_ms: _Optional[int] = ..., max_in_flight: _Optional[int] = ..., offer_inline_max: _Optional[int] = ..., paused: bool = ..., ordered: bool = ..., former_names: _Optional[_Iterable[str]] = ..., granted_directories: _Optional[_Iterable[str]] = ..., confined_paths: _Optional[_Iterable[str]] = ..., holds_claims: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., receive: bool = ..., properties: _Optional[bytes] = ..., poll_every_ms: _Optional[int] = ..., max_in_flight: _Optional[int] = ..., offer_inline_max: _Optional[int] = ..., paused: bool = ..., ordered: bool = ..., former_names: _Optional[_Iterable[str]] = ..., granted_directories: _Optional[_Iterable[str]] = ..., confined_paths: _Optional[_Iterable[str]] = ..., holds_claims: bool = ..., multi_node: bool = ...) -> None: ...
 
 class EndpointState(_message.Message):
     __slots__ = ["endpoint", "error", "receive", "state"]
