@@ -2,13 +2,11 @@ package shares
 
 import (
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/guest"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
-	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 const appendPlan = `
@@ -36,9 +34,7 @@ func TestAppendStopsOnceTheHostCanFailOver(t *testing.T) {
 		testcluster.AwaitEmpty(t, s.Path("in"), testcluster.Timeout)
 
 		c.MustDeploy(t, strings.Replace(appendPlan, "[node-a]", "[node-a, node-b]", 1))
-		c.AwaitStatus(t, "an alert names a batch as the remedy", func(s *api.Status) bool {
-			return slices.ContainsFunc(s.Attention, func(a api.Attention) bool { return strings.Contains(a.Text, "with a batch instead") })
-		})
+		c.AwaitStatus(t, "an alert names a batch as the remedy", alertsWith("with a batch instead"))
 		must(t, testcluster.PutFile(partner.Path("in", "2"), []byte("two\n"), 0o644))
 		c.CLI(t, c.Nodes[0]).AwaitOutput("Waiting for daily", "message", "list")
 		expect("one\n")
