@@ -297,28 +297,35 @@ parts:
     tests: [integration/adapters, integration/servers, integration/bench]
 
   - name: shares
-    about: slow writers, changed files and outages on real NFS and SMB mounts
+    about: changed files, outages and data directories on real NFS and SMB mounts
     tests: [integration/shares]
 
-  - name: shares-crash
-    about: the conformance checks, crash points and eager consumer on real NFS and SMB mounts
+  - name: shares-conformance
+    about: the conformance checks, the eager consumer and slow writers on real NFS and SMB mounts
     race: true
     tests:
       - internal/testkit/guest
       - plugins/file TestConformanceOnShares
-      - integration/crash TestNodeCrashAtAnyStepDeliversOnceOnShares
       - integration/adapters TestAnEagerConsumerGetsEachFileOnceOnShares
+      - integration/shares TestWriterThatPausesForUnder30SecondsIsSafe
 
-  - {name: shares-nfs4, about: "1,000 files through kills and outages on NFS 4.2", tests: [integration/shares TestThousandFilesSurviveFaults]}
-  - {name: shares-nfs3, about: "1,000 files through kills and outages on NFS 3", tests: [integration/shares TestThousandFilesSurviveFaults/nfs3]}
-  - {name: shares-smb, about: "1,000 files through kills and outages on SMB", tests: [integration/shares TestThousandFilesSurviveFaults/smb]}
-
-  - name: share-outages
-    about: hung and missing mounts, and outages of the file server
+  - name: shares-nfs4
+    about: the crash points, and 1,000 files through kills and outages, on NFS 4.2
     tests:
-      - integration/shares TestHostLeavesAHungMount
-      - integration/shares TestHostAvoidsMissingMounts
-      - integration/shares TestHostStaysWhileNoNodeHasTheShare
+      - integration/crash TestNodeCrashAtAnyStepDeliversOnceOnShares
+      - integration/shares TestThousandFilesSurviveFaults
+
+  - name: shares-nfs3
+    about: the crash points, and 1,000 files through kills and outages, on NFS 3
+    tests:
+      - integration/crash TestNodeCrashAtAnyStepDeliversOnceOnShares/nfs3
+      - integration/shares TestThousandFilesSurviveFaults/nfs3
+
+  - name: shares-smb
+    about: the crash points, and 1,000 files through kills and outages, on SMB
+    tests:
+      - integration/crash TestNodeCrashAtAnyStepDeliversOnceOnShares/smb
+      - integration/shares TestThousandFilesSurviveFaults/smb
 
   - name: brokers
     about: flows through Kafka and JMS brokers, with failovers
