@@ -10,6 +10,8 @@
 //     directly (heartbeat.go).
 //   - A follower can commit entries that it does not share with the leader. The commit index is
 //     capped at the request's last entry (commitindex.go).
+//   - A follower rejects entries that are sent again right after its snapshot, and never catches up.
+//     They are checked against the snapshot (snapshotboundary.go).
 //   - A server obeys every request to start an election. It now declines if the sender is a former
 //     leader, or if it is unfit to lead (filter.go).
 //   - There is no API to start an election, stay out of one, or check that the main loop runs.

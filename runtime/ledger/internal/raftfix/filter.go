@@ -46,7 +46,8 @@ func (r *requestFilter) merge() {
 				rpc.Respond(&raft.TimeoutNowResponse{}, err)
 				continue
 			}
-			rpc.Command = limitCommitIndex(rpc.Command)
+			rpc.Command = limitCommitIndex(rpc.Command) // first, because it needs the previous entry
+			rpc.Command = matchSnapshot(rpc.Command, r.raft.Load())
 		case rpc = <-r.heartbeats:
 		case <-r.done:
 			return
