@@ -297,7 +297,7 @@ parts:
     tests: [integration/adapters, integration/servers, integration/bench]
 
   - name: shares
-    about: changed files, outages and data directories on real NFS and SMB mounts
+    about: changed files, publishing, appending and data directories on real NFS and SMB mounts
     tests: [integration/shares]
 
   - name: shares-conformance
@@ -326,6 +326,13 @@ parts:
     tests:
       - integration/crash TestNodeCrashAtAnyStepDeliversOnceOnShares/smb
       - integration/shares TestThousandFilesSurviveFaults/smb
+
+  - name: share-outages
+    about: hung and missing mounts, and outages of the file server
+    tests:
+      - integration/shares TestHostLeavesAHungMount
+      - integration/shares TestHostAvoidsMissingMounts
+      - integration/shares TestHostStaysWhileNoNodeHasTheShare
 
   - name: brokers
     about: flows through Kafka and JMS brokers, with failovers
