@@ -19,19 +19,24 @@ const (
 // renames serves all locations of the process, because a user may have only 128 inotify instances.
 var renames renameWatcher
 
-// renameWatcher knows which files were renamed into place and have not been written since. The kernel
-// reports that through inotify(7). Timestamps cannot show it, because chmod leaves the same trace.
+// renameWatcher knows which files were renamed into place, and never written under their name. The
+// kernel reports that through inotify(7). Timestamps cannot show it, because chmod leaves the same trace.
 type renameWatcher struct {
-	mu      sync.Mutex
-	fd      int
-	watches map[string]int32          // by directory; nil until fd is open
-	renamed map[watchedName]time.Time // when the rename was noticed
-	pruned  time.Time
+	mu       sync.Mutex
+	fd       int
+	watches  map[string]int32 // by directory; nil until fd is open
+	arrivals map[watchedName]arrival
+	pruned   time.Time
 }
 
 type watchedName struct {
 	watch int32
 	name  string
+}
+
+type arrival struct {
+	noticed time.Time
+	written bool
 }
 
 // watch follows the renames into a directory from now on. If it cannot, the files wait longer.
@@ -43,13 +48,14 @@ func (w *renameWatcher) watch(dir string) {
 		if err != nil {
 			return
 		}
-		w.fd, w.watches, w.renamed = fd, map[string]int32{}, map[watchedName]time.Time{}
+		w.fd, w.watches, w.arrivals = fd, map[string]int32{}, map[watchedName]arrival{}
 	}
 	delete(w.watches, dir) // the path may lead to another directory by now
 	if len(w.watches) >= maxWatches {
 		return
 	}
-	if watch, err := unix.InotifyAddWatch(w.fd, dir, unix.IN_MOVED_TO|unix.IN_CREATE|unix.IN_MODIFY); err == nil {
+	const events = unix.IN_MOVE | unix.IN_CREATE | unix.IN_MODIFY | unix.IN_DELETE
+	if watch, err := unix.InotifyAddWatch(w.fd, dir, events); err == nil {
 		w.watches[dir] = int32(watch)
 	}
 }
@@ -58,8 +64,8 @@ func (w *renameWatcher) watch(dir string) {
 func (w *renameWatcher) has(path string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	_, renamed := w.renamed[watchedName{w.watches[filepath.Dir(path)], filepath.Base(path)}]
-	return renamed
+	file, known := w.arrivals[watchedName{w.watches[filepath.Dir(path)], filepath.Base(path)}]
+	return known && !file.written
 }
 
 // update reads the queued events, without waiting.
@@ -77,7 +83,7 @@ func (w *renameWatcher) update() {
 		}
 		w.applyLocked(events[:n])
 	}
-	clear(w.renamed)
+	clear(w.arrivals)
 }
 
 func (w *renameWatcher) applyLocked(events []byte) {
@@ -90,23 +96,26 @@ func (w *renameWatcher) applyLocked(events []byte) {
 		events = events[end:]
 		switch {
 		case event.Mask&unix.IN_Q_OVERFLOW != 0: // a write may have been missed
-			clear(w.renamed)
+			clear(w.arrivals)
 		case event.Mask&unix.IN_IGNORED != 0: // the directory is gone
 			maps.DeleteFunc(w.watches, func(_ string, watch int32) bool { return watch == event.Wd })
-		case event.Mask&unix.IN_MOVED_TO != 0:
-			w.addLocked(file, now)
+		case event.Mask&(unix.IN_MOVED_FROM|unix.IN_DELETE) != 0:
+			delete(w.arrivals, file)
+		case event.Mask&unix.IN_MOVED_TO != 0: // sed -i renames a copy over the file that a script is writing
+			w.noteLocked(file, arrival{now, w.arrivals[file].written})
 		default:
-			delete(w.renamed, file)
+			w.noteLocked(file, arrival{now, true})
 		}
 	}
 }
 
-func (w *renameWatcher) addLocked(file watchedName, now time.Time) {
-	if now.Sub(w.pruned) > defaultWritePause { // older files have passed the wait anyway
-		maps.DeleteFunc(w.renamed, func(_ watchedName, noticed time.Time) bool { return noticed.Before(w.pruned) })
-		w.pruned = now
+func (w *renameWatcher) noteLocked(file watchedName, a arrival) {
+	if a.noticed.Sub(w.pruned) > defaultWritePause { // older files have passed the wait anyway
+		maps.DeleteFunc(w.arrivals, func(_ watchedName, old arrival) bool { return old.noticed.Before(w.pruned) })
+		w.pruned = a.noticed
 	}
-	if len(w.renamed) < maxRenames {
-		w.renamed[file] = now
+	if len(w.arrivals) >= maxRenames {
+		clear(w.arrivals)
 	}
+	w.arrivals[file] = a
 }
