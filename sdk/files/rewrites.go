@@ -1,6 +1,7 @@
 package files
 
 import (
+	"context"
 	"fmt"
 	"time"
 
@@ -20,9 +21,11 @@ const (
 // rewrites raises an alert for a file that is replaced before its wait is over. Its earlier
 // versions are never delivered. Only listings use it, and they do not overlap.
 type rewrites struct {
-	warn    func(text string)
-	waiting map[string]waitingFile // by name, as of the previous listing
-	alerted time.Time
+	warn func(text string)
+	// property is the setting that shortens the wait.
+	property string
+	waiting  map[string]waitingFile // by name, as of the previous listing
+	alerted  time.Time
 }
 
 type waitingFile struct {
@@ -33,6 +36,8 @@ type waitingFile struct {
 	ready           bool
 	// inherited means that this version was in the first listing, so its wait has started again.
 	inherited bool
+	// filling means that the file changed at its full size while a writer had it open.
+	filling bool
 }
 
 // isReplacedBy reports whether a changed file is a new version rather than the same upload.
@@ -46,7 +51,19 @@ func (w waitingFile) isReplacedBy(l listed, wait time.Duration) bool {
 	return w.inherited && l.modified.Sub(w.modified) > wait+shortWait // by the server's clock, its wait was over
 }
 
-func (r *rewrites) observe(items []sdk.Item, now time.Time) {
+// isOpen reports whether a writer is known to have a file open.
+func (s *source) isOpen(ctx context.Context, l listed) bool {
+	if !s.Near { // a server may count the attempt as a download
+		return false
+	}
+	file, err := s.server.Open(ctx, s.path(l), 0)
+	if err == nil {
+		_ = file.Close()
+	}
+	return sdk.IsBusy(err)
+}
+
+func (r *rewrites) observe(items []sdk.Item, now time.Time, isOpen func(listed) bool) {
 	waiting := map[string]waitingFile{}
 	for _, item := range items {
 		if item.StableFor <= shortWait || item.Pending {
@@ -59,10 +76,13 @@ func (r *rewrites) observe(items []sdk.Item, now time.Time) {
 		case known && l.size == was.size && !l.modified.After(was.modified):
 			is.since = was.since
 			is.inherited = was.inherited
+			is.filling = was.filling
 			is.unchanged = was.unchanged + 1
 			is.ready = now.Sub(was.since) >= item.StableFor
 		case !known, was.ready:
 			is.rewrites = 0
+		case l.size == was.size && (was.filling || isOpen(l)): // copy programs set the size first
+			is.filling = true
 		case was.isReplacedBy(l, item.StableFor):
 			is.rewrites += maxRewrites + 1
 		case l.size == was.size:
@@ -71,7 +91,7 @@ func (r *rewrites) observe(items []sdk.Item, now time.Time) {
 		if is.rewrites > max(was.rewrites, maxRewrites) {
 			r.alert(now, fmt.Sprintf("%s was rewritten before it had been unchanged for %v, so an earlier version may not have been delivered; "+
 				"the wait starts again whenever the location restarts; "+
-				"unless this was one upload, have the writer use unique names, or set a shorter stable_for", Text(l.name), item.StableFor))
+				"unless this was one upload, have the writer use unique names, or set a shorter %s", Text(l.name), item.StableFor, r.property))
 		}
 		waiting[l.name] = is
 	}

@@ -156,7 +156,7 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 	}
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
 	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}, alone: map[string]bool{}}
-	s.rewrites = rewrites{warn: func(text string) { env.WarnAbout("file-rewritten", text) }}
+	s.rewrites = rewrites{property: l.waitProperty(), warn: func(text string) { env.WarnAbout("file-rewritten", text) }}
 	hasFacts := filter.done != nil || l.Wait(env) > shortWait
 	s.facts = factStore{env: env, enabled: l.Checkpoint && env.Epoch > 0 && hasFacts}
 	s.claims.readsHandovers = filter.done != nil && filter.done.own
@@ -265,7 +265,7 @@ func (s *source) List(ctx context.Context) (items []sdk.Item, err error) {
 	})
 	if err == nil || errors.Is(err, sdk.ErrTruncated) {
 		s.syncFacts(ctx, items, started)
-		s.rewrites.observe(items, time.Now())
+		s.rewrites.observe(items, time.Now(), func(l listed) bool { return s.isOpen(ctx, l) })
 	}
 	return items, err
 }

@@ -25,6 +25,14 @@ func (l Location) Wait(env sdk.Env) time.Duration {
 	return l.maxWritePause()
 }
 
+// waitProperty names the property that decides [Location.Wait].
+func (l Location) waitProperty() string {
+	if l.Taking.StableForUnset {
+		return "max_write_pause"
+	}
+	return "stable_for"
+}
+
 func (l Location) maxWritePause() time.Duration { return max(l.Taking.MaxWritePause.D(), shortWait) }
 
 // stableFor returns how long a file must stay unchanged before it is picked up.
@@ -78,12 +86,8 @@ func (s *source) examineWait(ctx context.Context, x *sdk.Examination) {
 	if err != nil {
 		return // the listing has reported it
 	}
-	property := "stable_for"
-	if s.Taking.StableForUnset {
-		property = "max_write_pause"
-	}
 	if delay := s.WriteDelay(info); wait <= delay {
 		x.Warn("%s is %v, but another client of this mount can hold back written data for %v, so an incomplete file can be delivered; "+
-			"remove %[1]s, or set it to %[3]v plus the writer's longest pause", property, wait, delay)
+			"remove %[1]s, or set it to %[3]v plus the writer's longest pause", s.waitProperty(), wait, delay)
 	}
 }
