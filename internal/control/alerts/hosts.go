@@ -20,7 +20,7 @@ func (l *list) stuck(node string, p *api.StuckProcess) {
 	if len(p.Shares) > 0 {
 		mountPoint, _, _ := strings.Cut(p.Shares[0], " (")
 		blocker = strings.Join(p.Shares, " or ") + " is not responding"
-		action = "the host resumes automatically when the share responds; if the share is permanently lost, run `umount -f " + mountPoint + "` on " + node
+		action = "the host resumes automatically when the share responds; to release it sooner, run `umount -f " + mountPoint + "` on " + node + ", which can help even if it reports that the mount is busy"
 	}
 	cause := fmt.Sprintf("process %d of adapter %s was killed but has not exited%s; %s", p.PID, p.Adapter, since, blocker)
 	if p.State != "" {
