@@ -19,7 +19,7 @@ const (
 // renames serves all locations of the process, because a user may have only 128 inotify instances.
 var renames renameWatcher
 
-// renameWatcher knows which files were renamed into place, and never written under their name. The
+// renameWatcher knows which files were renamed to a name that nothing is writing to. The
 // kernel reports that through inotify(7). Timestamps cannot show it, because chmod leaves the same trace.
 type renameWatcher struct {
 	mu       sync.Mutex
@@ -39,6 +39,10 @@ type arrival struct {
 	written bool
 }
 
+func (a arrival) isBeingWritten(now time.Time) bool {
+	return a.written && now.Sub(a.noticed) < defaultWritePause
+}
+
 // watch follows the renames into a directory from now on. If it cannot, the files wait longer.
 func (w *renameWatcher) watch(dir string) {
 	w.mu.Lock()
@@ -54,7 +58,7 @@ func (w *renameWatcher) watch(dir string) {
 	if len(w.watches) >= maxWatches {
 		return
 	}
-	const events = unix.IN_MOVE | unix.IN_CREATE | unix.IN_MODIFY | unix.IN_DELETE
+	const events = unix.IN_MOVED_TO | unix.IN_CREATE | unix.IN_MODIFY
 	if watch, err := unix.InotifyAddWatch(w.fd, dir, events); err == nil {
 		w.watches[dir] = int32(watch)
 	}
@@ -99,12 +103,10 @@ func (w *renameWatcher) applyLocked(events []byte) {
 			clear(w.arrivals)
 		case event.Mask&unix.IN_IGNORED != 0: // the directory is gone
 			maps.DeleteFunc(w.watches, func(_ string, watch int32) bool { return watch == event.Wd })
-		case event.Mask&(unix.IN_MOVED_FROM|unix.IN_DELETE) != 0:
-			delete(w.arrivals, file)
-		case event.Mask&unix.IN_MOVED_TO != 0: // sed -i renames a copy over the file that a script is writing
-			w.noteLocked(file, arrival{now, w.arrivals[file].written})
-		default:
+		case event.Mask&unix.IN_MOVED_TO == 0:
 			w.noteLocked(file, arrival{now, true})
+		case !w.arrivals[file].isBeingWritten(now): // sed -i renames a copy to the name that a script is writing
+			w.noteLocked(file, arrival{now, false})
 		}
 	}
 }

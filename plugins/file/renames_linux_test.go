@@ -33,14 +33,14 @@ func TestOnlyARenamedFileSkipsTheWritePause(t *testing.T) {
 		steps steps
 		wait  time.Duration
 	}{
-		"renamed":               {steps{rename}, 2 * time.Second},
-		"renamed twice":         {steps{rename, rename}, 2 * time.Second},
-		"renamed after another": {steps{appendLine, remove, rename}, 2 * time.Second},
-		"edited with sed -i":    {steps{appendLine, rename}, 30 * time.Second},
-		"appended to":           {steps{appendLine}, 30 * time.Second},
-		"mode changed":          {steps{appendLine, chmod}, 30 * time.Second},
-		"renamed, appended":     {steps{rename, appendLine}, 30 * time.Second},
-		"name reused":           {steps{rename, remove, create}, 30 * time.Second},
+		"renamed":              {steps{rename}, 2 * time.Second},
+		"renamed twice":        {steps{rename, rename}, 2 * time.Second},
+		"replaced by a script": {steps{appendLine, remove, rename}, 30 * time.Second},
+		"edited with sed -i":   {steps{appendLine, rename}, 30 * time.Second},
+		"appended to":          {steps{appendLine}, 30 * time.Second},
+		"mode changed":         {steps{appendLine, chmod}, 30 * time.Second},
+		"renamed, appended":    {steps{rename, appendLine}, 30 * time.Second},
+		"name reused":          {steps{rename, remove, create}, 30 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
