@@ -91,7 +91,7 @@ func (r *rewrites) observe(items []sdk.Item, now time.Time, isOpen func(listed) 
 		if is.rewrites > max(was.rewrites, maxRewrites) {
 			r.alert(now, fmt.Sprintf("%s was rewritten before it had been unchanged for %v, so an earlier version may not have been delivered; "+
 				"the wait starts again whenever the location restarts; "+
-				"unless this was one upload, have the writer use unique names, or set a shorter %s", Text(l.name), item.StableFor, r.property))
+				"unless this was one upload, have the writer use unique names, or set %s to 2s if it never pauses", Text(l.name), item.StableFor, r.property))
 		}
 		waiting[l.name] = is
 	}

@@ -176,7 +176,7 @@ func (s *source) move(ctx context.Context, l listed, from string, item sdk.Item)
 		return Refused(fmt.Errorf("move %s to %s: %w", Text(s.join(l.name)), Text(to), ErrTaken))
 	}
 	s.archive.Forget(to)
-	return fmt.Errorf("move %s to %s: %w%s", Text(from), Text(target), err, permissionHint(err))
+	return fmt.Errorf("move %s to %s: %w%s", Text(s.join(l.name)), Text(target), err, permissionHint(err))
 }
 
 // moveToFallback moves a file whose usual target is taken, and returns the path that it tried.
