@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxWatches and maxRenames limit what a process follows. Other files get the full wait.
+// maxWatches and maxRenames limit the directories and files tracked per process. Untracked files get the full wait.
 const (
 	maxWatches = 4096
 	maxRenames = 100_000
@@ -101,7 +101,7 @@ func (w *renameWatcher) applyLocked(events []byte) {
 		switch {
 		case event.Mask&unix.IN_Q_OVERFLOW != 0: // a write may have been missed
 			clear(w.arrivals)
-		case event.Mask&unix.IN_IGNORED != 0: // the directory is gone
+		case event.Mask&unix.IN_IGNORED != 0: // the directory was deleted or unmounted
 			maps.DeleteFunc(w.watches, func(_ string, watch int32) bool { return watch == event.Wd })
 		case event.Mask&unix.IN_MOVED_TO == 0:
 			w.noteLocked(file, arrival{now, true})

@@ -59,8 +59,8 @@ type Location struct {
 	// Guarded, if set, reports whether a file cannot be read while it is incomplete, because it appears
 	// atomically or because Open detects its writer. Such a file does not wait for max_write_pause.
 	Guarded func(path string, info fs.FileInfo) bool
-	// WriteDelay, if set, returns how long a writer's machine can hold back what it has written to a file
-	// or directory that List has reached. It extends the default of max_write_pause.
+	// WriteDelay, if set, returns how long a client can cache writes to a listed file
+	// or directory. It extends the default of max_write_pause.
 	WriteDelay func(fs.FileInfo) time.Duration
 	// ClaimToRemove renames a delivered file to a claim before its last check, so that a writer who reuses
 	// its name cannot lose a version. Set it if renames are cheap, and trigger nothing on the server.
