@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
@@ -123,6 +124,7 @@ func checkSinks(t *testing.T, newPlace func(testing.TB) *place, timeout time.Dur
 						SameName:   sameName,
 						Received:   p.received,
 						Take:       p.take,
+						CleanUp:    p.cleanUp,
 						Down:       p.rename("", ".away"),
 						Up:         p.rename(".away", ""),
 					}.WithFolder(p.dir)
@@ -144,6 +146,15 @@ func (p *place) received(t testing.TB) []adaptertest.Received {
 		}
 	}
 	return all
+}
+
+// cleanUp simulates a job that deletes temporary files. An SMB server lists a deleted file until its
+// writer's client has closed it, which Linux defers for a second.
+func (p *place) cleanUp(t testing.TB) {
+	t.Helper()
+	folder := adaptertest.SinkFixture{}.WithFolder(p.dir)
+	folder.CleanUp(t)
+	await.Until(t, "the deleted files to leave the listing", func() bool { return len(folder.Left(t)) == 0 })
 }
 
 // take simulates a consumer that empties the folder.
