@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -76,19 +75,18 @@ func (p *proof) remainingFiles() error {
 	return nil
 }
 
-// remainingMarkers accepts a marker only if its message is suspended, or a notice says that markers may remain.
+// remainingMarkers accepts a marker only if a notice says that markers may remain. Every file has arrived,
+// so no message may be suspended.
 func (p *proof) remainingMarkers() error {
 	var markers []string
-	if await.Every(p.t.Context(), time.Second, await.Limit, func() bool {
+	var suspended []api.Message
+	await.Every(p.t.Context(), time.Second, await.Limit, func() bool {
 		_, markers = p.remaining()
-		return len(markers) == 0
-	}) {
-		return nil
-	}
-	p.t.Logf("%d markers remain: %q", len(markers), markers)
-	for _, m := range messages(p.t, p.cluster, api.MessageFilter{State: api.MessageSuspended}) {
-		p.t.Logf("suspended: %s %s: %s", m.ID, m.Name, m.Reason)
-		markers = slices.DeleteFunc(markers, func(path string) bool { return strings.Contains(path, m.ID) })
+		suspended = messages(p.t, p.cluster, api.MessageFilter{State: api.MessageSuspended})
+		return len(markers) == 0 && len(suspended) == 0
+	})
+	if len(suspended) > 0 {
+		return fmt.Errorf("%d messages are suspended, including %s: %s", len(suspended), suspended[0].Name, suspended[0].Reason)
 	}
 	if len(markers) > 0 && len(messages(p.t, p.cluster, api.MessageFilter{Notice: "cleanup-postponed"})) == 0 {
 		return fmt.Errorf("markers remain without a notice: %q", markers)

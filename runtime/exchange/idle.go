@@ -83,8 +83,8 @@ func (t *idleItems) apply(change *pb.FateChange) {
 	t.intake.unlock()
 	ended := change.GetSettled() != nil || change.GetForget() != nil
 	abandoned := items.IsEarly(was) || items.IsOrphan(key, was)
-	discardedStaged := was.GetState() == pb.Fate_DISCARDED && items.HasReceipts(was)
-	leavesFiles := discardedStaged || abandoned
+	finished := was.GetState() == pb.Fate_DISCARDED || was.GetState() == pb.Fate_DELIVERED
+	leavesFiles := finished && items.HasReceipts(was) || abandoned
 	if ended && leavesFiles {
 		t.removeOrphans(key, was)
 	}

@@ -66,12 +66,12 @@ func (j *janitor) cleanUp(ctx context.Context, changes []*pb.FateChange) {
 	j.intake.do(func(m *intake.Machine) { m.Expiries.CleanedUp() })
 }
 
-// withdraw takes back the files that were staged ahead for items that have left their source.
+// withdraw takes back the files that were staged for items that have left their source.
 func (j *janitor) withdraw(ctx context.Context) {
 	defer j.intake.do(func(m *intake.Machine) { m.Expiries.CleanedUp() })
 	for key, fate := range ask(j.intake, (*intake.Machine).Withdrawn) {
 		if err := delivery.Withdraw(ctx, j.delivery, key, fate); err != nil {
-			j.idle.log.Info("cannot withdraw a message that was staged ahead; will retry", "item", key, "error", err)
+			j.idle.log.Info("cannot withdraw a staged message; will retry", "item", key, "error", err)
 			return // the others would probably wait for the same port
 		}
 	}

@@ -89,3 +89,50 @@ func TestFileStagedAheadAndRemovedDuringACrashNeedsNoOperator(t *testing.T) {
 		t.Error("no crash left the item staged")
 	}
 }
+
+func TestFileRemovedDuringACrashIsSuspendedOnlyIfItHasNotArrived(t *testing.T) {
+	ports := map[string]PortPolicy{"out": {}}
+	unrecorded := 0
+	for at, cut := 1, true; cut; at++ {
+		race.Synctest(t, func(t *testing.T) {
+			f, keys := newBatchWorld(t, 3)
+			cut = f.term(at, ports)
+			arrived := f.contents("out")
+			var unpublished []string
+			for _, key := range keys {
+				switch {
+				case f.fate(key) != pb.Fate_INTENDED:
+				case slices.Contains(arrived, key):
+					unrecorded++
+				default:
+					unpublished = append(unpublished, key)
+				}
+				delete(f.items, key)
+			}
+			f.cutAt = 0
+			e, s := f.owner(ports)
+			for range 24 { // a delivered item is forgotten, and its marker removed, after ten minutes
+				s.list()
+				time.Sleep(30 * time.Second)
+			}
+			s.end()
+			e.Close()
+			for _, key := range arrived {
+				if state := f.fate(key); state == pb.Fate_SUSPENDED || state == pb.Fate_INTENDED {
+					t.Errorf("cut at %d: %s has arrived, but is %v", at, key, state)
+				}
+			}
+			for _, key := range unpublished {
+				if state := f.fate(key); state != pb.Fate_SUSPENDED {
+					t.Errorf("cut at %d: %s has not arrived, but is %v", at, key, state)
+				}
+			}
+			if got := f.contents("out"); !slices.Equal(got, arrived) || len(got) == len(keys) && f.leftovers() > 0 {
+				t.Errorf("cut at %d: arrived %v, want %v; %d temporary files left", at, got, arrived, f.leftovers())
+			}
+		})
+	}
+	if unrecorded == 0 {
+		t.Error("no crash fell between an arrival and its commit")
+	}
+}

@@ -278,7 +278,7 @@ func (s *portSend) leftovers(ctx context.Context) []*leftover {
 	return nil
 }
 
-// RemoveOrphans removes the temporary files of an undelivered item that has left its source, and
+// RemoveOrphans removes the temporary files of an item that has left its source, and
 // therefore gets no further delivery. The ledger must no longer have the receipts in was, which
 // satisfies rule 3 in send_markers.go.
 func RemoveOrphans(ctx context.Context, cfg *Config, key string, was *pb.Fate) {
@@ -302,29 +302,38 @@ func RemoveOrphans(ctx context.Context, cfg *Config, key string, was *pb.Fate) {
 	}
 }
 
-// Withdraw aborts what an earlier owner staged ahead for an item that has since left its source, and commits
-// what each port reports. If none has published it, the fate is early again; see items.IsEarly. No delivery
-// of the item may run meanwhile.
+// Withdraw aborts what was staged for an item that has since left its source, and commits what each port
+// reports. A message that was only staged ahead is then early again; see items.IsEarly. No delivery of the
+// item may run meanwhile.
 func Withdraw(ctx context.Context, cfg *Config, key string, fate *pb.Fate) error {
 	job := items.Job{Candidate: items.Candidate{Item: &adapterpb.Item{Key: key}}, Fate: fate, InDoubt: true}
 	d := newDelivery(cfg, job, newHalt(), nil)
 	for _, port := range fate.GetPending() {
-		s := d.sends.newSend(port, nil, nil, true)
-		s.state = withdrawing
-		if s.receipt != "" && cfg.Ports.ifOpen(port) == nil {
-			return ports.Unreachable("send port %s is paused or unreachable", port)
-		}
-		if s.abort(ctx) {
-			return d.sends.commitPublished(ctx, s)
-		}
-		if s.receipt != "" {
-			return ports.Unreachable("send port %s did not remove the staged message", port)
-		}
-		if err := s.recordDoubt(ctx); err != nil || s.doubt.open {
+		if err := d.sends.withdraw(ctx, fate.ProgressAt(port)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (f *fanOut) withdraw(ctx context.Context, p *pb.Progress) error {
+	if p.GetReceipt() == "" {
+		return nil
+	}
+	if f.ports.ifOpen(p.GetPort()) == nil {
+		return ports.Unreachable("send port %s is paused or unreachable", p.GetPort())
+	}
+	s := f.newSend(p.GetPort(), nil, nil, true)
+	if p.GetEarly() {
+		s.state = withdrawing
+	}
+	if s.abort(ctx) {
+		return f.commitPublished(ctx, s)
+	}
+	if s.receipt != "" {
+		return ports.Unreachable("send port %s did not remove the staged message", s.port)
+	}
+	return s.recordDoubt(ctx)
 }
 
 // commitPublished records that a marker has shown the arrival of a message whose content is gone.

@@ -2,6 +2,7 @@ package intake
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
@@ -44,8 +45,7 @@ func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) 
 			grace = 0 // no port has it, so it may become new
 			break
 		}
-		withdrawing := isStagedAhead(f) && since < grace
-		if confirmed && !withdrawing {
+		if confirmed {
 			return suspendFate
 		}
 		return leaveFate
@@ -63,34 +63,23 @@ func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) 
 	return leaveFate
 }
 
-// isStagedAhead reports whether an item would be early if its staged messages were aborted. After a
-// restore, an abort does not prove that a message was never sent.
-func isStagedAhead(f *pb.Fate) bool {
-	untouched := len(f.GetDelivered()) == 0 && f.GetSuspensions() == 0
+// isWithdrawable reports whether only its ports can tell if a missing item was published. After a restore,
+// an abort does not prove that a message was never sent.
+func (m *Machine) isWithdrawable(f *pb.Fate) bool {
 	onlyAtSource := f.GetState() == pb.Fate_INTENDED && f.GetKeptOn() == ""
-	if !untouched || !onlyAtSource {
+	if !onlyAtSource || m.cfg.isShared() || f.GetGap() != pb.FateDetails_NONE {
 		return false
 	}
-	for _, port := range f.GetPending() {
-		p := f.ProgressAt(port)
-		traceable := p.GetState() == pb.Progress_UNSENT || p.GetState() == pb.Progress_STAGED
-		if !traceable || !p.GetEarly() {
-			return false
-		}
-	}
-	return items.HasReceipts(f) && f.GetGap() == pb.FateDetails_NONE
+	return slices.ContainsFunc(f.GetPending(), func(port string) bool { return f.ProgressAt(port).GetReceipt() != "" })
 }
 
-// Withdrawn returns the fates of the items that were staged ahead and have left their source. None of them
+// Withdrawn returns the fates of the items that were staged and have left their source. None of them
 // is picked up until CleanedUp, which must follow.
 func (m *Machine) Withdrawn() map[string]*pb.Fate {
-	if !m.cfg.Ordered {
-		return nil
-	}
 	fates := map[string]*pb.Fate{}
 	m.Expiries.forgetting = map[string]bool{}
 	for key, k := range m.Fates.byKey {
-		if k.absent < confirmingListings || !isStagedAhead(k.fate) {
+		if k.absent < confirmingListings || !m.isWithdrawable(k.fate) {
 			continue
 		}
 		if !m.flights.has(key) && !m.cfg.Store.Has(key) {
@@ -126,6 +115,7 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 			}
 		case k.absent > 0 && m.Listing.mayBeLeftOut(k.fate):
 		case k.absent > 0 && state == pb.Fate_INTENDED && m.cfg.Store.Has(key):
+		case k.absent > 0 && m.isWithdrawable(k.fate) && age < AbsentGrace: // see Withdrawn
 		case state == pb.Fate_SUSPENDED && k.fate.GetKeptOn() != "": // the content is on a node's disk, so the source is irrelevant
 		case k.absent > 0:
 			if what := absent(k.fate, m.Listing.removes, k.absent, age, m.graceOf(k)); what != leaveFate {
