@@ -31,7 +31,7 @@ type Delivery struct {
 	halt     *halt // the parts of an item share its halt and activity
 	activity *activity
 
-	journal      journal
+	recorder     recorder
 	fate         itemFate
 	reader       reader
 	copy         keptCopy
@@ -74,17 +74,17 @@ func newReading(cfg *Config, job items.Job, session *sources.Session, h *halt, a
 		cfg = cfg.forCall(job.Item)
 	}
 	d := newDelivery(cfg, job, h, a)
-	d.journal.versionOf = items.VersionOf(job.Candidate)
-	d.journal.fresh = job.Fate == nil
-	d.journal.uncounted = job.Fate == nil
+	d.recorder.versionOf = items.VersionOf(job.Candidate)
+	d.recorder.fresh = job.Fate == nil
+	d.recorder.uncounted = job.Fate == nil
 	d.fate.transient = cfg.AtLeastOnce && job.Fate == nil && !job.Item.GetKept()
 	if job.InGap {
 		d.fate.enterGap(job.Candidate)
 	}
-	d.journal.stableID = job.Fate == nil && job.Item.GetStableId()
+	d.recorder.stableID = job.Fate == nil && job.Item.GetStableId()
 	d.sends.stayedInOrder = cfg.Ordered && job.Fate != nil && job.Fate.GetSuspensions() == 0
-	d.reader = reader{journal: &d.journal, session: session, spool: cfg.Spool, claims: cfg.Claims}
-	d.copy = keptCopy{journal: &d.journal, fate: &d.fate, store: &cfg.Store, ports: &cfg.Ports}
+	d.reader = reader{recorder: &d.recorder, session: session, spool: cfg.Spool, claims: cfg.Claims}
+	d.copy = keptCopy{recorder: &d.recorder, fate: &d.fate, store: &cfg.Store, ports: &cfg.Ports}
 	d.setOrigin(job.Candidate, session)
 	return d
 }
@@ -92,18 +92,18 @@ func newReading(cfg *Config, job items.Job, session *sources.Session, h *halt, a
 // newDelivery connects the components that route and send a message.
 func newDelivery(cfg *Config, job items.Job, h *halt, a *activity) *Delivery {
 	d := &Delivery{cfg: cfg, job: job, halt: h, activity: a}
-	j := &d.journal
+	rec := &d.recorder
 	fate := &d.fate
-	d.journal = journal{to: &cfg.Observers, item: job.Item, sourceItem: job.Item, id: job.Fate.GetMessageId(), pickedUp: pickupTime(job.Fate)}
-	d.fate = itemFate{journal: j, store: &cfg.Fates, content: cfg.Store.Store, ports: cfg.Ports.Set, token: job.Token, committed: job.Fate, inDoubt: job.InDoubt}
-	d.runner = stepRunner{journal: j, fate: fate, halt: h, spool: cfg.Spool}
+	d.recorder = recorder{to: &cfg.Observers, item: job.Item, sourceItem: job.Item, id: job.Fate.GetMessageId(), pickedUp: pickupTime(job.Fate)}
+	d.fate = itemFate{recorder: rec, store: &cfg.Fates, content: cfg.Store.Store, ports: cfg.Ports.Set, token: job.Token, committed: job.Fate, inDoubt: job.InDoubt}
+	d.runner = stepRunner{recorder: rec, fate: fate, halt: h, spool: cfg.Spool}
 	d.steps = processing{cfg: cfg, runner: &d.runner}
 	d.choice = portChoice{router: cfg.Router}
-	d.predecessors = predecessors{journal: j, fate: fate, ports: &cfg.Ports}
-	d.caller = portCaller{journal: j, fate: fate, ports: &cfg.Ports}
-	d.responses = responses{journal: j, fate: fate, ports: &cfg.Ports, store: &cfg.Store, spool: cfg.Spool, lane: job.Lane, senders: cfg.Senders}
+	d.predecessors = predecessors{recorder: rec, fate: fate, ports: &cfg.Ports}
+	d.caller = portCaller{recorder: rec, fate: fate, ports: &cfg.Ports}
+	d.responses = responses{recorder: rec, fate: fate, ports: &cfg.Ports, store: &cfg.Store, spool: cfg.Spool, lane: job.Lane, senders: cfg.Senders}
 	d.sends = fanOut{
-		cfg: cfg, journal: j, fate: fate, halt: h, ports: &cfg.Ports, activity: a,
+		cfg: cfg, recorder: rec, fate: fate, halt: h, ports: &cfg.Ports, activity: a,
 		runner: &d.runner, caller: &d.caller, responses: &d.responses, originals: job.Originals, backlog: job.Backlog,
 		freePorts: job.FreePorts,
 	}
@@ -186,7 +186,7 @@ func (d *Delivery) transfer(ctx context.Context) error {
 		if err != nil || !d.fate.isDelivered() {
 			return err
 		}
-		d.journal.at(AtDelivered)
+		d.recorder.at(AtDelivered)
 		return d.settle(ctx)
 	}
 }
@@ -196,7 +196,7 @@ func (d *Delivery) prepare(ctx context.Context) error {
 	if err := d.sends.awaitReading(ctx, &d.predecessors); err != nil {
 		return err
 	}
-	d.journal.at(AtOffered)
+	d.recorder.at(AtOffered)
 	if err := d.takeOver(ctx); err != nil {
 		return err
 	}
@@ -210,11 +210,11 @@ func (d *Delivery) prepare(ctx context.Context) error {
 		if err := d.renewOvertakenID(ctx); err != nil {
 			return err
 		}
-		d.journal.recordRetake(&d.fate, d.cfg.Shared)
+		d.recorder.recordRetake(&d.fate, d.cfg.Shared)
 		if err := d.read(ctx); err != nil {
 			return err
 		}
-		d.journal.traceReceive(d.fate.current(), d.m)
+		d.recorder.traceReceive(d.fate.current(), d.m)
 	}
 	if err := d.supersede(ctx); err != nil {
 		return err
@@ -255,7 +255,7 @@ func (d *Delivery) deliveredBefore() (key string, alike bool) {
 	if d.fate.current() != nil || d.stream != nil {
 		return "", false
 	}
-	return d.cfg.Source.DeliveredAs(d.journal.item, items.ContentHash(d.m.GetParts()))
+	return d.cfg.Source.DeliveredAs(d.recorder.item, items.ContentHash(d.m.GetParts()))
 }
 
 // retryInLane handles the result of perform. After an error, the item is retried on the next listing or
@@ -265,12 +265,12 @@ func (d *Delivery) retryInLane(ctx context.Context, err error) error {
 		if err := d.sends.awaitLane(ctx); err != nil {
 			return err
 		}
-		d.journal.to.Status.Note(d.journal.name(), err)
+		d.recorder.to.Status.Note(d.recorder.name(), err)
 		if d.fate.isDelivered() {
-			d.journal.log().Warn("item delivered, but not yet settled at its source", "error", err)
+			d.recorder.log().Warn("item delivered, but not yet settled at its source", "error", err)
 		} else {
-			d.journal.noteUndelivered(reasons.OfError(err))
-			d.journal.log().Warn("item not delivered", "error", err)
+			d.recorder.noteUndelivered(reasons.OfError(err))
+			d.recorder.log().Warn("item not delivered", "error", err)
 		}
 		if !d.blocksLane(err) {
 			return err
@@ -312,11 +312,11 @@ func (d *Delivery) blocksLane(err error) bool {
 // end releases everything that the delivery holds.
 func (d *Delivery) end(ctx context.Context, err error) {
 	if err == nil && d.fate.isDelivered() {
-		d.cfg.Store.Drop(d.journal.key())
+		d.cfg.Store.Drop(d.recorder.key())
 	}
 	decided := d.fate.isDelivered() || d.fate.current().GetState() == pb.Fate_SUSPENDED
 	if decided && !d.sends.turn.isAhead() {
-		d.cfg.Newest.note(d.journal.id)
+		d.cfg.Newest.note(d.recorder.id)
 	}
 	d.origin.End(ctx, err)
 	d.copy.saveIfOnly(ctx)
@@ -329,7 +329,7 @@ func (d *Delivery) end(ctx context.Context, err error) {
 
 // createdSample returns the offer's sample, unless its message existed before.
 func (d *Delivery) createdSample() items.Sample {
-	if d.job.Fate.GetMessageId() == d.journal.id {
+	if d.job.Fate.GetMessageId() == d.recorder.id {
 		return items.Sample{}
 	}
 	return d.job.Sample()

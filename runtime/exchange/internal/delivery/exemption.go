@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	clusterjournal "github.com/fairlead-io/fairlead/internal/journal"
+	"github.com/fairlead-io/fairlead/internal/journal"
 	"github.com/fairlead-io/fairlead/internal/journal/journalpb"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 )
@@ -53,7 +53,7 @@ func (x *Exemption) cover(ctx context.Context) {
 	begun, deadline := x.begun, x.deadline
 	x.mu.Unlock()
 	if renew {
-		x.Committer.Append(ctx, clusterjournal.Encode(x.recordFrom(now)), committed)
+		x.Committer.Append(ctx, journal.Encode(x.recordFrom(now)), committed)
 	}
 	if isClosed(begun) {
 		return

@@ -34,8 +34,8 @@ var Failpoints = []Failpoint{
 }
 
 // at reports that the delivery has reached a point.
-func (j *journal) at(point Failpoint) {
-	if f := j.to.Failpoint; f != nil {
+func (rec *recorder) at(point Failpoint) {
+	if f := rec.to.Failpoint; f != nil {
 		f(point)
 	}
 }

@@ -16,10 +16,10 @@ import (
 // itemFate commits changes to an item's fate and then applies them to this owner's copy with
 // [ledger.NextFate]. Safe for concurrent use.
 type itemFate struct {
-	journal *journal
-	store   *Fates
-	content items.Store
-	ports   *ports.Set
+	recorder *recorder
+	store    *Fates
+	content  items.Store
+	ports    *ports.Set
 	// token identifies the lock on the item at a shared location. unlocked means that its release
 	// has been requested.
 	token    uint64
@@ -94,21 +94,21 @@ func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error 
 	durable := !f.skipsLedger()
 	for _, change := range changes {
 		change.Location = f.store.Record
-		change.Key = f.journal.key()
+		change.Key = f.recorder.key()
 		change.Token = f.token
 		f.recordGap(change.GetIntend())
 	}
-	rows := f.journal.rows.takeFor(f.current(), changes)
-	if f.journal.to.Quiet || !durable && len(rows) > 0 {
+	rows := f.recorder.rows.takeFor(f.current(), changes)
+	if f.recorder.to.Quiet || !durable && len(rows) > 0 {
 		f.store.Exemption.cover(ctx)
 	}
 	if durable {
 		err := f.store.Committer.CommitWith(ctx, encodeRows(rows), changes...)
 		if errors.Is(err, ledger.ErrIllegal) {
-			f.store.Table.ReloadFate(f.journal.key())
+			f.store.Table.ReloadFate(f.recorder.key())
 		}
 		if err != nil {
-			f.journal.rows.restore(rows)
+			f.recorder.rows.restore(rows)
 			return err
 		}
 		f.confirmKept()
@@ -134,9 +134,9 @@ func (f *itemFate) commitNested(ctx context.Context, changes []*pb.FateChange) e
 	defer f.committing.Unlock()
 	next, err := f.after(f.current(), changes)
 	if err != nil {
-		return fmt.Errorf("message %s: %w", f.journal.id, err)
+		return fmt.Errorf("message %s: %w", f.recorder.id, err)
 	}
-	if err := f.slot.put(ctx, next, f.journal.rows.takeFor(f.current(), changes)); err != nil {
+	if err := f.slot.put(ctx, next, f.recorder.rows.takeFor(f.current(), changes)); err != nil {
 		return err
 	}
 	f.mu.Lock()
@@ -159,7 +159,7 @@ func (f *itemFate) after(fate *pb.Fate, changes []*pb.FateChange) (_ *pb.Fate, e
 // shareLocked copies the fate to the owner's fate table.
 func (f *itemFate) shareLocked() {
 	if !f.transient && f.parent == nil {
-		f.store.Table.SetFate(f.journal.key(), f.committed, f.committed.GetState() == pb.Fate_INTENDED && f.inDoubt)
+		f.store.Table.SetFate(f.recorder.key(), f.committed, f.committed.GetState() == pb.Fate_INTENDED && f.inDoubt)
 	}
 }
 
@@ -185,7 +185,7 @@ func (f *itemFate) adoptEarlierIntent(refusal error) *pb.Fate {
 	if !errors.Is(refusal, ledger.ErrIllegal) || f.parent != nil {
 		return nil
 	}
-	was := f.store.Replica(f.store.Record, f.journal.key())
+	was := f.store.Replica(f.store.Record, f.recorder.key())
 	if was != nil {
 		f.mu.Lock()
 		f.committed = was
@@ -215,15 +215,15 @@ func (f *itemFate) progress(port string, state pb.Progress_State, receipt string
 // report adds an event to the cluster's event log and to the message's history, even if the
 // location keeps no history or delivers at least once.
 func (f *itemFate) report(ctx context.Context, kind, port, text string) error {
-	if j := f.journal; j.sourceID != j.partOf {
-		text += "; it is a result of message " + j.sourceID
+	if rec := f.recorder; rec.sourceID != rec.partOf {
+		text += "; it is a result of message " + rec.sourceID
 	}
-	f.journal.log().Warn(text, "event", kind, "port", port)
-	if add := f.journal.to.AddHistory; add != nil {
-		add(f.journal.event(Event{Kind: kind, Port: port, Text: text}))
+	f.recorder.log().Warn(text, "event", kind, "port", port)
+	if add := f.recorder.to.AddHistory; add != nil {
+		add(f.recorder.event(Event{Kind: kind, Port: port, Text: text}))
 	}
-	notice := &pb.Notice{Kind: kind, MessageId: f.journal.id, Name: shortened(f.journal.name()), Port: port, Text: shortened(text)}
-	change := &pb.FateChange{Location: f.store.Record, Key: f.journal.key(), Change: &pb.FateChange_Notice{Notice: notice}}
+	notice := &pb.Notice{Kind: kind, MessageId: f.recorder.id, Name: shortened(f.recorder.name()), Port: port, Text: shortened(text)}
+	change := &pb.FateChange{Location: f.store.Record, Key: f.recorder.key(), Change: &pb.FateChange_Notice{Notice: notice}}
 	if err := f.store.Committer.Commit(ctx, change); err != nil {
 		return fmt.Errorf("report %s: %w", kind, err)
 	}
@@ -232,11 +232,11 @@ func (f *itemFate) report(ctx context.Context, kind, port, text string) error {
 
 // confirmKept records in the content store that the ledger has a fate for the item.
 func (f *itemFate) confirmKept() {
-	if !f.content.Has(f.journal.key()) {
+	if !f.content.Has(f.recorder.key()) {
 		return
 	}
-	if err := f.content.Contents.Confirm(f.store.Record, f.journal.key()); err != nil {
-		f.journal.log().Warn("cannot mark stored content as recorded in the ledger", "error", err)
+	if err := f.content.Contents.Confirm(f.store.Record, f.recorder.key()); err != nil {
+		f.recorder.log().Warn("cannot mark stored content as recorded in the ledger", "error", err)
 	}
 }
 
@@ -246,21 +246,21 @@ func (f *itemFate) commitSettled(ctx context.Context) {
 	if f.skipsLedger() {
 		return
 	}
-	change := &pb.FateChange{Location: f.store.Record, Key: f.journal.key(), Token: f.token, Change: &pb.FateChange_Settled{Settled: &pb.Settled{}}}
+	change := &pb.FateChange{Location: f.store.Record, Key: f.recorder.key(), Token: f.token, Change: &pb.FateChange_Settled{Settled: &pb.Settled{}}}
 	f.unlocked = true // the ledger releases the lock with this change
 	f.store.Committer.CommitLater(ctx, change, func(err error) {
 		f.store.Locks.Retire(f.token)
 		if err != nil {
 			return // the tenure has ended, or the item's fate was forgotten
 		}
-		f.journal.at(AtDone)
+		f.recorder.at(AtDone)
 		f.store.Table.ApplyCommitted(change)
 	})
 }
 
 func (f *itemFate) unlock(ctx context.Context) {
 	if !f.unlocked {
-		f.store.Locks.Unlock(ctx, f.store.Record, f.journal.key(), f.token)
+		f.store.Locks.Unlock(ctx, f.store.Record, f.recorder.key(), f.token)
 	}
 }
 
@@ -270,10 +270,10 @@ func (f *itemFate) startOver(ctx context.Context) error {
 	if err := f.commit(ctx, forgetChange()); err != nil {
 		return err
 	}
-	f.journal.id = ""
-	f.journal.fresh = true
-	f.journal.uncounted = true
-	f.journal.pickedUp = time.Now()
+	f.recorder.id = ""
+	f.recorder.fresh = true
+	f.recorder.uncounted = true
+	f.recorder.pickedUp = time.Now()
 	return nil
 }
 

@@ -61,7 +61,7 @@ func (d *Delivery) Follow(previous *Delivery) {
 		return
 	}
 	t.previous = previous.sends.turn.own
-	d.journal.postponing = true
+	d.recorder.postponing = true
 }
 
 // Proceed gives the delivery its turn.
@@ -96,7 +96,7 @@ func (t *turn) after(ctx context.Context, s *signal) error {
 func (f *fanOut) awaitLane(ctx context.Context) error {
 	err := f.turn.await(ctx)
 	if err == nil {
-		f.journal.catchUp()
+		f.recorder.catchUp()
 	}
 	return err
 }
@@ -122,7 +122,7 @@ func (f *fanOut) awaitRouting(ctx context.Context, choice *portChoice, m *Messag
 		names, _ := choice.portsOf(m) // routing reports the error
 		for _, port := range f.deferred(ctx, names) {
 			if f.ports.Caller.Capabilities(ctx, port).Stages {
-				f.journal.catchUp()
+				f.recorder.catchUp()
 				return nil
 			}
 		}
@@ -173,7 +173,7 @@ func (s *portSend) sequence() (own, previous *stagedWrite) {
 		return nil, nil
 	}
 	own = s.turn.own.writes[s.port]
-	if own != nil && own.message != s.journal.id {
+	if own != nil && own.message != s.recorder.id {
 		own = nil
 	}
 	w := s.turn.before[s.port]
@@ -238,7 +238,7 @@ func (n *NewestID) isAfter(id string) bool {
 // renewOvertakenID replaces the ID of a parked follower if a newer message, such as a corrected file, has
 // gone before it. Consumers sort by ID, and a file port does not overwrite a message with an older one.
 func (d *Delivery) renewOvertakenID(ctx context.Context) error {
-	if !items.IsEarly(d.fate.current()) || !d.cfg.Newest.isAfter(d.journal.id) {
+	if !items.IsEarly(d.fate.current()) || !d.cfg.Newest.isAfter(d.recorder.id) {
 		return nil
 	}
 	var postponed []*leftover // until the ID is out of use
@@ -255,7 +255,7 @@ func (d *Delivery) renewOvertakenID(ctx context.Context) error {
 	for _, l := range postponed {
 		d.cfg.Ports.Leftovers.add(l)
 	}
-	id := d.journal.to.NewID()
+	id := d.recorder.to.NewID()
 	d.fate.recordAbandoned("settled", "not sent: a newer item went first, so this item is now message "+id, was, apitypes.OutcomeReplaced)
 	d.copy.setID(id)
 	return nil
@@ -286,9 +286,9 @@ func (d *Delivery) saveForTurn(ctx context.Context) error {
 	if err := d.fate.commit(ctx, d.missingChanges()...); err != nil {
 		return d.intentFailed(err)
 	}
-	d.journal.reportArrival(&d.fate, d.m)
+	d.recorder.reportArrival(&d.fate, d.m)
 	if err := d.copy.keep(ctx); err != nil {
-		d.journal.log().Warn("cannot store a version that waits for an earlier one; it stays at its source", "error", err)
+		d.recorder.log().Warn("cannot store a version that waits for an earlier one; it stays at its source", "error", err)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ type rejection struct {
 // setOrigin connects a delivery to its origin. Nothing else in this package asks for an item's kind.
 func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 	base := wholeItem{
-		journal: &d.journal, fate: &d.fate, reader: &d.reader, copy: &d.copy, session: session,
+		recorder: &d.recorder, fate: &d.fate, reader: &d.reader, copy: &d.copy, session: session,
 		content: c.Content, orderKey: d.orderKey(), archives: d.cfg.ArchiveSuspended && !d.cfg.ArchiveAll,
 	}
 	switch c.Kind {
@@ -76,7 +76,7 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 		d.fate.transient = d.fate.transient && c.Item.GetRequest().GetRememberMs() == 0
 	case items.Stored:
 		d.origin = &storedItem{base}
-		d.journal.fresh = false
+		d.recorder.fresh = false
 		if to := c.Item.GetContext()[items.ResendToProperty]; to != "" {
 			d.choice.chosen = strings.Split(to, ",")
 		}
@@ -98,7 +98,7 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 
 // wholeItem has the behavior that all origins except a part share.
 type wholeItem struct {
-	journal  *journal
+	recorder *recorder
 	fate     *itemFate
 	reader   *reader
 	copy     *keptCopy
@@ -127,7 +127,7 @@ func (o *wholeItem) Read(ctx context.Context, _ func(*adapterpb.Content) bool) (
 func (o *wholeItem) Describe(i *pb.Intend, m *Message) {
 	i.OrderKey = o.orderKey
 	i.KeptOn = o.copy.keptOn()
-	if item := o.journal.item; item.GetKept() {
+	if item := o.recorder.item; item.GetKept() {
 		i.Likeness = items.MetadataHash(item)
 		i.Content = items.ContentHash(m.GetParts())
 	}
@@ -135,39 +135,39 @@ func (o *wholeItem) Describe(i *pb.Intend, m *Message) {
 
 // Settle records that the item has left its origin.
 func (o *wholeItem) Settle(ctx context.Context) error {
-	o.journal.at(AtSettled)
+	o.recorder.at(AtSettled)
 	o.fate.recordEnd("settled", "")
 	o.fate.commitSettled(ctx)
 	return nil
 }
 
 func (o *wholeItem) Reject(ctx context.Context, r rejection) error {
-	j := o.journal
-	j.log().Error("item suspended", "reason", r.Reason)
+	rec := o.recorder
+	rec.log().Error("item suspended", "reason", r.Reason)
 	if o.archives {
-		j.archiveContent(ctx, r.original)
+		rec.archiveContent(ctx, r.original)
 	}
-	item := items.Properties(j.to.Location, j.item)
+	item := items.Properties(rec.to.Location, rec.item)
 	delete(item, items.CorrectionProperty)
 	message := cmp.Or(r.processed, r.original).GetContext()
-	if hide := j.to.HideCredentials; hide != nil {
+	if hide := rec.to.HideCredentials; hide != nil {
 		item = hide(item)
 		message = hide(message)
 	}
-	r.Name = j.name()
+	r.Name = rec.name()
 	r.Context = boundedContext(item, message)
 	if r.pushed {
 		r.Context[items.PushedProperty] = "true"
 	}
-	r.Attempts = j.failedAttempts()
+	r.Attempts = rec.failedAttempts()
 	r.Outstanding = r.Outstanding || o.fate.current().IsOutstanding()
 	if err := r.commit(); err != nil {
 		return err
 	}
-	j.countFailed()
-	j.addEvent(Event{Kind: "suspended", Text: r.Reason})
+	rec.countFailed()
+	rec.addEvent(Event{Kind: "suspended", Text: r.Reason})
 	// An operator may have issued a command before this owner recorded the suspension locally.
-	o.fate.store.Table.ApplyCommand(j.key())
+	o.fate.store.Table.ApplyCommand(rec.key())
 	return nil
 }
 
@@ -185,10 +185,10 @@ func (o *storedItem) Read(ctx context.Context, _ func(*adapterpb.Content) bool) 
 // part is one of the messages into which steps have split an item. The item answers to its own
 // origin once all parts are finished.
 type part struct {
-	journal *journal
-	fate    *itemFate
-	entry   *partEntry
-	m       *Message
+	recorder *recorder
+	fate     *itemFate
+	entry    *partEntry
+	m        *Message
 }
 
 func (o *part) Begin(_ context.Context, a items.Action) (items.Action, error) { return a, nil }
@@ -201,18 +201,18 @@ func (o *part) Read(context.Context, func(*adapterpb.Content) bool) (*adapterpb.
 }
 
 func (o *part) Settle(context.Context) error {
-	o.entry.finish(&o.journal.rows)
+	o.entry.finish(&o.recorder.rows)
 	o.fate.recordEnd("settled", "")
 	return nil
 }
 
 func (o *part) Reject(_ context.Context, r rejection) error {
-	o.journal.log().Warn("part suspended", "reason", r.Reason, "part_of", o.journal.partOf)
-	text := r.Reason + "; resume or discard message " + o.journal.itemID()
+	o.recorder.log().Warn("part suspended", "reason", r.Reason, "part_of", o.recorder.partOf)
+	text := r.Reason + "; resume or discard message " + o.recorder.itemID()
 	r.Reason = shortened(r.Reason)
 	if err := r.commit(); err != nil {
 		return err
 	}
-	o.journal.addEvent(Event{Kind: "suspended", Text: text})
+	o.recorder.addEvent(Event{Kind: "suspended", Text: text})
 	return nil
 }

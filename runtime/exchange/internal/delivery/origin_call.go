@@ -76,11 +76,11 @@ func splitCall(m *Message) (response *Message, request *adapterpb.Part) {
 // restart the location, so they are looked up for every try.
 func (d *Delivery) processCall(ctx context.Context, o *call) error {
 	d.runner.isOutdated = func() bool {
-		policy, _ := d.cfg.calledPort(d.journal.item)
+		policy, _ := d.cfg.calledPort(d.recorder.item)
 		return policy.ResponseSteps != d.cfg.Steps
 	}
 	for {
-		policy, err := d.cfg.calledPort(d.journal.item)
+		policy, err := d.cfg.calledPort(d.recorder.item)
 		if err != nil {
 			return d.suspendFor(ctx, because(reasons.ChainFailed, err.Error()))
 		}
@@ -106,7 +106,7 @@ func (d *Delivery) replyIfLast(ctx context.Context, o *call) error {
 		return nil
 	}
 	m := d.steps.m // nil if a step has dropped it
-	if err := d.responses.answerSender(ctx, lastAnswer{verdict: adapterpb.Verdict_VERDICT_DELIVERED, response: asResponse(m, d.journal.item)}); err != nil {
+	if err := d.responses.answerSender(ctx, lastAnswer{verdict: adapterpb.Verdict_VERDICT_DELIVERED, response: asResponse(m, d.recorder.item)}); err != nil {
 		return err
 	}
 	o.replied = true

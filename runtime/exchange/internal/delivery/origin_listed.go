@@ -24,20 +24,20 @@ func (o *listedItem) Retains() bool { return true }
 
 func (o *listedItem) Begin(ctx context.Context, a items.Action) (items.Action, error) {
 	if a == items.DeliverAgain {
-		o.journal.uncounted = true
+		o.recorder.uncounted = true
 		return o.reuseKey(ctx, nil)
 	}
 	if a != items.CheckRemoval {
 		return a, nil
 	}
-	key := o.journal.key()
+	key := o.recorder.key()
 	content, err := o.readIfDifferent(ctx)
 	if err != nil {
 		return items.NoAction, err
 	}
 	if content == nil {
-		o.journal.log().Warn("item is still at the source although its removal was confirmed; it is not delivered again")
-		o.source.NotRemoved(key, o.journal.name())
+		o.recorder.log().Warn("item is still at the source although its removal was confirmed; it is not delivered again")
+		o.source.NotRemoved(key, o.recorder.name())
 		return items.NoAction, nil
 	}
 	return o.reuseKey(ctx, content)
@@ -50,9 +50,9 @@ func (o *listedItem) reuseKey(ctx context.Context, content *adapterpb.Content) (
 			return items.NoAction, fmt.Errorf("forget the earlier item with this key: %w", err)
 		}
 	}
-	o.source.KeyReused(o.journal.key())
-	o.journal.id = ""
-	o.journal.fresh = true
+	o.source.KeyReused(o.recorder.key())
+	o.recorder.id = ""
+	o.recorder.fresh = true
 	o.content = content
 	return items.DeliverNew, nil
 }
@@ -60,7 +60,7 @@ func (o *listedItem) reuseKey(ctx context.Context, content *adapterpb.Content) (
 // readIfDifferent reads a settled item that is listed again. It returns the content only on proof
 // that it is a different item.
 func (o *listedItem) readIfDifferent(ctx context.Context) (*adapterpb.Content, error) {
-	was := o.source.RemovedContent(o.journal.key())
+	was := o.source.RemovedContent(o.recorder.key())
 	if was == 0 {
 		return nil, nil
 	}
@@ -73,7 +73,7 @@ func (o *listedItem) readIfDifferent(ctx context.Context) (*adapterpb.Content, e
 	case kind == adapterpb.Error_GONE:
 		return nil, errEnded // the listing was stale
 	case kind == adapterpb.Error_RETRYABLE && errors.As(err, new(*ports.AdapterError)):
-		if _, giveUp := o.source.ReadFailed(o.journal.key()); giveUp {
+		if _, giveUp := o.source.ReadFailed(o.recorder.key()); giveUp {
 			return nil, nil
 		}
 	}
@@ -109,6 +109,6 @@ func (o *listedItem) Settle(ctx context.Context) error {
 }
 
 func (o *listedItem) removed(ctx context.Context) error {
-	o.source.Removed(o.journal.key(), cmp.Or(o.reader.hash, o.fate.current().GetContent()))
+	o.source.Removed(o.recorder.key(), cmp.Or(o.reader.hash, o.fate.current().GetContent()))
 	return o.wholeItem.Settle(ctx)
 }

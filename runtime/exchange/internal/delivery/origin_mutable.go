@@ -29,7 +29,7 @@ import (
 type mutableItem struct{ *listedItem }
 
 func (o mutableItem) Begin(ctx context.Context, a items.Action) (items.Action, error) {
-	if forgotten, ok := o.fate.store.Releasing.Load(o.journal.key()); ok { // that commit would erase a new intent
+	if forgotten, ok := o.fate.store.Releasing.Load(o.recorder.key()); ok { // that commit would erase a new intent
 		select {
 		case <-forgotten.(chan struct{}):
 		case <-ctx.Done():
@@ -47,14 +47,14 @@ func (o mutableItem) Begin(ctx context.Context, a items.Action) (items.Action, e
 func (o mutableItem) dropEarlierCopy(ctx context.Context) error {
 	fate := o.fate.current()
 	store := o.copy.store
-	if fate == nil || !store.Has(o.journal.key()) {
+	if fate == nil || !store.Has(o.recorder.key()) {
 		return nil
 	}
-	message, content, _ := store.Contents.Find(ctx, store.Record, o.journal.key()) // Read reports an error
+	message, content, _ := store.Contents.Find(ctx, store.Record, o.recorder.key()) // Read reports an error
 	if message == fate.GetMessageId() || !protocol.DigestsDiffer(fate.GetContent(), content.GetDigest()) {
 		return nil
 	}
-	o.journal.log().Info("dropping the stored copy of an earlier version of the item", "earlier_message", message)
+	o.recorder.log().Info("dropping the stored copy of an earlier version of the item", "earlier_message", message)
 	_, err := o.copy.discard()
 	return err
 }
@@ -77,7 +77,7 @@ func (o mutableItem) Settle(ctx context.Context) error {
 			return err
 		}
 	}
-	o.journal.at(AtSettled)
+	o.recorder.at(AtSettled)
 	if _, err := o.copy.discard(); err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (f *itemFate) reportAmbiguous(ctx context.Context) error {
 
 // release forgets the fate. Only the next message with the same key waits for that commit.
 func (o mutableItem) release(ctx context.Context) {
-	key := o.journal.key()
+	key := o.recorder.key()
 	store := o.fate.store
 	defer o.source.Released(key)
 	if o.fate.skipsLedger() {
@@ -110,7 +110,7 @@ func (o mutableItem) release(ctx context.Context) {
 		store.Releasing.Delete(key)
 		close(forgotten)
 		if err == nil { // otherwise the tenure has ended
-			o.journal.at(AtDone)
+			o.recorder.at(AtDone)
 		}
 	})
 }
@@ -120,8 +120,8 @@ func (o mutableItem) release(ctx context.Context) {
 func (k *keptCopy) discard() (*adapterpb.Content, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.store.Drop(k.journal.key())
-	if k.store.Has(k.journal.key()) {
+	k.store.Drop(k.recorder.key())
+	if k.store.Has(k.recorder.key()) {
 		return nil, errors.New("cannot delete the item's stored content; retrying automatically")
 	}
 	content := k.whole
@@ -172,11 +172,11 @@ func (d *Delivery) supersede(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("forget the item's earlier version: %w", err)
 	}
-	id := d.journal.to.NewID()
+	id := d.recorder.to.NewID()
 	d.fate.recordAbandoned("settled", "the item changed before every port had it; its current version is message "+id, fate, apitypes.OutcomeReplaced)
 	d.copy.setID(id)
-	d.journal.fresh = true
-	d.journal.uncounted = true
+	d.recorder.fresh = true
+	d.recorder.uncounted = true
 	d.fate.clearDoubt()
 	return d.accept(ctx, content)
 }
@@ -196,7 +196,7 @@ func (d *Delivery) checkForEdit(ctx context.Context, s *portSend) error {
 	switch {
 	case time.Since(d.reader.readAt) < refreshAfter:
 		return nil
-	case d.activity.large.Load(), d.cfg.Store.Has(d.journal.key()):
+	case d.activity.large.Load(), d.cfg.Store.Has(d.recorder.key()):
 		return nil
 	case s.doubt.open, s.receipt != "", items.IsPartlySent(d.fate.current()):
 		return nil

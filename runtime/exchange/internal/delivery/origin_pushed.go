@@ -105,7 +105,7 @@ func (o *pushedItem) reportNotReplayed(ctx context.Context) error {
 // notices and events out of the ledger.
 func (o *pushedItem) noticeRepeat(ctx context.Context, text string) error {
 	if o.job.RepeatNoticed {
-		o.journal.addEvent(Event{Kind: "delivery-inferred", Text: text})
+		o.recorder.addEvent(Event{Kind: "delivery-inferred", Text: text})
 		return nil
 	}
 	err := o.fate.report(ctx, "delivery-inferred", "", text)
@@ -156,7 +156,7 @@ func (o *pushedItem) verdict(ctx context.Context, v adapterpb.Verdict, reason st
 	if confirmed && outstanding {
 		// If this fails, the item merely stays outstanding.
 		_ = o.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Acknowledged{Acknowledged: &pb.Acknowledged{}}})
-		o.fate.store.Table.ApplyCommand(o.journal.key()) // the commit may have replaced a command's result in the table
+		o.fate.store.Table.ApplyCommand(o.recorder.key()) // the commit may have replaced a command's result in the table
 	}
 	return settleError(refusal, err)
 }

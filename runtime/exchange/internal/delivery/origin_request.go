@@ -44,7 +44,7 @@ type request struct {
 }
 
 func (o *request) Describe(i *pb.Intend, m *Message) {
-	r := o.journal.item.GetRequest()
+	r := o.recorder.item.GetRequest()
 	i.Request = &pb.RequestKey{Fingerprint: r.GetFingerprint(), RememberMs: r.GetRememberMs()}
 	o.wholeItem.Describe(i, m)
 }
@@ -59,9 +59,9 @@ func (o *request) answer(ctx context.Context, v adapterpb.Verdict, reason string
 	if o.answered {
 		return
 	}
-	r := o.journal.item.GetRequest()
+	r := o.recorder.item.GetRequest()
 	fate := o.fate.current()
-	a := &adapterpb.Answer{MessageId: o.journal.id, Fingerprint: r.GetFingerprint()}
+	a := &adapterpb.Answer{MessageId: o.recorder.id, Fingerprint: r.GetFingerprint()}
 	if why := o.failure(v, fate); why != "" {
 		v = adapterpb.Verdict_VERDICT_REJECTED
 		reason = why
@@ -116,7 +116,7 @@ func RepeatRefusal(ctx context.Context, cfg *Config, job items.Job, session *sou
 func ReportAmbiguous(ctx context.Context, cfg *Config, c items.Candidate, id string) error {
 	c.Kind = items.Accepted
 	d := New(cfg, items.Job{Candidate: c}, nil)
-	d.journal.id = id
+	d.recorder.id = id
 	if !c.Item.GetRequest().GetAmbiguous() {
 		return d.fate.report(ctx, "delivery-inferred", "", reasonKeyOnly)
 	}
@@ -131,10 +131,10 @@ func StoreRequest(ctx context.Context, cfg *Config, c items.Candidate, session *
 	d := New(cfg, items.Job{Candidate: c}, session)
 	defer func() { d.reader.room.Free() }()
 	o := d.origin.(*request)
-	d.journal.identify()
+	d.recorder.identify()
 	content, _, err := o.Read(ctx, nil)
 	if err == nil {
-		err = cfg.Store.Add(ctx, kept.Copy{Record: cfg.Store.Record, Message: d.journal.id, Item: c.Item, Content: content})
+		err = cfg.Store.Add(ctx, kept.Copy{Record: cfg.Store.Record, Message: d.recorder.id, Item: c.Item, Content: content})
 	}
 	mayBeStored := cfg.Store.Has(c.Key()) // before a repeat can store it
 	finished()
@@ -146,9 +146,9 @@ func StoreRequest(ctx context.Context, cfg *Config, c items.Candidate, session *
 	case !mayBeStored:
 		cfg.Observers.Status.SetError(err)
 		m := d.reader.message(content)
-		d.journal.describeRows(m, nil)
-		d.journal.recordReceived(m, "")
-		d.journal.queueDecision(nil, &tracking.Decision{End: apitypes.OutcomeDiscarded})
+		d.recorder.describeRows(m, nil)
+		d.recorder.recordReceived(m, "")
+		d.recorder.queueDecision(nil, &tracking.Decision{End: apitypes.OutcomeDiscarded})
 		d.fate.flushRows(ctx)
 		o.recordRefusal(nil, err.Error())
 		o.answer(ctx, adapterpb.Verdict_VERDICT_RETRY, err.Error())
@@ -181,7 +181,7 @@ func (o *awaitedRequest) Begin(ctx context.Context, a items.Action) (items.Actio
 	if a != items.DeferItem && o.replaceRefused(ctx) {
 		a = items.DeliverNew
 	}
-	r := o.journal.item.GetRequest()
+	r := o.recorder.item.GetRequest()
 	fate := o.fate.current()
 	repeated := fate != nil && a != items.DeferItem && fate.GetRequest().GetFingerprint() == r.GetFingerprint()
 	if repeated && o.job.IsDoubtfulRepeat(o.job.First) {
@@ -191,7 +191,7 @@ func (o *awaitedRequest) Begin(ctx context.Context, a items.Action) (items.Actio
 	}
 	switch first := fate.GetRequest().GetFingerprint(); {
 	case fate != nil && first != r.GetFingerprint(): // the key belongs to another request
-		o.journal.to.RecordConflict(o.journal.key(), fate.GetMessageId())
+		o.recorder.to.RecordConflict(o.recorder.key(), fate.GetMessageId())
 		o.session.Answer(ctx, adapterpb.Verdict_VERDICT_RETRY, "", &adapterpb.Answer{Fingerprint: first, Serial: r.GetSerial()})
 		o.answered = true
 		return items.NoAction, errEnded
@@ -214,7 +214,7 @@ func (o *awaitedRequest) Begin(ctx context.Context, a items.Action) (items.Actio
 // replaceRefused forgets a refused request that this one corrects, and reports whether it did.
 func (o *awaitedRequest) replaceRefused(ctx context.Context) bool {
 	fate := o.fate.current()
-	if !items.IsCorrectable(fate) || fate.GetRequest().GetFingerprint() == o.journal.item.GetRequest().GetFingerprint() {
+	if !items.IsCorrectable(fate) || fate.GetRequest().GetFingerprint() == o.recorder.item.GetRequest().GetFingerprint() {
 		return false
 	}
 	return o.fate.startOver(ctx) == nil
@@ -239,7 +239,7 @@ func (o *awaitedRequest) Reject(ctx context.Context, r rejection) error {
 
 // canRefuse reports whether the request can be left to its sender, as if it had never come.
 func (o *awaitedRequest) canRefuse() bool {
-	return !o.fate.isDelivered() && !items.IsPartlySent(o.fate.current()) && !o.copy.store.Has(o.journal.key())
+	return !o.fate.isDelivered() && !items.IsPartlySent(o.fate.current()) && !o.copy.store.Has(o.recorder.key())
 }
 
 // refuse forgets a request that no port has, and tells its sender.
@@ -254,8 +254,8 @@ func (o *awaitedRequest) refuse(ctx context.Context, v adapterpb.Verdict, reason
 }
 
 func (o *request) recordRefusal(was *pb.Fate, reason string) {
-	o.journal.log().Info("request refused", "reason", reason)
-	o.journal.countFailed()
+	o.recorder.log().Info("request refused", "reason", reason)
+	o.recorder.countFailed()
 	o.fate.recordAbandoned("discarded", "the sender was told that the request failed: "+reason, was, apitypes.OutcomeDiscarded)
 }
 

@@ -24,7 +24,7 @@ type result struct {
 	sends *fanOut
 	send  *portSend
 	// journal, own and call are those of the result's delivery. call is nil for a plain response.
-	journal  *journal
+	recorder *recorder
 	own      *itemFate
 	call     *call
 	response *kept.Copy
@@ -47,7 +47,7 @@ type result struct {
 func (f *fanOut) newResult(s *portSend, response *kept.Copy) *result {
 	p := f.fate.current().ProgressAt(s.port)
 	was := p.GetResult()
-	response.Item.Context[itemcontext.ItemID] = f.journal.itemID()
+	response.Item.Context[itemcontext.ItemID] = f.recorder.itemID()
 	return &result{
 		sends: f, send: s, response: response, state: p.GetState(), fate: was.GetFate(), keptOn: was.GetKeptOn(),
 		hash: was.GetFate().GetContent(), lookupHash: was.GetLookupHash(), mayBeStored: s.state == continuingChain,
@@ -78,7 +78,7 @@ func (o *result) Settle(ctx context.Context) error {
 			return err
 		}
 	}
-	o.sends.journal.rows.add(forPort(o.send.port, o.journal.rows.takeRest())...)
+	o.sends.recorder.rows.add(forPort(o.send.port, o.recorder.rows.takeRest())...)
 	if err := o.finish(ctx); err != nil {
 		return err
 	}
@@ -98,10 +98,10 @@ func (o *result) Reject(ctx context.Context, r rejection) error {
 		}
 	}
 	if cfg := o.sends.cfg; cfg.ArchiveSuspended && !cfg.ArchiveAll && r.processed != nil {
-		o.journal.archiveContent(ctx, r.original)
+		o.recorder.archiveContent(ctx, r.original)
 	}
 	o.reason = reason
-	o.journal.addEvent(Event{Kind: "suspended", Text: reason + "; resume or discard message " + o.journal.itemID()})
+	o.recorder.addEvent(Event{Kind: "suspended", Text: reason + "; resume or discard message " + o.recorder.itemID()})
 	return nil
 }
 
@@ -109,7 +109,7 @@ func (o *result) hasSender() bool { return o.call != nil && o.call.responses.sen
 
 // put finishes the port together with a delivered result, unless Settle still has work to do.
 func (o *result) put(ctx context.Context, fate *pb.Fate, rows []row) error {
-	o.sends.journal.rows.add(forPort(o.send.port, rows)...)
+	o.sends.recorder.rows.add(forPort(o.send.port, rows)...)
 	if fate.GetState() == pb.Fate_DELIVERED && !items.HasReceipts(fate) && !o.hasSender() {
 		return o.finish(ctx)
 	}
@@ -290,7 +290,7 @@ func (o *result) lost(why string) error {
 // suspendLost returns the suspension of a message that cannot continue without a port's stored response.
 func (f *fanOut) suspendLost(port, why string) error {
 	reason := fmt.Sprintf("send port %q has the message, but %s; `fairlead message resume %s --to %[1]s` repeats the call instead",
-		port, why, f.journal.itemID())
+		port, why, f.recorder.itemID())
 	if unconfirmed := f.responses.resultAt(port).GetFate().UnconfirmedPorts(); len(unconfirmed) > 0 {
 		reason += "; check " + strings.Join(unconfirmed, ", ") + " first, where the earlier result may have arrived"
 	}

@@ -115,14 +115,14 @@ func (p *processing) run(ctx context.Context, m *Message, steps ports.Pipeline, 
 	if err != nil {
 		return err
 	}
-	p.runner.journal.at(AtProcessed)
-	p.runner.journal.recordCounts("", result)
+	p.runner.recorder.at(AtProcessed)
+	p.runner.recorder.recordCounts("", result)
 	if result.Split {
 		p.parts = &partSet{digest: result.Digest, count: result.Count, outcomes: result.Outcomes()}
 		return nil
 	}
 	only, err := result.Only()
-	p.runner.journal.recordProcessed("", m, only.Message)
+	p.runner.recorder.recordProcessed("", m, only.Message)
 	switch {
 	case err != nil:
 		return err
@@ -180,11 +180,11 @@ func (p *processing) reprocess(ctx context.Context, m *Message) (*Message, error
 
 // stepRunner runs the steps of a location or port for one message.
 type stepRunner struct {
-	journal *journal
-	fate    *itemFate
-	halt    *halt
-	spool   *spool.Spool
-	warned  atomic.Bool // the log says that the steps cannot run
+	recorder *recorder
+	fate     *itemFate
+	halt     *halt
+	spool    *spool.Spool
+	warned   atomic.Bool // the log says that the steps cannot run
 	// isOutdated, if not nil, reports whether a deployment has replaced the steps that run waits for.
 	isOutdated func() bool
 }
@@ -229,10 +229,10 @@ func (r *stepRunner) try(ctx context.Context, steps ports.Pipeline, m *Message, 
 		return nil, nil, cmp.Or(ctx.Err(), err)
 	}
 	if !r.warned.Swap(true) {
-		r.journal.log().Warn("cannot run steps; retrying", "error", err)
+		r.recorder.log().Warn("cannot run steps; retrying", "error", err)
 	}
-	r.journal.to.Status.Note(r.journal.name(), err)
-	r.journal.noteUndelivered(because(cmp.Or(reasons.CodeOf(err), reasons.Steps), err.Error()))
+	r.recorder.to.Status.Note(r.recorder.name(), err)
+	r.recorder.noteUndelivered(because(cmp.Or(reasons.CodeOf(err), reasons.Steps), err.Error()))
 	r.halt.waited.Store(true)
 	return nil, nil, stepsUnavailable{err}
 }

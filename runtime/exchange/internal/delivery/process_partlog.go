@@ -127,10 +127,10 @@ func (l *partLog) commitPending(ctx context.Context) {
 			parts.Open = append(parts.Open, &pb.OpenPart{Index: index, Fate: fate})
 		}
 		slices.SortStableFunc(b.draws, func(a, b *pb.Draw) int { return cmp.Compare(a.Part, b.Part) })
-		l.item.journal.rows.add(forPort("", b.rows)...)
+		l.item.recorder.rows.add(forPort("", b.rows)...)
 		b.drawn, l.failed = l.item.commitDraws(ctx, b.draws, partsChange(parts, b.finished, l.steps))
 	} else {
-		l.item.journal.rows.restore(forPort("", b.rows))
+		l.item.recorder.rows.restore(forPort("", b.rows))
 	}
 	b.err = l.failed
 	close(b.done)
@@ -151,7 +151,7 @@ type partEntry struct {
 func (p *partEntry) put(ctx context.Context, fate *pb.Fate, rows []row) error {
 	switch {
 	case p.finished:
-		p.log.item.journal.rows.restore(forPort("", rows))
+		p.log.item.recorder.rows.restore(forPort("", rows))
 		return nil
 	case fate.GetState() == pb.Fate_DELIVERED && !items.HasReceipts(fate):
 		err := p.log.await(ctx, p.log.finish(p.index, fate, rows))

@@ -72,10 +72,10 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 	if err := d.beginParts(ctx); err != nil {
 		return err
 	}
-	d.journal.reportArrival(&d.fate, d.m)
+	d.recorder.reportArrival(&d.fate, d.m)
 	committed := d.fate.current().GetParts()
 	s := &partSender{
-		cfg: d.cfg, item: &d.journal, halt: d.halt, lane: d.job.Lane, originals: d.job.Originals,
+		cfg: d.cfg, item: &d.recorder, halt: d.halt, lane: d.job.Lane, originals: d.job.Originals,
 		log: newPartLog(&d.fate, d.steps.parts, d.steps.id, committed), next: committed.GetNext(),
 		open: openParts(committed), window: partsInFlight{activity: d.activity, finished: make(chan int64, PartWindow)}, ports: d.fate.current().GetPending(),
 		catchingUp: committed.GetCatchingUp() && d.cfg.Router.HasRoutes(), settling: d.sends.settling,
@@ -85,10 +85,10 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 		s.ports = d.choice.chosen
 	}
 	err := s.run(ctx)
-	d.journal.recordTally(&s.tally, committed, d.fate.current().GetParts())
+	d.recorder.recordTally(&s.tally, committed, d.fate.current().GetParts())
 	switch operator := (*suspension)(nil); {
 	case d.fate.isDelivered():
-		d.journal.countCompleted()
+		d.recorder.countCompleted()
 		return nil
 	case err != nil:
 		d.fate.markInDoubt()
@@ -153,17 +153,17 @@ func (d *Delivery) beginParts(ctx context.Context) error {
 	state := parts.state(0, before.GetSerial()+1)
 	state.Path = d.path()
 	if parts.dropped != "" {
-		d.journal.queueDecision(nil, &tracking.Decision{End: apitypes.OutcomeFilteredOut})
+		d.recorder.queueDecision(nil, &tracking.Decision{End: apitypes.OutcomeFilteredOut})
 	}
 	err = d.fate.commit(ctx, append(changes, partsChange(state, nil, d.steps.id))...)
 	if err != nil {
 		return d.intentFailed(err)
 	}
 	if parts.dropped != "" {
-		d.journal.recordDecision(Event{Kind: "dropped", Text: parts.dropped}, tracking.Decision{End: apitypes.OutcomeFilteredOut})
+		d.recorder.recordDecision(Event{Kind: "dropped", Text: parts.dropped}, tracking.Decision{End: apitypes.OutcomeFilteredOut})
 	} else if parts.count > 0 {
-		text := fmt.Sprintf("into %d parts; the first is message %s", parts.count, pipeline.PartID(d.journal.id, 0))
-		d.journal.recordDecision(Event{Kind: "split", Text: text}, tracking.Decision{Parts: parts.count})
+		text := fmt.Sprintf("into %d parts; the first is message %s", parts.count, pipeline.PartID(d.recorder.id, 0))
+		d.recorder.recordDecision(Event{Kind: "split", Text: text}, tracking.Decision{Parts: parts.count})
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (d *Delivery) beginParts(ctx context.Context) error {
 // partSender makes one pass over the parts of an item.
 type partSender struct {
 	cfg  *Config
-	item *journal
+	item *recorder
 	halt *halt
 	log  *partLog
 	lane string
@@ -248,17 +248,17 @@ func (s *partSender) mustStop() bool {
 func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *Delivery {
 	item := &adapterpb.Item{Key: fmt.Sprintf("%s#%d", s.item.key(), index+1), Context: o.Message.GetContext()}
 	d := newDelivery(s.cfg, items.Job{Candidate: items.Candidate{Item: item}, Fate: fate, InDoubt: fate != nil, Backlog: !s.cfg.Ordered}, s.halt, s.window.activity)
-	d.journal.descendFrom(s.item, o.Message.GetId())
-	d.journal.partOf = s.item.id
-	d.journal.tally = &s.tally
-	d.journal.rows.source.parts = s.log.parts.count
-	d.journal.describeRows(o.Message, fate)
+	d.recorder.descendFrom(s.item, o.Message.GetId())
+	d.recorder.partOf = s.item.id
+	d.recorder.tally = &s.tally
+	d.recorder.rows.source.parts = s.log.parts.count
+	d.recorder.describeRows(o.Message, fate)
 	d.sends.settling = s.settling
 	d.sends.originals = items.OriginalsOfPart(s.originals, index)
 	entry := &partEntry{log: s.log, index: index}
 	d.fate.parent = s.log.item
 	d.fate.slot = entry
-	d.origin = &part{journal: &d.journal, fate: &d.fate, entry: entry, m: o.Message}
+	d.origin = &part{recorder: &d.recorder, fate: &d.fate, entry: entry, m: o.Message}
 	d.m = o.Message
 	d.responses.lane = s.lane
 	d.choice.chosen = s.ports
@@ -307,14 +307,14 @@ func (d *Delivery) sendPart(ctx context.Context, o pipeline.Outcome) error {
 		return nil
 	}
 	if fate == nil {
-		d.journal.traceReceive(fate, d.m)
-		d.journal.recordReceived(d.m, fmt.Sprintf("part %d of message %s", o.Index+1, d.journal.partOf))
+		d.recorder.traceReceive(fate, d.m)
+		d.recorder.recordReceived(d.m, fmt.Sprintf("part %d of message %s", o.Index+1, d.recorder.partOf))
 	}
 	switch {
 	case d.fate.isDelivered():
 	case o.Dropped != "":
-		d.journal.queueDecision(nil, &tracking.Decision{End: apitypes.OutcomeFilteredOut})
-		d.journal.recordDecision(Event{Kind: "dropped", Text: o.Dropped}, tracking.Decision{End: apitypes.OutcomeFilteredOut})
+		d.recorder.queueDecision(nil, &tracking.Decision{End: apitypes.OutcomeFilteredOut})
+		d.recorder.recordDecision(Event{Kind: "dropped", Text: o.Dropped}, tracking.Decision{End: apitypes.OutcomeFilteredOut})
 	default:
 		if o.Failure != nil && pendingFailure(fate) == nil {
 			if err := d.fail(ctx, o.Failure); err != nil {
@@ -373,7 +373,7 @@ func (d *Delivery) path() uint64 {
 	if !d.origin.Retains() {
 		return 0
 	}
-	return items.PathHash(d.journal.item.GetContext())
+	return items.PathHash(d.recorder.item.GetContext())
 }
 
 // partlyDelivered returns the replica's fate of another, partly delivered file with an item's path, or nil.
@@ -405,9 +405,9 @@ func (d *Delivery) checkReplacement(ctx context.Context) error {
 	if path == 0 || d.steps.parts.count == 0 {
 		return nil
 	}
-	was := d.cfg.Source.PartlyDelivered(d.journal.key(), path)
+	was := d.cfg.Source.PartlyDelivered(d.recorder.key(), path)
 	if was == nil && d.cfg.Shared { // another node may have suspended it
-		was = d.cfg.Fates.partlyDelivered(d.journal.key(), path)
+		was = d.cfg.Fates.partlyDelivered(d.recorder.key(), path)
 	}
 	if was == nil {
 		return nil

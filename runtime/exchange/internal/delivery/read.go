@@ -33,10 +33,10 @@ const (
 
 // reader reads an item's content into memory or the spool.
 type reader struct {
-	journal *journal
-	session *sources.Session
-	spool   *spool.Spool
-	claims  Claims
+	recorder *recorder
+	session  *sources.Session
+	spool    *spool.Spool
+	claims   Claims
 
 	room *spool.Reservation
 	// hash is the hash of the content as the source gave it, or 0 until it has been read.
@@ -91,18 +91,18 @@ func (d *Delivery) accept(ctx context.Context, content *adapterpb.Content) error
 	d.reader.readAt = time.Now()
 	d.reader.gone = content.GetGone()
 	d.copy.hold(ctx, content)
-	d.journal.to.Status.Note(d.journal.name(), nil)
-	if d.journal.hasHistory() {
-		d.journal.describeRows(d.m, d.fate.current())
-		d.journal.recordReceived(d.m, d.journal.waited())
-		d.journal.recordDropped("", content.GetDropped())
-	} else if to := d.journal.to; to.Quiet && to.Untracked != nil {
+	d.recorder.to.Status.Note(d.recorder.name(), nil)
+	if d.recorder.hasHistory() {
+		d.recorder.describeRows(d.m, d.fate.current())
+		d.recorder.recordReceived(d.m, d.recorder.waited())
+		d.recorder.recordDropped("", content.GetDropped())
+	} else if to := d.recorder.to; to.Quiet && to.Untracked != nil {
 		to.Untracked(to.Location)
 	}
 	if d.cfg.ArchiveAll {
-		d.journal.archiveContent(ctx, d.m)
+		d.recorder.archiveContent(ctx, d.m)
 	}
-	d.journal.at(AtTaken)
+	d.recorder.at(AtTaken)
 	return nil
 }
 
@@ -129,8 +129,8 @@ func (d *Delivery) reread(ctx context.Context) error {
 
 // take reserves spool space and reads the content from the source. See origin.Read for mayStream.
 func (r *reader) take(ctx context.Context, mayStream func(*adapterpb.Content) bool) (*adapterpb.Content, *growing.Content, error) {
-	r.journal.identify() // IDs follow the order of pickup
-	size := r.journal.item.GetSize()
+	r.recorder.identify() // IDs follow the order of pickup
+	size := r.recorder.item.GetSize()
 	if size < 0 {
 		size = unknownSize
 	}
@@ -138,12 +138,12 @@ func (r *reader) take(ctx context.Context, mayStream func(*adapterpb.Content) bo
 	if size > spool.InlineMax {
 		room = size
 	}
-	err := r.reserve(ctx, min(room, r.journal.item.GetSize()), room)
-	t := &adapterpb.Take{Serial: r.journal.item.GetRequest().GetSerial(), MaxBytes: 2*size + 1<<20}
+	err := r.reserve(ctx, min(room, r.recorder.item.GetSize()), room)
+	t := &adapterpb.Take{Serial: r.recorder.item.GetRequest().GetSerial(), MaxBytes: 2*size + 1<<20}
 	var growth *growing.Content
 	switch {
 	case err != nil || size <= unspooledMax:
-	case r.journal.item.GetMutable(): // most are small, and none is streamed, because the intent needs the digest
+	case r.recorder.item.GetMutable(): // most are small, and none is streamed, because the intent needs the digest
 		t.SpoolDir = r.room.Dir()
 	default:
 		t.SpoolDir, err = r.room.Path()
@@ -171,12 +171,12 @@ func (r *reader) take(ctx context.Context, mayStream func(*adapterpb.Content) bo
 func (r *reader) reserve(ctx context.Context, minimum, estimate int64) error {
 	r.room.Free()
 	waited := false
-	room, err := r.spool.ReserveBetween(ctx, r.journal.to.Location, minimum, estimate, func() {
+	room, err := r.spool.ReserveBetween(ctx, r.recorder.to.Location, minimum, estimate, func() {
 		waited = true
-		r.journal.to.Status.WaitingForSpool(1)
+		r.recorder.to.Status.WaitingForSpool(1)
 	})
 	if waited {
-		r.journal.to.Status.WaitingForSpool(-1)
+		r.recorder.to.Status.WaitingForSpool(-1)
 	}
 	if err != nil {
 		return err
@@ -187,10 +187,10 @@ func (r *reader) reserve(ctx context.Context, minimum, estimate int64) error {
 
 // message builds the message. It is the same at every attempt.
 func (r *reader) message(content *adapterpb.Content) *Message {
-	r.journal.identify()
-	properties := make(map[string]string, len(r.journal.item.GetContext())+len(content.GetContext())+3)
+	r.recorder.identify()
+	properties := make(map[string]string, len(r.recorder.item.GetContext())+len(content.GetContext())+3)
 	if content.GetDigest() == 0 {
-		maps.Copy(properties, r.journal.item.GetContext())
+		maps.Copy(properties, r.recorder.item.GetContext())
 	}
 	maps.Copy(properties, content.GetContext())
 	if r.claims.Location != "" {
@@ -204,9 +204,9 @@ func (r *reader) message(content *adapterpb.Content) *Message {
 	delete(properties, inheritedProperty)
 	delete(properties, items.LaneProperty)
 	delete(properties, items.CorrectionProperty)
-	properties["fairlead.id"] = r.journal.id
-	properties["fairlead.location"] = r.journal.to.Location
-	if id, err := uuid.Parse(r.journal.id); err == nil {
+	properties["fairlead.id"] = r.recorder.id
+	properties["fairlead.location"] = r.recorder.to.Location
+	if id, err := uuid.Parse(r.recorder.id); err == nil {
 		sec, nsec := id.Time().UnixTime()
 		properties["fairlead.received_at"] = time.Unix(sec, nsec).UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano)
 	}
@@ -215,7 +215,7 @@ func (r *reader) message(content *adapterpb.Content) *Message {
 			part.Format = nil
 		}
 	}
-	return &Message{Id: r.journal.id, Context: properties, Parts: content.GetParts()}
+	return &Message{Id: r.recorder.id, Context: properties, Parts: content.GetParts()}
 }
 
 // handleReadError decides what a failed read means for the item. It never returns nil.
@@ -236,11 +236,11 @@ func (d *Delivery) handleReadError(ctx context.Context, err error) error {
 	case adapterpb.Error_PERMANENT:
 		return d.suspendFor(ctx, because(reasons.Unreadable, "cannot read the item: "+a.Text))
 	case adapterpb.Error_RETRYABLE:
-		if n, giveUp := d.cfg.Source.ReadFailed(d.journal.key()); giveUp {
+		if n, giveUp := d.cfg.Source.ReadFailed(d.recorder.key()); giveUp {
 			return d.suspendFor(ctx, because(reasons.Unreadable, fmt.Sprintf("reading the item failed %d times: %s", n, a.Text)))
 		}
 	}
-	d.journal.countFailed()
+	d.recorder.countFailed()
 	if a.Kind == adapterpb.Error_BUSY { // for example, its writer still has it locked
 		return fmt.Errorf("read: %w", err)
 	}
@@ -253,7 +253,7 @@ func (f *itemFate) handleGone(ctx context.Context, err error) error {
 		return fmt.Errorf("%w; its delivery was in doubt", errGone)
 	}
 	// No part of the item was ever sent to a port, so its fate can be forgotten.
-	f.journal.log().Warn("item vanished before it was read", "error", err)
+	f.recorder.log().Warn("item vanished before it was read", "error", err)
 	was := f.current()
 	if was == nil {
 		return errEnded

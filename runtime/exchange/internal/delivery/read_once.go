@@ -25,10 +25,10 @@ import (
 
 // keptCopy saves one item's content to the location's store when needed. Safe for concurrent use.
 type keptCopy struct {
-	journal *journal
-	store   *Store
-	ports   *Ports
-	fate    *itemFate
+	recorder *recorder
+	store    *Store
+	ports    *Ports
+	fate     *itemFate
 	// readOnce means that the source may drop the item when it is read, without saying so.
 	readOnce bool
 
@@ -40,10 +40,10 @@ type keptCopy struct {
 
 // find returns the item's content from the store, or nil if it is not there.
 func (k *keptCopy) find(ctx context.Context) (*adapterpb.Content, error) {
-	if !k.store.Has(k.journal.key()) {
+	if !k.store.Has(k.recorder.key()) {
 		return nil, nil
 	}
-	message, content, err := k.store.Contents.Find(ctx, k.store.Record, k.journal.key())
+	message, content, err := k.store.Contents.Find(ctx, k.store.Record, k.recorder.key())
 	if errors.Is(err, kept.ErrUnavailable) {
 		return nil, err
 	} else if err != nil {
@@ -51,7 +51,7 @@ func (k *keptCopy) find(ctx context.Context) (*adapterpb.Content, error) {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.journal.id = cmp.Or(k.journal.id, message)
+	k.recorder.id = cmp.Or(k.recorder.id, message)
 	k.stored = content != nil
 	return content, nil
 }
@@ -60,7 +60,7 @@ func (k *keptCopy) find(ctx context.Context) (*adapterpb.Content, error) {
 func (k *keptCopy) setID(id string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.journal.id = id
+	k.recorder.id = id
 }
 
 // keep stores the content. If this node then has the only copy, keep records the node's name in
@@ -77,20 +77,20 @@ func (k *keptCopy) keep(ctx context.Context) error {
 		return nil
 	}
 	record := k.store.Record
-	if err := k.store.Contents.Put(ctx, kept.Copy{Record: record, Message: k.journal.id, Item: k.journal.item, Content: k.whole, Only: k.gone}); err != nil {
+	if err := k.store.Contents.Put(ctx, kept.Copy{Record: record, Message: k.recorder.id, Item: k.recorder.item, Content: k.whole, Only: k.gone}); err != nil {
 		return fmt.Errorf("cannot store the content of a read-once item: %w", err)
 	}
 	k.stored = true
-	if k.store.Contents.IsShared(record, k.journal.key()) {
+	if k.store.Contents.IsShared(record, k.recorder.key()) {
 		return nil
 	}
-	k.journal.log().Info("the source may not provide the item again; keeping its content on this node's disk", "node", k.store.Node)
+	k.recorder.log().Info("the source may not provide the item again; keeping its content on this node's disk", "node", k.store.Node)
 	if k.fate.current() == nil || k.fate.skipsLedger() {
 		return nil
 	}
-	intent := &pb.Intend{MessageId: k.journal.id, KeptOn: k.store.Node, Seeds: k.fate.seeds(k.ports, nil)}
+	intent := &pb.Intend{MessageId: k.recorder.id, KeptOn: k.store.Node, Seeds: k.fate.seeds(k.ports, nil)}
 	if err := k.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Intend{Intend: intent}}); err != nil {
-		k.journal.log().Warn("cannot record in the ledger which node has the item's content", "error", err)
+		k.recorder.log().Warn("cannot record in the ledger which node has the item's content", "error", err)
 	}
 	return nil
 }
@@ -108,14 +108,14 @@ func (k *keptCopy) hold(ctx context.Context, c *adapterpb.Content) {
 		return
 	}
 	if err := k.keep(ctx); err != nil && ctx.Err() == nil {
-		k.journal.to.Status.SetError(err)
-		k.journal.log().Error("cannot store item; the copy in this node's memory may be the only one", "error", err)
+		k.recorder.to.Status.SetError(err)
+		k.recorder.log().Error("cannot store item; the copy in this node's memory may be the only one", "error", err)
 	}
 }
 
 // keptOn returns this node's name, for the intent, if only this node has stored the content.
 func (k *keptCopy) keptOn() string {
-	if key := k.journal.key(); k.store.Has(key) && !k.store.Contents.IsShared(k.store.Record, key) {
+	if key := k.recorder.key(); k.store.Has(key) && !k.store.Contents.IsShared(k.store.Record, key) {
 		return k.store.Node
 	}
 	return ""
@@ -132,7 +132,7 @@ func (k *keptCopy) handleMissing(ctx context.Context) {
 		return
 	}
 	if err := k.keep(ctx); err != nil && ctx.Err() == nil {
-		k.journal.to.Status.SetError(err)
+		k.recorder.to.Status.SetError(err)
 	}
 }
 
@@ -154,23 +154,23 @@ func (k *keptCopy) saveIfOnly(ctx context.Context) {
 	needed := k.gone && !k.stored
 	k.mu.Unlock()
 	if needed {
-		_ = untilStored(ctx, k.journal, func() error { return k.keep(ctx) }) // it logs the error
+		_ = untilStored(ctx, k.recorder, func() error { return k.keep(ctx) }) // it logs the error
 	}
 }
 
 // untilStored calls store, for content whose only copy is in memory, until it succeeds or ctx is done.
-func untilStored(ctx context.Context, j *journal, store func() error) error {
+func untilStored(ctx context.Context, rec *recorder, store func() error) error {
 	for tries := 0; ; tries++ {
 		err := store()
 		if err == nil {
 			return nil
 		}
-		j.to.Status.SetError(err)
-		j.log().Error("cannot store item; its only copy is in memory", "error", err)
+		rec.to.Status.SetError(err)
+		rec.log().Error("cannot store item; its only copy is in memory", "error", err)
 		if !pause.For(ctx, ports.OutageDelay(tries)) {
 			err = store()
 			if err != nil {
-				j.log().Error("item lost: the node is stopping and cannot store its only copy", "error", err)
+				rec.log().Error("item lost: the node is stopping and cannot store its only copy", "error", err)
 			}
 			return err
 		}

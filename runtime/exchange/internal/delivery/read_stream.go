@@ -62,7 +62,7 @@ func (d *Delivery) mayStream(ctx context.Context, m *Message) bool {
 	if !isNew || len(d.predecessors.fates()) > 0 {
 		return false
 	}
-	if d.cfg.Steps != nil || d.cfg.Source.AwaitsContent(d.journal.item) {
+	if d.cfg.Steps != nil || d.cfg.Source.AwaitsContent(d.recorder.item) {
 		return false
 	}
 	ports, err := d.cfg.Router.portsOf(m)
@@ -87,7 +87,7 @@ func (d *Delivery) finishReading(ctx context.Context) error {
 	if err == nil {
 		err = d.accept(ctx, content)
 	}
-	needsHash := d.journal.item.GetKept() && d.fate.current() != nil
+	needsHash := d.recorder.item.GetKept() && d.fate.current() != nil
 	if err == nil && needsHash {
 		err = d.fate.commit(ctx, d.intent(nil, nil)) // adds the content's hash
 	}
@@ -95,8 +95,8 @@ func (d *Delivery) finishReading(ctx context.Context) error {
 		s.growth.Break(err)
 		return err
 	}
-	d.journal.recordRouted(d.fate.current().GetPending(), nil)
-	d.journal.reportArrival(&d.fate, d.m)
+	d.recorder.recordRouted(d.fate.current().GetPending(), nil)
+	d.recorder.reportArrival(&d.fate, d.m)
 	s.whole = d.m
 	ports.Complete(s.growth, content.GetParts())
 	return nil

@@ -45,13 +45,13 @@ func (o *Observers) recordRefused(key, id, reason string) {
 		reason += fmt.Sprintf(" (%d earlier refusals exceeded the rate limit, and were not recorded)", n)
 	}
 	o.Log.Info("request refused", "key", key, "reason", reason)
-	j := &journal{to: o, id: id, item: &adapterpb.Item{Key: key}}
+	rec := &recorder{to: o, id: id, item: &adapterpb.Item{Key: key}}
 	if id != "" {
 		// The empty decision leaves the outcome of the first message as it is.
-		j.recordDecision(Event{Kind: tracking.Dropped, Text: "a later request was refused: " + reason}, tracking.Decision{})
+		rec.recordDecision(Event{Kind: tracking.Dropped, Text: "a later request was refused: " + reason}, tracking.Decision{})
 		return
 	}
-	j.identify()
-	j.addEvent(Event{Kind: tracking.Received})
-	j.recordDecision(Event{Kind: "discarded", Text: "the request was refused: " + reason}, tracking.Decision{End: apitypes.OutcomeDiscarded})
+	rec.identify()
+	rec.addEvent(Event{Kind: tracking.Received})
+	rec.recordDecision(Event{Kind: "discarded", Text: "the request was refused: " + reason}, tracking.Decision{End: apitypes.OutcomeDiscarded})
 }

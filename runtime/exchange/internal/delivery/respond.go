@@ -32,12 +32,12 @@ import (
 
 // responses handles what ports answer to one message. Safe for concurrent use.
 type responses struct {
-	journal *journal
-	fate    *itemFate
-	ports   *Ports
-	store   *Store
-	spool   *spool.Spool
-	lane    string
+	recorder *recorder
+	fate     *itemFate
+	ports    *Ports
+	store    *Store
+	spool    *spool.Spool
+	lane     string
 	// replyFrom is the port whose response goes to the sender. It is empty unless the message is a request,
 	// or a call on its way to that port.
 	replyFrom string
@@ -92,7 +92,7 @@ func (p *responses) responseID(port string) string {
 	if id := p.resultAt(port).GetMessageId(); id != "" {
 		return id
 	}
-	return pipeline.ResponseID(p.journal.id, port)
+	return pipeline.ResponseID(p.recorder.id, port)
 }
 
 // becomesItem reports whether a port's response is delivered as a message of its own.
@@ -107,7 +107,7 @@ func (p *responses) hasResponse(port string) bool {
 	if key := items.ResendKeyPrefix + p.responseID(port); p.becomesItem(port) {
 		return p.store.Has(key) || p.fate.store.Replica(p.store.Record, key) != nil // stored after the reply
 	}
-	return replies && p.store.Has(items.ReplyKeyPrefix+p.journal.key())
+	return replies && p.store.Has(items.ReplyKeyPrefix+p.recorder.key())
 }
 
 // isCall reports whether a port's response is processed and routed together with its request.
@@ -179,14 +179,14 @@ func (p *responses) asMessage(ctx context.Context, s *portSend, r *adapterpb.Res
 			properties[inheritedProperty] = strings.Join(slices.Sorted(maps.Keys(inherited)), "\n")
 		}
 	}
-	p.journal.traceResponse(s.m, properties)
+	p.recorder.traceResponse(s.m, properties)
 	item := &adapterpb.Item{Key: p.responseKey(s.port), Size: bodySize(r), Context: properties}
-	p.journal.rows.noteResult(s.port, p.responseID(s.port))
+	p.recorder.rows.noteResult(s.port, p.responseID(s.port))
 	return &kept.Copy{Record: p.store.Record, Message: p.responseID(s.port), Item: item, Content: content, Only: true}, nil
 }
 
 func (p *responses) responseKey(port string) string {
-	return responsekey.Of(p.journal.sourceItem.GetKey(), p.responseID(port))
+	return responsekey.Of(p.recorder.sourceItem.GetKey(), p.responseID(port))
 }
 
 func fileNameOf(m *Message) string {
@@ -195,7 +195,7 @@ func fileNameOf(m *Message) string {
 
 func (p *responses) recordResponse(port string) {
 	id := p.responseID(port)
-	p.journal.recordDecision(Event{Kind: "responded", Port: port, Text: "the response is message " + id}, tracking.Decision{Result: id})
+	p.recorder.recordDecision(Event{Kind: "responded", Port: port, Text: "the response is message " + id}, tracking.Decision{Result: id})
 }
 
 // checkRoom returns an error if a port's response would have to be stored, and cannot be.
@@ -217,12 +217,12 @@ const tooLargeWait = 15 * time.Minute
 func (p *responses) storeResponse(ctx context.Context, c kept.Copy, put func(context.Context, kept.Copy) error) error {
 	c.Record = p.store.Record
 	if p.store.Contents == nil {
-		return fmt.Errorf("location %s cannot store responses", p.journal.to.Location)
+		return fmt.Errorf("location %s cannot store responses", p.recorder.to.Location)
 	}
 	var tooLarge error
 	spooled := isSpooled(c.Content)
 	began := time.Now()
-	err := untilStored(ctx, p.journal, func() error {
+	err := untilStored(ctx, p.recorder, func() error {
 		err := put(ctx, c)
 		cannotFit := spooled && errors.Is(err, kept.ErrTooLarge)
 		if cannotFit && time.Since(began) >= tooLargeWait {

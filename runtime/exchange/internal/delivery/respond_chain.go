@@ -64,7 +64,7 @@ func (s *sender) isWaiting() bool { return s != nil && time.Now().Before(s.Deadl
 
 // senderAt returns the senderProperty for a port's call.
 func (p *responses) senderAt(port string) string {
-	s := sender{Key: p.journal.key(), Message: p.journal.id, Deadline: p.deadline}
+	s := sender{Key: p.recorder.key(), Message: p.recorder.id, Deadline: p.deadline}
 	if p.sender != nil {
 		s = *p.sender
 	}
@@ -153,7 +153,7 @@ func (p *responses) answerSender(ctx context.Context, a lastAnswer) error {
 	remembered := p.fate.store.Replica(p.store.Record, s.Key).GetMessageId() == s.Message
 	if !remembered && !s.isWaiting() {
 		p.fate.queueIfPortless(apitypes.OutcomeFilteredOut)
-		p.journal.addEvent(Event{Kind: "dropped", Text: "the reply: the sender has left, and cannot ask for it again"})
+		p.recorder.addEvent(Event{Kind: "dropped", Text: "the reply: the sender has left, and cannot ask for it again"})
 		return nil
 	}
 	content := contentOfResponse(a.response)
@@ -171,11 +171,11 @@ func (p *responses) answerSender(ctx context.Context, a lastAnswer) error {
 	}
 	if !p.store.IsShared(item.Key) { // or the node would report it as an item that the ledger lacks
 		if err := p.store.Contents.Confirm(p.store.Record, item.Key); err != nil {
-			p.journal.log().Warn("cannot mark the stored reply as recorded in the ledger", "error", err)
+			p.recorder.log().Warn("cannot mark the stored reply as recorded in the ledger", "error", err)
 		}
 	}
 	p.fate.queueIfPortless(apitypes.OutcomeDelivered)
-	p.journal.addEvent(Event{Kind: "replied", Text: "to the sender of message " + s.Message})
+	p.recorder.addEvent(Event{Kind: "replied", Text: "to the sender of message " + s.Message})
 	p.senders.wake(s.Key)
 	return nil
 }
@@ -183,7 +183,7 @@ func (p *responses) answerSender(ctx context.Context, a lastAnswer) error {
 // storedAnswer returns the outcome of a request's chain, as far as it is known.
 func (p *responses) storedAnswer(ctx context.Context) lastAnswer {
 	a := lastAnswer{verdict: adapterpb.Verdict_VERDICT_SUSPENDED}
-	key := items.ReplyKeyPrefix + p.journal.key()
+	key := items.ReplyKeyPrefix + p.recorder.key()
 	if !p.store.Has(key) {
 		a.reason = "the request was accepted, but the answer of send port " + p.replyFrom + " is not available"
 		switch chainOutcome(p.fate.current()) {
@@ -266,7 +266,7 @@ func (p *responses) awaitChain() {
 	if p.deadline.IsZero() { // the sender has left, and a repeat gets a delivery of its own
 		return
 	}
-	key := p.journal.key()
+	key := p.recorder.key()
 	p.senders.wait(key, p.deadline, p.relayAnswer)
 	if p.store.Has(items.ReplyKeyPrefix+key) || chainOutcome(p.fate.current()) != chainDetached {
 		p.senders.wake(key)
@@ -275,14 +275,14 @@ func (p *responses) awaitChain() {
 
 func (p *responses) relayAnswer(ctx context.Context, session *sources.Session) {
 	last := p.storedAnswer(ctx)
-	request := p.journal.item.GetRequest()
-	a := &adapterpb.Answer{MessageId: p.journal.id, Fingerprint: request.GetFingerprint(), Response: last.response}
+	request := p.recorder.item.GetRequest()
+	a := &adapterpb.Answer{MessageId: p.recorder.id, Fingerprint: request.GetFingerprint(), Response: last.response}
 	a.Partial = last.verdict == adapterpb.Verdict_VERDICT_REJECTED // the first call has been made
 	if last.verdict == adapterpb.Verdict_VERDICT_SUSPENDED {
 		a.Serial = request.GetSerial() // a repeat may still get the outcome
 	}
 	session.Answer(ctx, last.verdict, last.reason, a)
 	if !p.hasKey() || bodySize(last.response) > maxStoredReply {
-		p.store.Drop(items.ReplyKeyPrefix + p.journal.key())
+		p.store.Drop(items.ReplyKeyPrefix + p.recorder.key())
 	}
 }

@@ -27,8 +27,8 @@ func (f *fanOut) isDetached(s *portSend) bool {
 
 // detach stores a response as a new item of the location, and queues it.
 func (p *responses) detach(ctx context.Context, port string, response *kept.Copy) error {
-	if guard := p.journal.to.Loops; guard != nil {
-		guard.Responded(p.journal.sourceItem.GetContext(), port, p.journal.id)
+	if guard := p.recorder.to.Loops; guard != nil {
+		guard.Responded(p.recorder.sourceItem.GetContext(), port, p.recorder.id)
 	}
 	isCall := response.Item.Context[itemcontext.ResponseCall] != ""
 	response.Item.Key = items.ResendKeyPrefix + response.Message

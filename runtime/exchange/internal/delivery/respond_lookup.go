@@ -20,7 +20,7 @@ func (e *lostAnswer) Error() string { return e.why }
 // isLookup reports whether the port may be asked again for a response that it has given.
 func (o *result) isLookup() bool {
 	f := o.sends
-	renamed := f.ports.RenamedTo(f.fate.current(), f.journal.to.Location, o.send.port)
+	renamed := f.ports.RenamedTo(f.fate.current(), f.recorder.to.Location, o.send.port)
 	policy := f.ports.Policy(cmp.Or(renamed, o.send.port))
 	readOnly := o.lookupHash != 0 || o.isUnhashedLookup()
 	if !readOnly && policy.OnlyReads != nil { // release 0.7.0 recorded a lookup like a call

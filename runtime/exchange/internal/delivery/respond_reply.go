@@ -28,7 +28,7 @@ const (
 	maxStoredReply = 64 << 20
 )
 
-func (p *responses) hasKey() bool { return p.journal.item.GetRequest().GetRememberMs() != 0 }
+func (p *responses) hasKey() bool { return p.recorder.item.GetRequest().GetRememberMs() != 0 }
 
 // outcomeOf returns what the ledger records of a finished send, or nil. An empty Reply means that
 // a step has dropped the message, so that there was no response to lose.
@@ -73,8 +73,8 @@ func (p *responses) replyCopy(port string, r *adapterpb.Response) (kept.Copy, bo
 	if !repeatable || !storable {
 		return kept.Copy{}, false
 	}
-	item := &adapterpb.Item{Key: items.ReplyKeyPrefix + p.journal.key(), Size: bodySize(r), Request: p.journal.item.GetRequest()}
-	return kept.Copy{Record: p.store.Record, Message: p.journal.id, Item: item, Content: contentOfResponse(r)}, true
+	item := &adapterpb.Item{Key: items.ReplyKeyPrefix + p.recorder.key(), Size: bodySize(r), Request: p.recorder.item.GetRequest()}
+	return kept.Copy{Record: p.store.Record, Message: p.recorder.id, Item: item, Content: contentOfResponse(r)}, true
 }
 
 // storeReply stores a positive reply.
@@ -92,7 +92,7 @@ func (p *responses) storeReply(ctx context.Context, port string, r *adapterpb.Re
 func (p *responses) tryStoreReply(ctx context.Context, port string, r *adapterpb.Response) {
 	if c, ok := p.replyCopy(port, r); ok && p.store.Contents != nil {
 		if err := p.store.Add(ctx, c); err != nil {
-			p.journal.log().Warn("cannot store the response; a repeat of the request gets only its outcome", "error", err)
+			p.recorder.log().Warn("cannot store the response; a repeat of the request gets only its outcome", "error", err)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func (p *responses) dropEarlierReply() bool {
 	if p.replyFrom == "" {
 		return true
 	}
-	key := items.ReplyKeyPrefix + p.journal.key()
+	key := items.ReplyKeyPrefix + p.recorder.key()
 	p.store.Drop(key)
 	return !p.store.Has(key)
 }
@@ -124,7 +124,7 @@ func (p *responses) forListener(ctx context.Context, r *adapterpb.Response) *ada
 	}
 	// Lost stays set for an older adapter that has replaced the one that offered the request.
 	large := ports.LostResponse(r, "the response exceeds 3 MiB, which the location's adapter does not support; upgrade the adapter")
-	if p.journal.item.GetRequest().GetLargeResponse() {
+	if p.recorder.item.GetRequest().GetLargeResponse() {
 		large.Spooled = r.GetSpooled()
 		large.Context = r.GetContext()
 	} else {
@@ -136,7 +136,7 @@ func (p *responses) forListener(ctx context.Context, r *adapterpb.Response) *ada
 // earlierReply returns what remains of the reply that another delivery has received, or nil.
 func (p *responses) earlierReply(ctx context.Context) *adapterpb.Response {
 	fate := p.fate.current()
-	key := items.ReplyKeyPrefix + p.journal.key()
+	key := items.ReplyKeyPrefix + p.recorder.key()
 	outcome := fate.GetRequest().GetReply()
 	r := &adapterpb.Response{ContentType: outcome.GetContentType(), Summary: outcome.GetSummary()}
 	switch {
@@ -209,7 +209,7 @@ var errDeclined = fmt.Errorf("the destination asks the sender to try again: %w",
 // senderWaits reports whether a port's answer goes to a sender that is still responsible for the
 // message. Once the content is stored, an operator is.
 func (p *responses) senderWaits(port string) bool {
-	return p.relay != nil && p.repliesFrom(port) && !p.store.Has(p.journal.key())
+	return p.relay != nil && p.repliesFrom(port) && !p.store.Has(p.recorder.key())
 }
 
 // isAnswer reports whether an attempt has failed with an answer that overrides the retry policy.
@@ -241,7 +241,7 @@ func (s *portSend) takeAnswer(port *ports.Port, err error) error {
 	port.Failed(err)
 	// A refusal shows the breaker that the port works. A series of them raises an alert.
 	port.Breaker.Report(s.attempts, &ports.AdapterError{Kind: adapterpb.Error_PERMANENT}, time.Now())
-	s.journal.noteAttempt(s.port, s.attempts.Counted(), err, 0)
+	s.recorder.noteAttempt(s.port, s.attempts.Counted(), err, 0)
 	err = fmt.Errorf("send port %q: %w", s.port, err)
 	switch {
 	case isTemporary(err):
@@ -267,8 +267,8 @@ func (f *fanOut) commitRefusal(ctx context.Context, s *portSend) error {
 	if err := f.commitFinished(ctx, s.port, f.responses.outcomeOf(s, false)); err != nil {
 		return err
 	}
-	f.journal.countFailed()
-	f.journal.recordPortOutcome("discarded", s.port, apitypes.OutcomeDiscarded, "the sender was told that the request failed: "+s.refusal.Error())
+	f.recorder.countFailed()
+	f.recorder.recordPortOutcome("discarded", s.port, apitypes.OutcomeDiscarded, "the sender was told that the request failed: "+s.refusal.Error())
 	if f.responses.sender != nil {
 		return f.responses.answerSender(ctx, lastAnswer{adapterpb.Verdict_VERDICT_REJECTED, s.refusal.Error(), s.last.Response})
 	}

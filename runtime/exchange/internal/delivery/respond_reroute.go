@@ -29,7 +29,7 @@ func (d *Delivery) rerouteResult(ctx context.Context) error {
 		routed, _ = d.choice.portsOf(d.steps.m) // routing reports the error
 	}
 	switch intended := slices.Concat(fate.GetPending(), fate.GetDelivered()); {
-	case d.cfg.Ports.standFor(intended, routed, d.journal.to.Location):
+	case d.cfg.Ports.standFor(intended, routed, d.recorder.to.Location):
 		return nil
 	case !resumedToPort && !items.IsPartlySent(fate):
 		return d.sends.forgetEarlyIntent(ctx, nil)

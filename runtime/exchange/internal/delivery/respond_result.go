@@ -119,7 +119,7 @@ func (f *fanOut) continueChain(ctx context.Context, s *portSend) error {
 		o.state = pb.Progress_ANSWERED
 		o.locate(f.responses.store.Responses())
 		s.recordAnswered()
-		f.journal.rows.noteResult(s.port, response.Message)
+		f.recorder.rows.noteResult(s.port, response.Message)
 		if err := o.commit(ctx); err != nil {
 			return err
 		}
@@ -167,13 +167,13 @@ func (f *fanOut) resultDelivery(o *result) *Delivery {
 		Originals: items.OriginalsOfResult(f.originals, o.send.port),
 	}
 	d := newReading(f.cfg, job, nil, f.halt.ofResults, f.activity)
-	d.journal.descendFrom(f.journal, o.response.Message)
+	d.recorder.descendFrom(f.recorder, o.response.Message)
 	d.fate.parent = f.fate
 	d.fate.slot = o
 	d.sends.settling = f.settling
 	d.sends.settling.Later = true
 	d.origin = o
-	o.journal = &d.journal
+	o.recorder = &d.recorder
 	o.own = &d.fate
 	o.call = d.call
 	return d
@@ -205,7 +205,7 @@ func (f *fanOut) endChain(ctx context.Context, d *Delivery, o *result, err error
 	default:
 		reason += fmt.Sprintf("; resuming the message repeats the lookup at send port %q", o.send.port)
 	}
-	f.journal.addAttempts(d.journal.failedAttempts()...)
+	f.recorder.addAttempts(d.recorder.failedAttempts()...)
 	if d.responses.unavailable.Load() {
 		f.responses.unavailable.Store(true)
 	}

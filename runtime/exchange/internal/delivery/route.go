@@ -49,7 +49,7 @@ func (d *Delivery) route(ctx context.Context, m *Message) error {
 		}
 		return d.intentFailed(err)
 	}
-	d.sends.turn.routed(d.journal.id, ports)
+	d.sends.turn.routed(d.recorder.id, ports)
 	return nil
 }
 
@@ -64,7 +64,7 @@ func (d *Delivery) plan(ctx context.Context, ports, unsent []string, early bool)
 		return nil, nil, d.suspendOn(ctx, err)
 	}
 	if d.stream == nil { // a streamed item records this later, so that its history starts with "received"
-		d.journal.recordRouted(ports, have)
+		d.recorder.recordRouted(ports, have)
 	}
 	d.choice.routed = true
 	if d.wasNeverRouted() {
@@ -121,7 +121,7 @@ func (f *fanOut) withdrawEarlyIntent(ctx context.Context, choice *portChoice, m 
 	}
 	var intended []string
 	for _, port := range fate.GetPending() {
-		intended = append(intended, cmp.Or(f.ports.RenamedTo(fate, f.journal.to.Location, port), port))
+		intended = append(intended, cmp.Or(f.ports.RenamedTo(fate, f.recorder.to.Location, port), port))
 	}
 	now, _ := choice.portsOf(m) // routing reports the error
 	slices.Sort(intended)
@@ -131,7 +131,7 @@ func (f *fanOut) withdrawEarlyIntent(ctx context.Context, choice *portChoice, m 
 	if err := f.forgetEarlyIntent(ctx, nil); err != nil {
 		return err
 	}
-	f.journal.recordDecision(Event{Kind: "taken-again", Text: "its routes have changed"}, tracking.Decision{Withdrawn: fate.GetPending()})
+	f.recorder.recordDecision(Event{Kind: "taken-again", Text: "its routes have changed"}, tracking.Decision{Withdrawn: fate.GetPending()})
 	return nil
 }
 
@@ -141,7 +141,7 @@ func (f *fanOut) forgetEarlyIntent(ctx context.Context, end *tracking.Decision) 
 		return err
 	}
 	if end != nil {
-		f.journal.queueDecision(nil, end)
+		f.recorder.queueDecision(nil, end)
 	}
 	if err := f.fate.commit(ctx, forgetChange()); err != nil {
 		return fmt.Errorf("roll back delivery intent: %w", err)
@@ -163,7 +163,7 @@ func (d *Delivery) intentFailed(err error) error {
 func (d *Delivery) choosePorts(ctx context.Context, m *Message) ([]string, error) {
 	if d.steps.failure == nil {
 		ports, err := d.choice.portsOf(m)
-		d.journal.at(AtRouted)
+		d.recorder.at(AtRouted)
 		reason := "no route matches the message"
 		if err != nil {
 			reason = "routing failed: " + err.Error()
@@ -178,7 +178,7 @@ func (d *Delivery) choosePorts(ctx context.Context, m *Message) ([]string, error
 }
 
 func (d *Delivery) intent(ports, unsent []string) *pb.FateChange {
-	i := &pb.Intend{MessageId: d.journal.id, Ports: ports, Unsent: unsent, Seeds: d.fate.seeds(&d.cfg.Ports, ports)}
+	i := &pb.Intend{MessageId: d.recorder.id, Ports: ports, Unsent: unsent, Seeds: d.fate.seeds(&d.cfg.Ports, ports)}
 	change := &pb.FateChange{Change: &pb.FateChange_Intend{Intend: i}}
 	if len(ports) > 0 {
 		i.Steps = d.steps.id
@@ -277,11 +277,11 @@ type LoopGuard interface {
 // stopLoop suspends a message that the guard refuses, and then returns an error. The message does not
 // go to a failed_to port, which may be part of the loop. Resuming it sends it once more.
 func (d *Delivery) stopLoop(ctx context.Context, ports []string) error {
-	guard := d.journal.to.Loops
+	guard := d.recorder.to.Loops
 	if guard == nil || d.fate.wasResumed() {
 		return nil
 	}
-	if err := guard.Check(d.journal.sourceItem.GetContext(), d.cfg.Ports.Reachable(ports)); err != nil {
+	if err := guard.Check(d.recorder.sourceItem.GetContext(), d.cfg.Ports.Reachable(ports)); err != nil {
 		return d.suspendFor(ctx, because(reasons.Loop, err.Error()))
 	}
 	return nil

@@ -33,7 +33,7 @@ type earlierFate struct {
 // predecessors decides what the fates at earlier locations mean for an item.
 type predecessors struct {
 	succession Succession
-	journal    *journal
+	recorder   *recorder
 	fate       *itemFate
 	ports      *Ports
 }
@@ -41,7 +41,7 @@ type predecessors struct {
 // fates returns the predecessors' fates for the item's key.
 func (p *predecessors) fates() (all []earlierFate) {
 	for _, from := range p.succession.From {
-		f := p.fate.store.Replica(from.Record, p.journal.key())
+		f := p.fate.store.Replica(from.Record, p.recorder.key())
 		unsettled := f != nil && f.GetState() != pb.Fate_SETTLED
 		if unsettled && time.UnixMilli(f.GetIntendedAtMs()).Before(p.succession.Until) {
 			all = append(all, earlierFate{from, f})
@@ -164,7 +164,7 @@ func (d *Delivery) takeOver(ctx context.Context) error {
 	if d.fate.current() != nil || d.cfg.Shared { // other nodes may still run the other location
 		return nil
 	}
-	key := d.journal.key()
+	key := d.recorder.key()
 	for _, was := range d.predecessors.fates() {
 		if !was.SameFolder || !items.IsMovable(was.Fate) {
 			continue
@@ -188,7 +188,7 @@ func (d *Delivery) takeOver(ctx context.Context) error {
 		d.fate.markInDoubt()
 		d.copy.setID(fate.GetMessageId())
 		d.m = nil
-		d.journal.fresh = false
+		d.recorder.fresh = false
 		if d.fate.current().GetState() == pb.Fate_SUSPENDED {
 			return errEnded
 		}

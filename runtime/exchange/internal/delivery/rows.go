@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
-	clusterjournal "github.com/fairlead-io/fairlead/internal/journal"
+	"github.com/fairlead-io/fairlead/internal/journal"
 	"github.com/fairlead-io/fairlead/internal/journal/journalpb"
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -17,8 +17,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
-// A row is a receipt or an outcome for the cluster's journal, which is not this package's type of that
-// name. It is queued before the change that makes it true, and travels in that change's ledger entry.
+// A row is a receipt or an outcome for the cluster's journal. It is queued before the change that makes
+// it true, and travels in that change's ledger entry.
 
 // row is a record that waits for a commit.
 type row struct {
@@ -122,48 +122,48 @@ func forPort(port string, rows []row) []row {
 
 func encodeRows(rows []row) (records [][]byte) {
 	for _, r := range rows {
-		records = append(records, clusterjournal.Encode(r.Record)...)
+		records = append(records, journal.Encode(r.Record)...)
 	}
 	return records
 }
 
 // describeRows notes what the message's rows say about its content. fate is nil for a new message.
-func (j *journal) describeRows(m *Message, fate *pb.Fate) {
+func (rec *recorder) describeRows(m *Message, fate *pb.Fate) {
 	properties := m.GetContext()
 	_, hasFrom := itemcontext.Find(properties, "from")
-	j.rows.mu.Lock()
-	defer j.rows.mu.Unlock()
-	source := &j.rows.source
+	rec.rows.mu.Lock()
+	defer rec.rows.mu.Unlock()
+	source := &rec.rows.source
 	source.receivedMs = pickupTime(fate).UnixMilli()
-	source.hasSender = hasFrom || j.sourceItem.GetRequest() != nil
+	source.hasSender = hasFrom || rec.sourceItem.GetRequest() != nil
 	if parts := m.GetParts(); len(parts) > 0 {
 		source.received = &journalpb.Checksum{Size: parts[0].GetSize(), Sha256: parts[0].GetSha256()}
 	}
-	if items.IsResend(j.key(), j.id) {
+	if items.IsResend(rec.key(), rec.id) {
 		source.resendOf = properties[items.ResendOfProperty]
 		source.replaces = properties[apitypes.ReplacesProperty]
 	}
 }
 
 // about returns the fields that all of the message's rows have.
-func (j *journal) about() *journalpb.Delivery {
-	j.rows.mu.Lock()
-	source := j.rows.source
-	j.rows.mu.Unlock()
+func (rec *recorder) about() *journalpb.Delivery {
+	rec.rows.mu.Lock()
+	source := rec.rows.source
+	rec.rows.mu.Unlock()
 	d := &journalpb.Delivery{
-		Message: j.id, Location: j.to.Location, Name: j.name(), Node: j.to.Node, PartOf: j.partOf, Parts: int64(source.parts),
+		Message: rec.id, Location: rec.to.Location, Name: rec.name(), Node: rec.to.Node, PartOf: rec.partOf, Parts: int64(source.parts),
 		ReceivedMs: source.receivedMs, Received: source.received, ResendOf: source.resendOf, Replaces: source.replaces, HasSender: source.hasSender,
 	}
 	if d.ReceivedMs == 0 {
-		d.ReceivedMs = j.pickedUp.UnixMilli()
+		d.ReceivedMs = rec.pickedUp.UnixMilli()
 	}
-	d.CarriedBatch = batchconfig.Carried(d.Location, j.key())
+	d.CarriedBatch = batchconfig.Carried(d.Location, rec.key())
 	return d
 }
 
 // aboutPort returns the fields of a row for one of the message's ports.
 func (f *itemFate) aboutPort(port string) *journalpb.Delivery {
-	d := f.journal.about()
+	d := f.recorder.about()
 	fate := f.current()
 	d.OtherPorts = slices.DeleteFunc(slices.Concat(fate.GetPending(), fate.GetDelivered()), func(other string) bool { return other == port })
 	return d
@@ -171,60 +171,60 @@ func (f *itemFate) aboutPort(port string) *journalpb.Delivery {
 
 // recordSent adds a sent event to the history, and queues its receipt.
 func (s *portSend) recordSent(e Event) {
-	j := s.journal
-	if !j.hasHistory() {
+	rec := s.recorder
+	if !rec.hasHistory() {
 		return
 	}
-	e = j.event(e)
-	j.emit(e)
+	e = rec.event(e)
+	rec.emit(e)
 	receipt := *e.Receipt
 	receipt.At = e.At
 	receipt.Name = e.Written
 	about := s.fate.aboutPort(s.port)
 	about.AsFailed = s.fate.current().FailureAt(s.port) != nil
-	j.rows.add(row{outcome.ReceiptRow(about, s.port, &receipt, e.Confirms), s.port})
+	rec.rows.add(row{outcome.ReceiptRow(about, s.port, &receipt, e.Confirms), s.port})
 }
 
 // queueOutcome queues that a port will not get the message. redirectedTo may be "".
 func (f *itemFate) queueOutcome(port, result, redirectedTo string) {
-	j := f.journal
-	if !j.hasHistory() {
+	rec := f.recorder
+	if !rec.hasHistory() {
 		return
 	}
 	about := f.aboutPort(port)
 	about.RedirectedTo = redirectedTo
 	for _, r := range outcome.DecisionRows(about, &tracking.Decision{Ports: map[string]string{port: result}}, time.Now()) {
-		j.rows.add(row{r, port})
+		rec.rows.add(row{r, port})
 	}
 }
 
 // queueDecision queues a decision for the message's next change. fate may be nil.
-func (j *journal) queueDecision(fate *pb.Fate, d *tracking.Decision) {
-	if !j.hasHistory() {
+func (rec *recorder) queueDecision(fate *pb.Fate, d *tracking.Decision) {
+	if !rec.hasHistory() {
 		return
 	}
-	for _, r := range outcome.EndRows(j.about(), fate, d, time.Now()) {
-		j.rows.add(row{Record: r})
+	for _, r := range outcome.EndRows(rec.about(), fate, d, time.Now()) {
+		rec.rows.add(row{Record: r})
 	}
 }
 
 // queueDescription is for a suspension. The ledger writes the rows of an operator's decision, and does not
 // know the content.
-func (j *journal) queueDescription() {
-	if about := j.about(); j.hasHistory() && about.Received != nil {
-		j.rows.add(row{Record: &journalpb.Record{AtNs: time.Now().UnixNano(), Kind: &journalpb.Record_Suspended{Suspended: about}}})
+func (rec *recorder) queueDescription() {
+	if about := rec.about(); rec.hasHistory() && about.Received != nil {
+		rec.rows.add(row{Record: &journalpb.Record{AtNs: time.Now().UnixNano(), Kind: &journalpb.Record_Suspended{Suspended: about}}})
 	}
 }
 
 // queueRemoved queues the result of outcome.Removed for the suspension that adds the current ports.
-func (j *journal) queueRemoved(removed *tracking.Decision, current []string) {
-	if !j.hasHistory() {
+func (rec *recorder) queueRemoved(removed *tracking.Decision, current []string) {
+	if !rec.hasHistory() {
 		return
 	}
-	about := j.about()
+	about := rec.about()
 	about.OtherPorts = current
 	for _, r := range outcome.DecisionRows(about, removed, time.Now()) {
-		j.rows.add(row{Record: r})
+		rec.rows.add(row{Record: r})
 	}
 }
 
@@ -233,14 +233,14 @@ func (f *itemFate) queueIfPortless(end string) {
 	fate := f.current()
 	hasPorts := len(fate.GetPending())+len(fate.GetDelivered()) > 0 || fate.GetParts().GetSerial() > 0
 	if !hasPorts && fate.GetState() != pb.Fate_SUSPENDED && fate.GetState() != pb.Fate_DISCARDED {
-		f.journal.queueDecision(nil, &tracking.Decision{End: end})
+		f.recorder.queueDecision(nil, &tracking.Decision{End: end})
 	}
 }
 
 // commitAbandoned forgets an unfinished message, and journals how it has ended.
 func (f *itemFate) commitAbandoned(ctx context.Context, end string) error {
 	was := f.current()
-	f.journal.queueDecision(was, outcome.Ending(was, end))
+	f.recorder.queueDecision(was, outcome.Ending(was, end))
 	if was == nil {
 		f.flushRows(ctx)
 		return nil
@@ -250,10 +250,10 @@ func (f *itemFate) commitAbandoned(ctx context.Context, end string) error {
 
 // flushRows commits the rows that no change has taken, without waiting. Only a crash loses them.
 func (f *itemFate) flushRows(ctx context.Context) {
-	switch rows := f.journal.rows.takeRest(); {
+	switch rows := f.recorder.rows.takeRest(); {
 	case len(rows) == 0:
 	case f.parent != nil:
-		f.item().journal.rows.add(forPort("", rows)...)
+		f.item().recorder.rows.add(forPort("", rows)...)
 	case f.skipsLedger():
 		f.store.Exemption.cover(ctx)
 	default:

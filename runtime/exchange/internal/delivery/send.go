@@ -34,7 +34,7 @@ type branch struct {
 // sendToPorts sends the message to all its pending ports concurrently, and waits for them. It returns nil
 // if the message is then delivered or suspended.
 func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
-	d.journal.at(AtIntended)
+	d.recorder.at(AtIntended)
 	fate := d.fate.current()
 	pending := fate.GetPending()
 	var tasks []func()
@@ -42,9 +42,9 @@ func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
 	if d.stream != nil {
 		tasks = append(tasks, func() { unread = d.finishReading(ctx) })
 	} else {
-		d.journal.reportArrival(&d.fate, d.m)
+		d.recorder.reportArrival(&d.fate, d.m)
 	}
-	d.journal.recordRedirect(fate)
+	d.recorder.recordRedirect(fate)
 	d.responses.relayRefusal(ctx)
 	d.sends.begin(d.steps.source, d.choice.routed && !d.fate.isInDoubt())
 
@@ -65,9 +65,9 @@ func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
 	if unread != nil {
 		return d.abandon(ctx, unread, errs)
 	}
-	d.journal.countReceived(&d.fate, d.m)
+	d.recorder.countReceived(&d.fate, d.m)
 	if d.fate.current().GetState() == pb.Fate_DELIVERED {
-		d.journal.countCompleted()
+		d.recorder.countCompleted()
 		for _, b := range branches {
 			for _, l := range b.leftovers {
 				d.cfg.Ports.Leftovers.add(l)
@@ -95,7 +95,7 @@ func (d *Delivery) recordPartial(ctx context.Context) error {
 	if err := d.fate.commit(ctx, d.missingChanges()...); err != nil {
 		return fmt.Errorf("record partial delivery: %w", err)
 	}
-	d.journal.countReceived(&d.fate, d.m)
+	d.recorder.countReceived(&d.fate, d.m)
 	return nil
 }
 
@@ -116,7 +116,7 @@ func sendError(errs []error, behind bool) error {
 // fanOut is the state shared by the sends of one message to its ports. Safe for concurrent use.
 type fanOut struct {
 	cfg       *Config
-	journal   *journal
+	recorder  *recorder
 	fate      *itemFate
 	halt      *halt
 	ports     *Ports
@@ -239,7 +239,7 @@ func (f *fanOut) run(ctx context.Context, s *portSend) error {
 		s.recordAnswered()
 		if f.responses.becomesItem(s.port) { // the failed owner's history may be lost
 			f.responses.recordResponse(s.port)
-			f.journal.rows.noteResult(s.port, f.responses.responseID(s.port))
+			f.recorder.rows.noteResult(s.port, f.responses.responseID(s.port))
 		}
 		return nil
 	}
@@ -267,7 +267,7 @@ func (f *fanOut) reroute(ctx context.Context, b *branch, s *portSend, err error)
 	var next *pb.Redirect
 	given, gaveUp := errors.AsType[*suspension](err)
 	if gaveUp {
-		if name := f.ports.RenamedTo(f.fate.current(), f.journal.to.Location, b.port); name != "" {
+		if name := f.ports.RenamedTo(f.fate.current(), f.recorder.to.Location, b.port); name != "" {
 			err := f.followRename(ctx, s, name)
 			b.port = name
 			b.inDoubt = f.fate.isInDoubt()
@@ -389,13 +389,13 @@ func (f *fanOut) redirect(ctx context.Context, from *portSend, r *pb.Redirect, g
 		if !sends && before.FailureAt(to) == nil {
 			return false, given // the port gets the message without the error, so the failure would go unnoticed
 		}
-		f.journal.countFailed()
+		f.recorder.countFailed()
 	}
-	f.journal.log().Warn("sending message to the "+role+" port", "port", from.port, role, to, "reason", given.reason)
+	f.recorder.log().Warn("sending message to the "+role+" port", "port", from.port, role, to, "reason", given.reason)
 	if from.mayHaveArrived() {
 		decision.Ports[from.port] = apitypes.OutcomeUnknown
 	}
-	f.journal.recordDecision(Event{Kind: "routed", Port: to, Text: role + " of " + from.port}, decision)
+	f.recorder.recordDecision(Event{Kind: "routed", Port: to, Text: role + " of " + from.port}, decision)
 	if from.mayHaveArrived() {
 		r.MaybeSent = before.GetRequest() != nil
 		if err := from.reportDuplicate(ctx, "an earlier attempt may have arrived; sending the message to "+role+" port "+to); err != nil {
@@ -430,6 +430,6 @@ func (f *fanOut) followRename(ctx context.Context, s *portSend, name string) err
 	if !slices.Contains(f.fate.current().GetPending(), name) {
 		return errEnded
 	}
-	f.journal.recordDecision(Event{Kind: "routed", Port: name, Text: "new name of " + s.port}, tracking.Decision{Replaces: s.port, Renamed: true})
+	f.recorder.recordDecision(Event{Kind: "routed", Port: name, Text: "new name of " + s.port}, tracking.Decision{Replaces: s.port, Renamed: true})
 	return nil
 }

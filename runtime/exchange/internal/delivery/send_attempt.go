@@ -34,7 +34,7 @@ const (
 
 // portSend sends one message through one port. It belongs to one goroutine.
 type portSend struct {
-	journal       *journal
+	recorder      *recorder
 	fate          *itemFate
 	halt          *halt
 	ports         *Ports
@@ -101,7 +101,7 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 	fate := f.fate.current()
 	p := fate.ProgressAt(port)
 	s := &portSend{
-		journal: f.journal, fate: f.fate, halt: f.halt, ports: f.ports, activity: f.activity, caller: f.caller, responses: f.responses,
+		recorder: f.recorder, fate: f.fate, halt: f.halt, ports: f.ports, activity: f.activity, caller: f.caller, responses: f.responses,
 		port: port, m: m, original: m, stream: stream, progress: p.GetState(), receipt: p.GetReceipt(), stagedAt: p.GetDestination(), tried: inDoubt,
 		turn: f.turn, stayedInOrder: f.stayedInOrder, marker: p.GetMarker(),
 	}
@@ -135,7 +135,7 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 // earlier attempts, and then stages and publishes, or sends in one step if the port cannot
 // stage.
 func (s *portSend) try(ctx context.Context) error {
-	s.journal.at(AtSending)
+	s.recorder.at(AtSending)
 	s.last.Response = nil // it belongs to a failed attempt
 	if err := s.failedAhead; err != nil {
 		s.failedAhead = nil
@@ -181,7 +181,7 @@ func (s *portSend) sendDirectly(ctx context.Context) (err error) {
 	s.last, err = s.write(ctx, ports.OpSend, nil)
 	switch {
 	case err == nil:
-		s.journal.at(AtSent)
+		s.recorder.at(AtSent)
 	case mayHaveTakenEffect(err):
 		s.doubt.raise()
 	case ports.ToWire(err).GetRefused() && s.tracked && !s.doubt.open:
@@ -210,7 +210,7 @@ func (s *portSend) write(ctx context.Context, op ports.Op, staging *adapterpb.St
 		s.responses.hold(s.port, r.ResponseRoom, reply.Response)
 	}
 	if refusal, tooLarge := errors.AsType[*ports.SizeError](err); tooLarge && check != nil {
-		s.journal.log().Info("message is too large for the port; using the claim check", "port", s.port, "through", check.Port, "error", err)
+		s.recorder.log().Info("message is too large for the port; using the claim check", "port", s.port, "through", check.Port, "error", err)
 		if port := s.ports.Get(s.port); port != nil {
 			port.Largest.Store(max(refusal.Largest, 0))
 		}

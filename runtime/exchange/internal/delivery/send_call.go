@@ -15,7 +15,7 @@ import (
 
 // portCaller makes the calls to ports for one message. Safe for concurrent use.
 type portCaller struct {
-	journal  *journal
+	recorder *recorder
 	fate     *itemFate
 	ports    *Ports
 	answered answeredBy
@@ -24,26 +24,26 @@ type portCaller struct {
 func (c *portCaller) call(ctx context.Context, r ports.Request) (ports.Reply, error) {
 	r.Message = withDeliveryID(r.Message, c.fate.current(), r.Port)
 	r.Port = c.portFor(r)
-	loops := c.journal.to.Loops
+	loops := c.recorder.to.Loops
 	if loops != nil && r.Op.NeedsContent() {
-		loops.Sending(c.journal.sourceItem.GetContext(), r.Port, cmp.Or(r.Message.GetDeliveryId(), r.Message.GetId()))
+		loops.Sending(c.recorder.sourceItem.GetContext(), r.Port, cmp.Or(r.Message.GetDeliveryId(), r.Message.GetId()))
 	}
 	reply, err := c.tracedCall(ctx, r)
 	if err == nil && r.Op.NeedsContent() { // a staged message stays where it was staged, whoever publishes it
 		c.answered.note(r.Port, reply.Destination)
-		c.journal.recordDropped(r.Port, reply.Dropped)
+		c.recorder.recordDropped(r.Port, reply.Dropped)
 	}
 	if loops != nil && reply.Written != "" {
-		loops.Wrote(c.journal.sourceItem.GetContext(), r.Port, reply.Written)
+		loops.Wrote(c.recorder.sourceItem.GetContext(), r.Port, reply.Written)
 	}
-	if reply.Written+reply.Address+reply.Answer != "" && c.journal.hasHistory() {
-		if mask := echoMask(r.Message.GetContext(), c.journal.to.HideCredentials); mask != nil {
+	if reply.Written+reply.Address+reply.Answer != "" && c.recorder.hasHistory() {
+		if mask := echoMask(r.Message.GetContext(), c.recorder.to.HideCredentials); mask != nil {
 			reply.Written = mask.Replace(reply.Written)
 			reply.Address = mask.Replace(reply.Address)
 			reply.Answer = mask.Replace(reply.Answer)
 		}
 	}
-	return reply, hideEchoed(err, r.Message.GetContext(), c.journal.to.HideCredentials)
+	return reply, hideEchoed(err, r.Message.GetContext(), c.recorder.to.HideCredentials)
 }
 
 // portFor returns the port that serves a request. A renamed port removes the markers that were created
@@ -52,7 +52,7 @@ func (c *portCaller) portFor(r ports.Request) string {
 	if r.Op != ports.OpUnmark && r.Op != ports.OpRelease {
 		return r.Port
 	}
-	return cmp.Or(c.ports.RenamedTo(nil, c.journal.to.Location, r.Port), r.Port)
+	return cmp.Or(c.ports.RenamedTo(nil, c.recorder.to.Location, r.Port), r.Port)
 }
 
 // ifOpen returns a port if it would send a message immediately, and otherwise nil.

@@ -216,7 +216,7 @@ func emptyAttempt(port string, m *Message) ports.Request {
 }
 
 func (c *portCaller) abortRequest(port, receipt string) ports.Request {
-	return ports.Request{Op: ports.OpAbort, Port: port, Message: &Message{Id: c.journal.id}, Receipt: receipt}
+	return ports.Request{Op: ports.OpAbort, Port: port, Message: &Message{Id: c.recorder.id}, Receipt: receipt}
 }
 
 // leftover prepares a removal while the fate still has the port's delivery ID and destination.
@@ -224,8 +224,8 @@ func (c *portCaller) leftover(r ports.Request) *leftover {
 	fate := c.fate.current()
 	r.Message = withDeliveryID(r.Message, fate, r.Port)
 	l := &leftover{
-		request: r, since: time.Now(), location: c.journal.to.Location, key: c.journal.sourceItem.GetKey(),
-		ports: c.ports, fates: c.fate.store, log: c.journal.log(), itemID: c.journal.itemID(),
+		request: r, since: time.Now(), location: c.recorder.to.Location, key: c.recorder.sourceItem.GetKey(),
+		ports: c.ports, fates: c.fate.store, log: c.recorder.log(), itemID: c.recorder.itemID(),
 	}
 	l.destination = cmp.Or(fate.ProgressAt(r.Port).GetDestination(), c.ports.Policy(l.portName()).Destination.ID)
 	return l

@@ -83,7 +83,7 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 	unseen := s.doubt.harmless && !arrived
 	s.doubt.absent = safeToRepeat || unseen
 	s.doubt.redelivered = !s.doubt.absent
-	s.journal.log().Info("message in doubt", "port", s.port, "probe", reply.Arrival)
+	s.recorder.log().Info("message in doubt", "port", s.port, "probe", reply.Arrival)
 	unknown := !arrived && !s.doubt.absent
 	if unknown && !s.doubt.suspends(policy) {
 		if next := s.attempts.CountRepeat(&policy, time.Now()); next != (ports.Decision{}) {
@@ -127,7 +127,7 @@ func (s *portSend) recordProbeResult(arrived bool, policy ports.Policy) {
 	case policy.SuspendInDoubt, s.doubt.harm != "":
 		text = "cannot determine whether an earlier attempt arrived; sending again because an operator resumed the message"
 	}
-	s.journal.addEvent(Event{Kind: "asked", Port: s.port, Text: text})
+	s.recorder.addEvent(Event{Kind: "asked", Port: s.port, Text: text})
 }
 
 // recordDoubt commits what this send knows when it waits or ends without delivering, so that a failover,

@@ -64,7 +64,7 @@ func (f *itemFate) gapProgress(ports []string) (changes []*pb.FateChange) {
 // that ID, so a lost ID is replaced by the earliest one that the item can have had. Only a port that stages
 // can do without the current ID, because its own attempts have receipts.
 func (s *portSend) probeID(ctx context.Context) string {
-	item := s.journal.sourceItem
+	item := s.recorder.sourceItem
 	if !s.doubt.lostID || items.Arrival(item).IsZero() || !s.ports.Caller.Capabilities(ctx, s.port).Stages {
 		return s.m.GetId()
 	}

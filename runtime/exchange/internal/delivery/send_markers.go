@@ -204,7 +204,7 @@ func (f *fanOut) joinMarker(ctx context.Context, name string) (id string, record
 	if !isNew || !f.sharesMarkers(ctx, name) {
 		return "", func() {}
 	}
-	return f.ports.Markers.join(name, f.journal.id, f.journal.to.NewID)
+	return f.ports.Markers.join(name, f.recorder.id, f.recorder.to.NewID)
 }
 
 // sharesMarkers reports whether messages can join a batch at a port now.
@@ -227,7 +227,7 @@ func markerRequest(op ports.Op, port, marker, receipt string) ports.Request {
 func (c *portCaller) leaveMarker(ctx context.Context, port, marker, receipt string) {
 	unmark := markerRequest(ports.OpUnmark, port, marker, c.ports.Markers.locate(marker, receipt))
 	// After a failure, the next message to leave tries again, because a crash would lose a postponed removal.
-	err := c.ports.Markers.leave(marker, c.journal.id, func() error {
+	err := c.ports.Markers.leave(marker, c.recorder.id, func() error {
 		limited, cancel := context.WithTimeout(ctx, cleanUpTimeout)
 		defer cancel()
 		_, err := c.call(limited, unmark)
@@ -271,7 +271,7 @@ func (f *fanOut) releaseMarker(ctx context.Context, p *pb.Progress, aborts bool)
 		return err
 	})
 	// Only the last member may postpone the removal. After an outage, the others need the marker as evidence.
-	err = f.ports.Markers.leave(p.GetMarker(), f.journal.id, func() error {
+	err = f.ports.Markers.leave(p.GetMarker(), f.recorder.id, func() error {
 		if err := remove(); removed || err != nil {
 			return err
 		}
@@ -306,7 +306,7 @@ func (s *portSend) useMarker(ctx context.Context) {
 		return err
 	}
 	s.markerUse = markerUnused
-	if !s.tried && s.ports.Markers.ensure(s.marker, s.journal.id, create) {
+	if !s.tried && s.ports.Markers.ensure(s.marker, s.recorder.id, create) {
 		s.markerUse = stagedWithMarker
 	}
 }
@@ -338,7 +338,7 @@ func (s *portSend) leaveBatch(ctx context.Context) (arrived bool, err error) {
 		limited, cancel := context.WithTimeout(ctx, cleanUpTimeout)
 		defer cancel()
 		r := markerRequest(ports.OpCheck, s.port, s.marker, s.receipt)
-		r.Message.Id = s.journal.id // so that it waits for a Publish in flight
+		r.Message.Id = s.recorder.id // so that it waits for a Publish in flight
 		reply, err := s.caller.call(limited, r)
 		if err != nil {
 			return false, err

@@ -13,12 +13,12 @@ import (
 // archiveOutput stores the parts that differ from the archived input. It runs before an attempt, so that it
 // does not prolong the time in doubt, and so that a copy exists if a later probe confirms these bytes.
 func (s *portSend) archiveOutput(ctx context.Context) {
-	if s.journal.to.ArchiveOutput == nil || s.stream != nil || s.archived == s.m { // a stream is the input
+	if s.recorder.to.ArchiveOutput == nil || s.stream != nil || s.archived == s.m { // a stream is the input
 		return
 	}
 	s.archived = s.m
 	for _, part := range s.m.GetParts()[:min(len(s.m.GetParts()), tracking.MaxChecksums)] {
-		if !s.journal.hasArchived(part) {
+		if !s.recorder.hasArchived(part) {
 			s.archive(ctx, outputs.Output{Part: part})
 		}
 	}
@@ -26,33 +26,33 @@ func (s *portSend) archiveOutput(ctx context.Context) {
 
 // archiveResponse stores the body of the response, if there is one.
 func (s *portSend) archiveResponse(ctx context.Context) {
-	if r := s.last.Response; s.journal.to.ArchiveOutput != nil && r != nil && r.GetLost() == "" {
+	if r := s.last.Response; s.recorder.to.ArchiveOutput != nil && r != nil && r.GetLost() == "" {
 		s.archive(ctx, outputs.Output{Part: s.contentOf(r).GetParts()[0], Response: true})
 	}
 }
 
 // archive only logs a failure, because delivery never depends on a copy.
 func (s *portSend) archive(ctx context.Context, o outputs.Output) {
-	j := s.journal
-	o.Message = j.id
-	o.Route = outputs.Route{Location: j.to.Location, Port: s.port, Properties: s.m.GetContext()}
-	if err := j.to.ArchiveOutput(ctx, o); err != nil && ctx.Err() == nil {
-		j.log().Warn("cannot archive sent content", "port", s.port, "error", err)
+	rec := s.recorder
+	o.Message = rec.id
+	o.Route = outputs.Route{Location: rec.to.Location, Port: s.port, Properties: s.m.GetContext()}
+	if err := rec.to.ArchiveOutput(ctx, o); err != nil && ctx.Err() == nil {
+		rec.log().Warn("cannot archive sent content", "port", s.port, "error", err)
 	}
 }
 
 // hasArchived reports whether the copy of the message's input has a part's content.
-func (j *journal) hasArchived(part *adapterpb.Part) bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return slices.ContainsFunc(j.archived, func(sum []byte) bool { return bytes.Equal(sum, part.GetSha256()) })
+func (rec *recorder) hasArchived(part *adapterpb.Part) bool {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	return slices.ContainsFunc(rec.archived, func(sum []byte) bool { return bytes.Equal(sum, part.GetSha256()) })
 }
 
-func (j *journal) noteArchived(m *Message) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.archived = nil
+func (rec *recorder) noteArchived(m *Message) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	rec.archived = nil
 	for _, part := range m.GetParts()[:min(len(m.GetParts()), tracking.MaxChecksums)] {
-		j.archived = append(j.archived, part.GetSha256())
+		rec.archived = append(rec.archived, part.GetSha256())
 	}
 }

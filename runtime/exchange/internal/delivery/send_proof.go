@@ -22,12 +22,12 @@ import (
 
 // recordArrival adds the proof of a send that has arrived to the history.
 func (s *portSend) recordArrival() {
-	if !s.journal.hasHistory() {
+	if !s.recorder.hasHistory() {
 		return
 	}
 	if s.last.Superseded {
 		s.fate.queueOutcome(s.port, apitypes.OutcomeReplaced, "")
-		s.journal.recordDecision(
+		s.recorder.recordDecision(
 			Event{Kind: tracking.Dropped, Port: s.port, Text: "a newer message was already written as " + s.last.Replaced},
 			tracking.Decision{Ports: map[string]string{s.port: apitypes.OutcomeReplaced}, Finished: []string{s.port}},
 		)
@@ -57,8 +57,8 @@ func (s *portSend) recordArrival() {
 	}
 	s.recordSent(event)
 	if s.fate.current().FailureAt(s.port) == nil {
-		s.journal.tally.add(s.port, apitypes.OutcomeDelivered)
-		s.journal.tally.addBatch(s.port, s.last.Written)
+		s.recorder.tally.add(s.port, apitypes.OutcomeDelivered)
+		s.recorder.tally.addBatch(s.port, s.last.Written)
 	}
 }
 
@@ -72,7 +72,7 @@ func (s *portSend) recordAnswered() {
 	}
 	facts := tracking.Facts{Receipt: proof, Confirms: true}
 	s.recordSent(Event{Kind: tracking.Sent, Port: s.port, Text: "an earlier attempt arrived and was answered", Facts: facts})
-	s.journal.tally.add(s.port, apitypes.OutcomeDelivered)
+	s.recorder.tally.add(s.port, apitypes.OutcomeDelivered)
 }
 
 // contentOf returns a response as content, which the caller may modify. It hashes each response only once.
@@ -96,58 +96,58 @@ func checksumOf(p *adapterpb.Part) apitypes.Checksum {
 }
 
 // recordReceived starts the history of a message whose content has been read.
-func (j *journal) recordReceived(m *Message, text string) {
-	if j.hasHistory() {
-		facts := tracking.Facts{Parts: checksums(m), VersionOf: j.versionOf.String()}
-		j.addEvent(Event{Kind: tracking.Received, Size: ports.SizeOf(m), Context: m.GetContext(), Text: text, Facts: facts})
+func (rec *recorder) recordReceived(m *Message, text string) {
+	if rec.hasHistory() {
+		facts := tracking.Facts{Parts: checksums(m), VersionOf: rec.versionOf.String()}
+		rec.addEvent(Event{Kind: tracking.Received, Size: ports.SizeOf(m), Context: m.GetContext(), Text: text, Facts: facts})
 	}
 }
 
 // RecordAcknowledged adds the receipt that a message's sender was given to the history.
 func (o *Observers) RecordAcknowledged(a *adapterpb.Acknowledged) {
-	if j := (&journal{to: o, id: a.GetMessageId()}); j.hasHistory() {
-		j.emit(Event{At: time.Now(), Message: j.id, Location: o.Location, Kind: apitypes.StepAcknowledged, Text: a.GetReceipt()})
+	if rec := (&recorder{to: o, id: a.GetMessageId()}); rec.hasHistory() {
+		rec.emit(Event{At: time.Now(), Message: rec.id, Location: o.Location, Kind: apitypes.StepAcknowledged, Text: a.GetReceipt()})
 	}
 }
 
 // recordDecision adds an event with a decision to the history, and counts it for the item of a part.
-func (j *journal) recordDecision(e Event, d tracking.Decision) {
+func (rec *recorder) recordDecision(e Event, d tracking.Decision) {
 	e.Decision = &d
-	j.addEvent(e)
+	rec.addEvent(e)
 	for port, outcome := range d.Ports {
-		j.tally.add(port, outcome)
+		rec.tally.add(port, outcome)
 	}
 	if len(d.FailedTo) > 0 {
-		j.tally.addFailure()
+		rec.tally.addFailure()
 	}
 }
 
 // recordPortOutcome records that a port is done with the message without sending it.
-func (j *journal) recordPortOutcome(kind, port, outcome, text string) {
-	j.recordDecision(Event{Kind: kind, Port: port, Text: text}, tracking.Decision{Ports: map[string]string{port: outcome}})
+func (rec *recorder) recordPortOutcome(kind, port, outcome, text string) {
+	rec.recordDecision(Event{Kind: kind, Port: port, Text: text}, tracking.Decision{Ports: map[string]string{port: outcome}})
 }
 
 // recordRedirect records the ports whose place an operator has given to another. The fate forgets whether
 // they may have the message once that port has it.
-func (j *journal) recordRedirect(fate *pb.Fate) {
+func (rec *recorder) recordRedirect(fate *pb.Fate) {
 	if left := outcome.Redirected(fate); len(left) > 0 && len(fate.GetPending()) > 0 {
 		to := fate.GetPending()[0]
 		e := Event{Kind: tracking.Routed, Port: to, Text: "redirected to " + to + " by an operator"}
-		j.recordDecision(e, *outcome.Leaving(fate, left, apitypes.OutcomeReplaced))
+		rec.recordDecision(e, *outcome.Leaving(fate, left, apitypes.OutcomeReplaced))
 	}
 }
 
 // recordRemovedPorts records the result of outcome.Removed.
-func (j *journal) recordRemovedPorts(removed *tracking.Decision) {
+func (rec *recorder) recordRemovedPorts(removed *tracking.Decision) {
 	for _, port := range slices.Sorted(maps.Keys(removed.Ports)) {
 		e := Event{Kind: tracking.Dropped, Port: port, Text: "the port is no longer deployed"}
-		j.recordDecision(e, tracking.Decision{Ports: map[string]string{port: removed.Ports[port]}, Incomplete: removed.Incomplete})
+		rec.recordDecision(e, tracking.Decision{Ports: map[string]string{port: removed.Ports[port]}, Incomplete: removed.Incomplete})
 	}
 }
 
 // recordEnd records the end of a message whose fate is delivered or discarded.
 func (f *itemFate) recordEnd(kind, text string) {
-	if f.journal.hasHistory() {
+	if f.recorder.hasHistory() {
 		f.recordEndAs(kind, text, f.current(), outcome.OfFate(f.current()))
 	}
 }
@@ -158,12 +158,12 @@ func (f *itemFate) recordAbandoned(kind, text string, was *pb.Fate, end string) 
 }
 
 func (f *itemFate) recordEndAs(kind, text string, fate *pb.Fate, d *tracking.Decision) {
-	j := f.journal
-	if !j.hasHistory() {
+	rec := f.recorder
+	if !rec.hasHistory() {
 		return
 	}
-	for _, e := range EndEvents(j.event(Event{Kind: kind, Text: text}), fate, d) {
-		j.emit(e)
+	for _, e := range EndEvents(rec.event(Event{Kind: kind, Text: text}), fate, d) {
+		rec.emit(e)
 	}
 }
 
@@ -244,7 +244,7 @@ func (t *partTally) addFailure() {
 }
 
 // recordTally adds a finished pass to the item's history. before and after are its committed states.
-func (j *journal) recordTally(t *partTally, before, after *pb.Parts) {
+func (rec *recorder) recordTally(t *partTally, before, after *pb.Parts) {
 	d := t.decision
 	d.Parts = int(after.GetCount())
 	d.Counted = after.Finished()
@@ -252,6 +252,6 @@ func (j *journal) recordTally(t *partTally, before, after *pb.Parts) {
 		d.Counted = max(d.Counted-before.Finished(), 0)
 	}
 	if d.Counted > 0 || d.Ports != nil {
-		j.recordDecision(Event{Kind: tracking.Finished, Text: fmt.Sprintf("%d of %d parts", after.Finished(), d.Parts)}, d)
+		rec.recordDecision(Event{Kind: tracking.Finished, Text: fmt.Sprintf("%d of %d parts", after.Finished(), d.Parts)}, d)
 	}
 }

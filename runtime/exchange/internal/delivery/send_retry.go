@@ -24,7 +24,7 @@ func (s *portSend) sendWithRetries(ctx context.Context) error {
 	if err := s.stageAhead(ctx); err != nil {
 		return err
 	}
-	send := items.Send{Message: s.journal.id, Port: s.port}
+	send := items.Send{Message: s.recorder.id, Port: s.port}
 	s.attempts = s.activity.takeAttempts(send)
 	err := s.retry(ctx)
 	s.leaveQueue()
@@ -91,7 +91,7 @@ func (s *portSend) attempt(ctx context.Context, port *ports.Port) (again bool, _
 	case ctx.Err() != nil, errors.Is(err, errUnread), commit.Refused(err):
 		return false, err
 	case errors.As(err, &repeat):
-		s.journal.log().Info("message may have arrived; following the retry policy", "port", s.port, "again_in", repeat.next.Wait)
+		s.recorder.log().Info("message may have arrived; following the retry policy", "port", s.port, "again_in", repeat.next.Wait)
 		return s.follow(ctx, repeat.next, err)
 	case errors.As(err, new(*suspension)), errors.Is(err, errReclaimed):
 		port.Breaker.Answered()
@@ -103,7 +103,7 @@ func (s *portSend) attempt(ctx context.Context, port *ports.Port) (again bool, _
 	case s.isAnswer(port.Policy(), err):
 		return false, s.takeAnswer(port, err)
 	case early && ports.KindOf(err) != adapterpb.Error_PERMANENT:
-		s.journal.log().Info("send failed while the item was still being read", "port", s.port, "error", err)
+		s.recorder.log().Info("send failed while the item was still being read", "port", s.port, "error", err)
 		s.attempts.Excuse(err, time.Now()) // the source may be at fault
 		return true, nil
 	}
@@ -115,7 +115,7 @@ func (s *portSend) failed(ctx context.Context, port *ports.Port, err error) (aga
 	port.Failed(err)
 	before := s.attempts.Counted()
 	next := port.Breaker.Report(s.attempts, err, time.Now())
-	s.journal.noteAttempt(s.port, before, err, next.Wait)
+	s.recorder.noteAttempt(s.port, before, err, next.Wait)
 	return s.follow(ctx, next, err)
 }
 

@@ -68,7 +68,7 @@ func (s *portSend) stage(ctx context.Context) error {
 	if err := s.awaitContent(ctx); err != nil {
 		return err
 	}
-	s.journal.at(AtStored)
+	s.recorder.at(AtStored)
 	if previous != nil { // a new owner must not stage an earlier message after this one
 		if err := s.turn.after(ctx, previous.committed); err != nil {
 			s.caller.removeSoon(ctx, s.caller.abortRequest(s.port, reply.Receipt))
@@ -81,7 +81,7 @@ func (s *portSend) stage(ctx context.Context) error {
 	if own != nil {
 		own.committed.fire()
 	}
-	s.journal.at(AtStaged)
+	s.recorder.at(AtStaged)
 	return nil
 }
 
@@ -101,7 +101,7 @@ func (s *portSend) publish(ctx context.Context) error {
 	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED:
 		s.last = reply
 		s.foundEarlier = s.doubt.open
-		s.journal.at(AtSent)
+		s.recorder.at(AtSent)
 		return nil
 	}
 	s.doubt.raise()
@@ -192,7 +192,7 @@ func (f *fanOut) release(ctx context.Context, port string) error {
 	} else if err := f.cleanUp(ctx, r); err != nil {
 		return err
 	}
-	if f.fate.isDelivered() && !f.journal.item.GetKept() { // "settled" will remove the receipt from the ledger
+	if f.fate.isDelivered() && !f.recorder.item.GetKept() { // "settled" will remove the receipt from the ledger
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.released = append(f.released, r.Receipt)

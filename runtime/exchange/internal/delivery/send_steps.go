@@ -59,12 +59,12 @@ func (s *portSend) runSteps(ctx context.Context, runner *stepRunner, source *Mes
 		return err
 	}
 	if err == nil {
-		s.journal.recordCounts(s.port, result)
+		s.recorder.recordCounts(s.port, result)
 		if only, err = result.Only(); err != nil {
 			return err
 		}
 	}
-	s.journal.recordProcessed(s.port, s.m, only.Message)
+	s.recorder.recordProcessed(s.port, s.m, only.Message)
 	s.m = only.Message
 	s.activity.addWeight(ports.SizeOf(s.m))
 	s.output.track(source, s.m)
@@ -82,7 +82,7 @@ func (s *portSend) runSteps(ctx context.Context, runner *stepRunner, source *Mes
 			result = apitypes.OutcomeUnknown
 		}
 		s.fate.queueOutcome(s.port, result, "")
-		s.journal.recordPortOutcome("dropped", s.port, result, only.Dropped)
+		s.recorder.recordPortOutcome("dropped", s.port, result, only.Dropped)
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ func (s *portSend) hasOutdatedSteps(policy *ports.Policy) bool {
 
 // waitForSteps blocks in the port's queue until it is time to try the counters and steps again.
 func (s *portSend) waitForSteps(ctx context.Context, cause error) error {
-	s.journal.noteUndelivered(reasons.Reason{Code: reasons.Port, Subject: s.port, Text: "waiting for send port " + s.port + ": " + cause.Error()})
+	s.recorder.noteUndelivered(reasons.Reason{Code: reasons.Port, Subject: s.port, Text: "waiting for send port " + s.port + ": " + cause.Error()})
 	if s.ticket == nil {
 		s.attempts = &ports.Attempts{}
 		s.enlist().ForSteps = true
@@ -112,7 +112,7 @@ func (s *portSend) waitForSteps(ctx context.Context, cause error) error {
 // out to have arrived.
 func (s *portSend) stepsFailed(ctx context.Context, err error) error {
 	if failure, ok := errors.AsType[*pipeline.Failure](err); ok {
-		s.journal.noteAttempt(s.port, 0, failure, 0)
+		s.recorder.noteAttempt(s.port, 0, failure, 0)
 		err = s.giveUp(ctx, failure.Error())
 		if err == nil {
 			return s.reportArrival(ctx)
@@ -218,7 +218,7 @@ func (s *portSend) number(ctx context.Context) (finished bool, _ error) {
 	for i, c := range s.counters {
 		numbered.Context[c.Property()] = c.Format(ledger.FindNumber(s.fate.current(), wanted[i]).GetValue())
 	}
-	s.journal.recordProcessed(s.port, s.m, numbered)
+	s.recorder.recordProcessed(s.port, s.m, numbered)
 	s.m = numbered
 	return false, nil
 }
@@ -296,7 +296,7 @@ func (f *itemFate) commitDraws(ctx context.Context, draws []*pb.Draw, changes ..
 		}
 	}
 	if f.slot == nil {
-		drawn = ledger.Drawn(f.store.Replica(f.store.Record, f.journal.key()), draws)
+		drawn = ledger.Drawn(f.store.Replica(f.store.Record, f.recorder.key()), draws)
 	} else {
 		// A commit for another port would overwrite the fate with one that lacks the numbers.
 		f.committing.Lock()

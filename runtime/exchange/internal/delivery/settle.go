@@ -27,11 +27,11 @@ func (d *Delivery) settle(ctx context.Context) error {
 	if state != pb.Fate_DELIVERED && state != pb.Fate_DISCARDED {
 		return nil
 	}
-	if !d.cfg.Source.IsRemovalDeferred(d.journal.key()) { // otherwise these steps are done
+	if !d.cfg.Source.IsRemovalDeferred(d.recorder.key()) { // otherwise these steps are done
 		if err := d.sends.releaseAll(ctx); err != nil {
 			return err
 		}
-		if d.journal.item.GetKept() {
+		if d.recorder.item.GetKept() {
 			d.fate.recordEnd("finished", "the item stays at its source")
 			return nil
 		}
@@ -53,7 +53,7 @@ func (d *Delivery) settle(ctx context.Context) error {
 			}
 		}
 	}
-	d.journal.at(AtSettling)
+	d.recorder.at(AtSettling)
 	return d.remove(ctx)
 }
 
@@ -73,10 +73,10 @@ func (d *Delivery) remove(ctx context.Context) error {
 			err = cmp.Or(d.fate.commit(ctx, changes...), err)
 		}
 		if !errors.Is(err, ports.ErrInterrupted) {
-			d.cfg.Source.Verified(d.journal.key())
+			d.cfg.Source.Verified(d.recorder.key())
 		}
 		if deferred {
-			d.cfg.Source.DeferRemoval(d.journal.key())
+			d.cfg.Source.DeferRemoval(d.recorder.key())
 		}
 		return err
 	}
@@ -93,7 +93,7 @@ func (d *Delivery) yieldSlot(ctx context.Context) {
 	d.steps.room.Free()
 	d.responses.free()
 	inMemory := min(d.activity.size.Load(), spool.InlineMax)
-	d.cfg.Scheduler.RemovalIsSlow(d.journal.key(), inMemory)
+	d.cfg.Scheduler.RemovalIsSlow(d.recorder.key(), inMemory)
 }
 
 // settleError converts the error in the source's reply to a verdict.
@@ -141,7 +141,7 @@ func (d *Delivery) updateHash(ctx context.Context) error {
 func (d *Delivery) suspendIfChanged(ctx context.Context) (held bool, err error) {
 	was := d.deliveredHash()
 	mayDiffer := was != 0 && was != d.reader.hash
-	if !mayDiffer || d.cfg.Source.IsVerified(d.journal.key()) {
+	if !mayDiffer || d.cfg.Source.IsVerified(d.recorder.key()) {
 		return false, nil
 	}
 	switch err := d.reread(ctx); {
@@ -152,11 +152,11 @@ func (d *Delivery) suspendIfChanged(ctx context.Context) (held bool, err error) 
 	case d.reader.hash == was || d.reader.hash == 0 || d.reader.isSuperseded(d.fate.current()):
 		return false, nil
 	}
-	text := "the item has changed under the same key since it was read for message " + d.journal.id +
+	text := "the item has changed under the same key since it was read for message " + d.recorder.id +
 		", so a port may have only the earlier content; check the destinations, then resume this message to send the current content, or discard it to remove the item"
 	s := items.Suspension(because(reasons.Changed, text))
 	d.fate.recordEnd("settled", "the item at the source has changed, and is now another message")
-	d.copy.setID(d.journal.to.NewID())
+	d.copy.setID(d.recorder.to.NewID())
 	return true, d.origin.Reject(ctx, rejection{Suspend: s, commit: func() error {
 		d.fate.record()
 		return d.fate.commit(ctx, forgetChange(), d.intent(nil, nil), &pb.FateChange{Change: &pb.FateChange_Suspend{Suspend: s}})

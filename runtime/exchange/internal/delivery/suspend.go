@@ -128,7 +128,7 @@ func SuspendIdle(ctx context.Context, cfg *Config, item *adapterpb.Item, fate *p
 }
 
 func (d *Delivery) commitSuspension(ctx context.Context, s *pb.Suspend) error {
-	s.Refused = d.journal.item.GetRequest() != nil && d.activity.refused.Load()
+	s.Refused = d.recorder.item.GetRequest() != nil && d.activity.refused.Load()
 	changes := append(d.missingChanges(), &pb.FateChange{Change: &pb.FateChange_Suspend{Suspend: s}})
 	for _, port := range s.Missing {
 		fate := d.fate.current()
@@ -138,13 +138,13 @@ func (d *Delivery) commitSuspension(ctx context.Context, s *pb.Suspend) error {
 		}
 	}
 	removed := outcome.Removed(d.fate.current(), s.Missing)
-	d.journal.queueDescription()
-	d.journal.queueRemoved(removed, s.Missing)
+	d.recorder.queueDescription()
+	d.recorder.queueRemoved(removed, s.Missing)
 	if err := d.fate.commit(ctx, changes...); err != nil {
 		return fmt.Errorf("suspend: %w", err)
 	}
-	d.journal.recordRemovedPorts(removed)
-	d.journal.reportArrival(&d.fate, d.m)
+	d.recorder.recordRemovedPorts(removed)
+	d.recorder.reportArrival(&d.fate, d.m)
 	return nil
 }
 
@@ -155,7 +155,7 @@ func (d *Delivery) missingChanges() (changes []*pb.FateChange) {
 	if !d.fate.record() {
 		return nil
 	}
-	d.journal.identify()
+	d.recorder.identify()
 	intended := slices.Concat(fate.GetPending(), fate.GetDelivered())
 	for _, f := range fate.Details().GetFailures() { // only a redirect records a port's error
 		redirected := f.GetFrom() != "" && !slices.Contains(intended, f.GetFrom())
@@ -256,9 +256,9 @@ func (d *Delivery) fail(ctx context.Context, failure *pipeline.Failure) error {
 	}
 	f.Port = d.cfg.FailedTo
 	d.steps.failure = f
-	d.journal.log().Warn("sending message to the failed_to port", "failed_to", f.GetPort(), "reason", text)
-	d.journal.recordDecision(Event{Kind: "failed", Text: text}, tracking.Decision{FailedTo: []string{f.GetPort()}})
-	d.journal.countFailed()
+	d.recorder.log().Warn("sending message to the failed_to port", "failed_to", f.GetPort(), "reason", text)
+	d.recorder.recordDecision(Event{Kind: "failed", Text: text}, tracking.Decision{FailedTo: []string{f.GetPort()}})
+	d.recorder.countFailed()
 	return nil
 }
 

@@ -139,8 +139,8 @@ func (c *Correction) process(ctx context.Context, cfg *Config, parts []*adapterp
 	silent := cfg.Observers
 	silent.AddHistory = nil
 	silent.Failpoint = nil
-	d.journal.to = &silent
-	d.journal.id = c.ID
+	d.recorder.to = &silent
+	d.recorder.id = c.ID
 	d.halt.signal(errors.New("the location's steps cannot run now; check its last error")) // instead of waiting for them
 	err := d.steps.run(ctx, d.reader.message(&adapterpb.Content{Parts: parts}), cfg.Steps, cfg.StepsID)
 	if err != nil {
@@ -316,8 +316,8 @@ func (p *correctionPlanner) planPart(ctx context.Context, o pipeline.Outcome, wa
 
 // recordCorrection links an original to its replacement. The delivery does that, because the command
 // may have been interrupted after its commit.
-func (j *journal) recordCorrection(original string) {
-	if j.hasHistory() {
-		j.to.AddHistory(Event{At: time.Now(), Message: original, Location: j.to.Location, Kind: apitypes.StepReplaced, Text: apitypes.ReplacedByPrefix + j.id})
+func (rec *recorder) recordCorrection(original string) {
+	if rec.hasHistory() {
+		rec.to.AddHistory(Event{At: time.Now(), Message: original, Location: rec.to.Location, Kind: apitypes.StepReplaced, Text: apitypes.ReplacedByPrefix + rec.id})
 	}
 }

@@ -87,7 +87,7 @@ func (p *portPreview) note(m *Message, problem portProblem, cause string) {
 		p.problems = map[portProblem]*occurrences{}
 	}
 	if p.problems[problem] == nil {
-		err := hideEchoed(errors.New(cause), m.GetContext(), p.runner.journal.to.HideCredentials)
+		err := hideEchoed(errors.New(cause), m.GetContext(), p.runner.recorder.to.HideCredentials)
 		p.problems[problem] = &occurrences{firstCause: err.Error()}
 	}
 	p.problems[problem].count++

@@ -39,8 +39,8 @@ func pickupTime(fate *pb.Fate) time.Time {
 
 // countReceived counts a new item once it has a fate. An at-least-once item leaves no trace if its
 // delivery is interrupted, so it counts only when a port has it or it is suspended.
-func (j *journal) countReceived(f *itemFate, m *Message) {
-	if !j.uncounted {
+func (rec *recorder) countReceived(f *itemFate, m *Message) {
+	if !rec.uncounted {
 		return
 	}
 	fate := f.current()
@@ -48,14 +48,14 @@ func (j *journal) countReceived(f *itemFate, m *Message) {
 	if fate == nil || leavesNoTrace {
 		return
 	}
-	j.uncounted = false
-	j.to.Traffic.Received(j.to.Record, ports.SizeOf(m))
+	rec.uncounted = false
+	rec.to.Traffic.Received(rec.to.Record, ports.SizeOf(m))
 }
 
 // countCompleted records the latency of an item. Its parts and results do not count separately.
-func (j *journal) countCompleted() {
-	if j.sourceID == "" {
-		j.to.Traffic.Completed(j.to.Record, time.Since(j.pickedUp))
+func (rec *recorder) countCompleted() {
+	if rec.sourceID == "" {
+		rec.to.Traffic.Completed(rec.to.Record, time.Since(rec.pickedUp))
 	}
 }
 
@@ -63,59 +63,59 @@ func (s *portSend) countSent() {
 	if s.state == dropped {
 		return
 	}
-	s.journal.to.Traffic.Sent(s.journal.to.Record, s.port, ports.SizeOf(s.m), time.Since(s.journal.pickedUp))
+	s.recorder.to.Traffic.Sent(s.recorder.to.Record, s.port, ports.SizeOf(s.m), time.Since(s.recorder.pickedUp))
 }
 
 // reportArrival reports an item that the location has picked up for the first time.
-func (j *journal) reportArrival(fate *itemFate, m *Message) {
-	j.countReceived(fate, m)
-	f := j.to.Arrived
-	if f == nil || !j.fresh {
+func (rec *recorder) reportArrival(fate *itemFate, m *Message) {
+	rec.countReceived(fate, m)
+	f := rec.to.Arrived
+	if f == nil || !rec.fresh {
 		return
 	}
-	j.fresh = false
+	rec.fresh = false
 	properties := m.GetContext()
 	if properties == nil {
-		properties = j.item.GetContext()
+		properties = rec.item.GetContext()
 	}
-	f(j.to.Location, j.name(), properties)
+	f(rec.to.Location, rec.name(), properties)
 }
 
 // spanNames has the operations that get a span.
 var spanNames = map[ports.Op]string{ports.OpSend: "send", ports.OpStage: "stage", ports.OpPublish: "publish"}
 
-func (j *journal) traced(m *Message) tracing.Message {
-	return tracing.Message{ID: j.id, WholeID: j.partOf, Location: j.to.Location, Traceparent: m.GetContext()[tracecontext.ParentProperty]}
+func (rec *recorder) traced(m *Message) tracing.Message {
+	return tracing.Message{ID: rec.id, WholeID: rec.partOf, Location: rec.to.Location, Traceparent: m.GetContext()[tracecontext.ParentProperty]}
 }
 
 // traceReceive records the receive span, unless an earlier delivery has picked up the message.
-func (j *journal) traceReceive(fate *pb.Fate, m *Message) {
-	tracer := j.to.Tracer
+func (rec *recorder) traceReceive(fate *pb.Fate, m *Message) {
+	tracer := rec.to.Tracer
 	if tracer == nil || fate != nil {
 		return
 	}
-	start := j.pickedUp
-	if j.sourceID != "" {
+	start := rec.pickedUp
+	if rec.sourceID != "" {
 		start = time.Now()
 	}
-	tracer.Received(j.traced(m), start)
+	tracer.Received(rec.traced(m), start)
 }
 
 // traceResponse makes the response with these properties a child of m.
-func (j *journal) traceResponse(m *Message, properties map[string]string) {
-	if tracer := j.to.Tracer; tracer != nil {
-		properties[tracecontext.ParentProperty] = tracer.Traceparent(j.traced(m))
+func (rec *recorder) traceResponse(m *Message, properties map[string]string) {
+	if tracer := rec.to.Tracer; tracer != nil {
+		properties[tracecontext.ParentProperty] = tracer.Traceparent(rec.traced(m))
 	}
 }
 
 // tracedCall calls a port within a span, which the message's traceparent names.
 func (c *portCaller) tracedCall(ctx context.Context, r ports.Request) (ports.Reply, error) {
-	tracer := c.journal.to.Tracer
+	tracer := c.recorder.to.Tracer
 	if tracer == nil || spanNames[r.Op] == "" {
 		return c.ports.call(ctx, r)
 	}
 	m := r.Message
-	traceparent, end := tracer.Send(c.journal.traced(m), spanNames[r.Op], r.Port)
+	traceparent, end := tracer.Send(c.recorder.traced(m), spanNames[r.Op], r.Port)
 	if r.Op.Writes() {
 		properties := make(map[string]string, len(m.GetContext())+1) // other ports share the original
 		maps.Copy(properties, m.GetContext())

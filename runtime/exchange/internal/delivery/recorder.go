@@ -40,8 +40,8 @@ type Event struct {
 	tracking.Facts
 }
 
-// journal identifies a message, and tells the observers what happens to it.
-type journal struct {
+// recorder identifies a message, and tells the observers what happens to it.
+type recorder struct {
 	to *Observers
 	id string // the message's ID, the same at every attempt
 	// item is the message's own item, and sourceItem the one that its source knows. They differ for a
@@ -70,102 +70,106 @@ type journal struct {
 	archived [][]byte      // the checksums of the parts that archiveContent has stored
 }
 
-func (j *journal) key() string       { return j.item.GetKey() }
-func (j *journal) log() *slog.Logger { return j.to.Log.With("item", j.name(), "message", j.id) }
-func (j *journal) countFailed()      { j.to.Traffic.LocationFailed(j.to.Record) }
+func (rec *recorder) key() string { return rec.item.GetKey() }
+func (rec *recorder) log() *slog.Logger {
+	return rec.to.Log.With("item", rec.name(), "message", rec.id)
+}
+func (rec *recorder) countFailed() { rec.to.Traffic.LocationFailed(rec.to.Record) }
 
 // name returns the name by which users know the message. A result without a file name has that of its item.
-func (j *journal) name() string {
-	isResult := j.sourceID != "" && j.partOf == ""
-	if isResult && j.item.GetContext()[itemcontext.Filename] == "" {
-		return items.Name(j.sourceItem)
+func (rec *recorder) name() string {
+	isResult := rec.sourceID != "" && rec.partOf == ""
+	if isResult && rec.item.GetContext()[itemcontext.Filename] == "" {
+		return items.Name(rec.sourceItem)
 	}
-	return items.Name(j.item)
+	return items.Name(rec.item)
 }
 
 // itemID returns the message ID by which the ledger and operators know the item.
-func (j *journal) itemID() string { return cmp.Or(j.sourceID, j.id) }
+func (rec *recorder) itemID() string { return cmp.Or(rec.sourceID, rec.id) }
 
 // descendFrom makes the message a part or a result of another.
-func (j *journal) descendFrom(parent *journal, id string) {
-	j.id = id
-	j.sourceID = parent.itemID()
-	j.sourceItem = parent.sourceItem
-	j.pickedUp = parent.pickedUp
-	j.fresh = false
-	j.uncounted = false
+func (rec *recorder) descendFrom(parent *recorder, id string) {
+	rec.id = id
+	rec.sourceID = parent.itemID()
+	rec.sourceItem = parent.sourceItem
+	rec.pickedUp = parent.pickedUp
+	rec.fresh = false
+	rec.uncounted = false
 }
 
 // identify gives the message an ID, unless it has one.
-func (j *journal) identify() {
+func (rec *recorder) identify() {
 	switch {
-	case j.id != "":
-	case j.stableID:
-		j.id = items.ArrivalID(j.to.Record, j.item)
+	case rec.id != "":
+	case rec.stableID:
+		rec.id = items.ArrivalID(rec.to.Record, rec.item)
 	default:
-		j.id = j.to.NewID()
+		rec.id = rec.to.NewID()
 	}
 }
 
 // noteUndelivered shows in the status why the item is still at its source.
-func (j *journal) noteUndelivered(why reasons.Reason) { j.to.Status.NoteUndelivered(j.sourceItem, why) }
+func (rec *recorder) noteUndelivered(why reasons.Reason) {
+	rec.to.Status.NoteUndelivered(rec.sourceItem, why)
+}
 
 // hasHistory reports whether events are recorded for this message.
-func (j *journal) hasHistory() bool {
-	return j.to.AddHistory != nil && j.id != "" && !j.to.Quiet
+func (rec *recorder) hasHistory() bool {
+	return rec.to.AddHistory != nil && rec.id != "" && !rec.to.Quiet
 }
 
 // addEvent adds an event to the message's history.
-func (j *journal) addEvent(h Event) {
-	if j.hasHistory() {
-		j.emit(j.event(h))
+func (rec *recorder) addEvent(h Event) {
+	if rec.hasHistory() {
+		rec.emit(rec.event(h))
 	}
 }
 
-func (j *journal) emit(e Event) {
-	if j.postponing {
-		j.postponed = append(j.postponed, e)
+func (rec *recorder) emit(e Event) {
+	if rec.postponing {
+		rec.postponed = append(rec.postponed, e)
 	} else {
-		j.to.AddHistory(e)
+		rec.to.AddHistory(e)
 	}
 }
 
 // catchUp records the postponed events.
-func (j *journal) catchUp() {
-	if !j.postponing {
+func (rec *recorder) catchUp() {
+	if !rec.postponing {
 		return
 	}
-	for _, e := range j.postponed {
-		j.to.AddHistory(e)
+	for _, e := range rec.postponed {
+		rec.to.AddHistory(e)
 	}
-	j.postponing = false
-	j.postponed = nil
+	rec.postponing = false
+	rec.postponed = nil
 }
 
 // event fills in an event's time and item fields.
-func (j *journal) event(h Event) Event {
+func (rec *recorder) event(h Event) Event {
 	h.At = time.Now()
-	h.Message = j.id
-	h.Location = j.to.Location
-	h.Key = j.item.GetKey()
-	h.Name = j.name()
+	h.Message = rec.id
+	h.Location = rec.to.Location
+	h.Key = rec.item.GetKey()
+	h.Name = rec.name()
 	return h
 }
 
 // recordRouted takes the message's ports, and those of them that a predecessor has delivered the item to.
-func (j *journal) recordRouted(ports, carriedOver []string) {
+func (rec *recorder) recordRouted(ports, carriedOver []string) {
 	for _, port := range ports {
 		if slices.Contains(carriedOver, port) {
-			j.recordPortOutcome(tracking.Routed, port, apitypes.OutcomeDelivered, outcome.CarriedOver)
+			rec.recordPortOutcome(tracking.Routed, port, apitypes.OutcomeDelivered, outcome.CarriedOver)
 		} else {
-			j.addEvent(Event{Kind: tracking.Routed, Port: port})
+			rec.addEvent(Event{Kind: tracking.Routed, Port: port})
 		}
 	}
 }
 
 // recordProcessed records the properties that steps have set. port is empty for the location's steps.
-func (j *journal) recordProcessed(port string, before, after *Message) {
-	if !j.hasHistory() {
+func (rec *recorder) recordProcessed(port string, before, after *Message) {
+	if !rec.hasHistory() {
 		return
 	}
 	set := map[string]string{}
@@ -177,12 +181,12 @@ func (j *journal) recordProcessed(port string, before, after *Message) {
 	if len(set) == 0 {
 		return
 	}
-	if mask := echoMask(after.GetContext(), j.to.HideCredentials); mask != nil { // a step may have copied a credential
+	if mask := echoMask(after.GetContext(), rec.to.HideCredentials); mask != nil { // a step may have copied a credential
 		for name, value := range set {
 			set[name] = mask.Replace(value)
 		}
 	}
-	j.addEvent(Event{Kind: "processed", Port: port, Context: set})
+	rec.addEvent(Event{Kind: "processed", Port: port, Context: set})
 }
 
 // maxDroppedEvents limits the events about dropped parts in one read or send.
@@ -190,9 +194,9 @@ const maxDroppedEvents = 20
 
 // recordDropped records the parts and properties that an adapter did not forward. port is empty if
 // the source dropped them.
-func (j *journal) recordDropped(port string, all []*adapterpb.Dropped) {
+func (rec *recorder) recordDropped(port string, all []*adapterpb.Dropped) {
 	record := func(text string) { // the empty decision tells this from a filter
-		j.recordDecision(Event{Kind: "dropped", Port: port, Text: text}, tracking.Decision{})
+		rec.recordDecision(Event{Kind: "dropped", Port: port, Text: text}, tracking.Decision{})
 	}
 	for _, d := range all[:min(len(all), maxDroppedEvents)] {
 		record(d.GetName() + ": " + d.GetReason())
@@ -203,49 +207,49 @@ func (j *journal) recordDropped(port string, all []*adapterpb.Dropped) {
 }
 
 // archiveContent stores a copy of the content for operators. Delivery continues even if that fails.
-func (j *journal) archiveContent(ctx context.Context, m *Message) {
-	if m == nil || j.to.Archive == nil {
+func (rec *recorder) archiveContent(ctx context.Context, m *Message) {
+	if m == nil || rec.to.Archive == nil {
 		return
 	}
-	if err := j.to.Archive(ctx, m); err == nil {
-		j.noteArchived(m)
+	if err := rec.to.Archive(ctx, m); err == nil {
+		rec.noteArchived(m)
 	} else if ctx.Err() == nil {
-		j.log().Warn("cannot archive message content", "error", err)
+		rec.log().Warn("cannot archive message content", "error", err)
 	}
 }
 
 // noteAttempt logs a failed attempt, and adds it to the history and to the status.
-func (j *journal) noteAttempt(port string, failed int, err error, wait time.Duration) {
-	j.log().Warn("send failed", "port", port, "error", err, "again_in", wait, "retries", failed)
-	j.to.Traffic.PortFailed(port)
-	j.addEvent(Event{Kind: "failed", Port: port, Attempt: failed + 1, Text: err.Error()})
-	j.noteUndelivered(reasons.Reason{Code: reasons.SendFailed, Subject: port, Text: "port " + port + " did not accept the message: " + err.Error()})
-	j.addAttempts(&pb.Attempt{AtMs: time.Now().UnixMilli(), Port: port, Error: err.Error()})
+func (rec *recorder) noteAttempt(port string, failed int, err error, wait time.Duration) {
+	rec.log().Warn("send failed", "port", port, "error", err, "again_in", wait, "retries", failed)
+	rec.to.Traffic.PortFailed(port)
+	rec.addEvent(Event{Kind: "failed", Port: port, Attempt: failed + 1, Text: err.Error()})
+	rec.noteUndelivered(reasons.Reason{Code: reasons.SendFailed, Subject: port, Text: "port " + port + " did not accept the message: " + err.Error()})
+	rec.addAttempts(&pb.Attempt{AtMs: time.Now().UnixMilli(), Port: port, Error: err.Error()})
 }
 
-func (j *journal) addAttempts(failed ...*pb.Attempt) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.attempts = append(j.attempts, failed...)
-	if extra := len(j.attempts) - maxSuspendedAttempts; extra > 0 {
-		j.attempts = j.attempts[extra:]
+func (rec *recorder) addAttempts(failed ...*pb.Attempt) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	rec.attempts = append(rec.attempts, failed...)
+	if extra := len(rec.attempts) - maxSuspendedAttempts; extra > 0 {
+		rec.attempts = rec.attempts[extra:]
 	}
 }
 
-func (j *journal) failedAttempts() []*pb.Attempt {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return slices.Clone(j.attempts)
+func (rec *recorder) failedAttempts() []*pb.Attempt {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	return slices.Clone(rec.attempts)
 }
 
 // recordCounts adds each step's counts to the history. port is empty for the location's steps.
-func (j *journal) recordCounts(port string, result *pipeline.Result) {
-	if !j.hasHistory() {
+func (rec *recorder) recordCounts(port string, result *pipeline.Result) {
+	if !rec.hasHistory() {
 		return
 	}
 	for _, counts := range result.Steps {
 		facts := tracking.Facts{Counts: (*apitypes.StepCounts)(&counts)}
-		j.addEvent(Event{Kind: tracking.Counted, Port: port, Text: counts.String(), Facts: facts})
+		rec.addEvent(Event{Kind: tracking.Counted, Port: port, Text: counts.String(), Facts: facts})
 	}
 }
 
@@ -253,7 +257,7 @@ func (j *journal) recordCounts(port string, result *pipeline.Result) {
 const minReportedWait = time.Minute
 
 // recordRetake records in the history why an item is being picked up again.
-func (j *journal) recordRetake(f *itemFate, shared bool) {
+func (rec *recorder) recordRetake(f *itemFate, shared bool) {
 	fate := f.current()
 	if fate == nil {
 		return
@@ -261,7 +265,7 @@ func (j *journal) recordRetake(f *itemFate, shared bool) {
 	why := "an earlier attempt did not finish"
 	switch {
 	case fate.GetSuspensions() == 0 && fate.GetCorrection() != nil:
-		j.recordCorrection(fate.GetCorrection().GetReplaces())
+		rec.recordCorrection(fate.GetCorrection().GetReplaces())
 		return
 	case items.IsOnlySaved(fate):
 		why = "it has waited for an earlier version"
@@ -273,12 +277,12 @@ func (j *journal) recordRetake(f *itemFate, shared bool) {
 	if f.isInDoubt() && fate.HasUnconfirmedSend() {
 		why += "; it may already have been sent, so each port is probed first"
 	}
-	j.addEvent(Event{Kind: "taken-again", Text: why})
+	rec.addEvent(Event{Kind: "taken-again", Text: why})
 }
 
 // waited describes how long and why an item waited to be picked up. It returns "" for a short wait.
-func (j *journal) waited() string {
-	since, why := j.to.Status.WaitingSince(j.key())
+func (rec *recorder) waited() string {
+	since, why := rec.to.Status.WaitingSince(rec.key())
 	if since.IsZero() || time.Since(since) < minReportedWait {
 		return ""
 	}
