@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
@@ -142,6 +143,7 @@ func (s *session) handle(m *adapterpb.ToAdapter) error {
 	case *adapterpb.ToAdapter_Close:
 		s.closeOne(k.Close)
 	case *adapterpb.ToAdapter_Lease:
+		credential.Declare(k.Lease.GetMaskingNames())
 		s.lease.renew(bootclock.Time(k.Lease.GetDeadlineNs()))
 	case *adapterpb.ToAdapter_Ping:
 		s.out.putUrgent(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Pong{

@@ -180,7 +180,7 @@ type JournalSection struct {
 
 // MaskingSection extends the built-in definition of a credential.
 type MaskingSection struct {
-	Names []string `json:"names,omitempty" jsonschema_description:"Additional headers, query parameters and message properties whose values are not recorded, logged or shown, such as X-Partner-Pin or custom.iban. Case is ignored. Delivery is not affected."`
+	Names []string `json:"names,omitempty" jsonschema_description:"Additional headers, query parameters and message properties whose values are not recorded, logged or shown, such as X-Partner-Pin or custom.iban. Case is ignored. Queue ports and responses omit an HTTP caller's headers and parameters with these names."`
 }
 
 // LogSection configures the log.

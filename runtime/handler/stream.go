@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
@@ -143,7 +144,7 @@ func (h *Handler) next(sent *urgent) *adapterpb.ToAdapter {
 }
 
 func leaseMessage(deadline int64) *adapterpb.ToAdapter {
-	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Lease{Lease: &adapterpb.Lease{DeadlineNs: deadline}}}
+	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Lease{Lease: &adapterpb.Lease{DeadlineNs: deadline, MaskingNames: credential.Declared()}}}
 }
 
 func pingMessage(number int64) *adapterpb.ToAdapter {

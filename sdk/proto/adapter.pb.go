@@ -44,11 +44,12 @@
 package adapterpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -3502,7 +3503,10 @@ func (x *Closed) GetReceive() bool {
 type Lease struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// CLOCK_BOOTTIME of this machine, in nanoseconds.
-	DeadlineNs    int64 `protobuf:"varint,1,opt,name=deadline_ns,json=deadlineNs,proto3" json:"deadline_ns,omitempty"`
+	DeadlineNs int64 `protobuf:"varint,1,opt,name=deadline_ns,json=deadlineNs,proto3" json:"deadline_ns,omitempty"`
+	// The cluster's masking.names: further headers, query parameters and properties that
+	// hold credentials. Each Lease replaces the list.
+	MaskingNames  []string `protobuf:"bytes,2,rep,name=masking_names,json=maskingNames,proto3" json:"masking_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3542,6 +3546,13 @@ func (x *Lease) GetDeadlineNs() int64 {
 		return x.DeadlineNs
 	}
 	return 0
+}
+
+func (x *Lease) GetMaskingNames() []string {
+	if x != nil {
+		return x.MaskingNames
+	}
+	return nil
 }
 
 // Poll asks a polled source to list now, even while it is paused.
@@ -7905,10 +7916,11 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\areceive\x18\x02 \x01(\bR\areceive\">\n" +
 	"\x06Closed\x12\x1a\n" +
 	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
-	"\areceive\x18\x02 \x01(\bR\areceive\"(\n" +
+	"\areceive\x18\x02 \x01(\bR\areceive\"M\n" +
 	"\x05Lease\x12\x1f\n" +
 	"\vdeadline_ns\x18\x01 \x01(\x03R\n" +
-	"deadlineNs\"\"\n" +
+	"deadlineNs\x12#\n" +
+	"\rmasking_names\x18\x02 \x03(\tR\fmaskingNames\"\"\n" +
 	"\x04Poll\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\";\n" +
 	"\x05Pause\x12\x1a\n" +

@@ -7,10 +7,11 @@ package adapterpb
 import (
 	binary "encoding/binary"
 	fmt "fmt"
-	protohelpers "github.com/planetscale/vtprotobuf/protohelpers"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	io "io"
 	math "math"
+
+	protohelpers "github.com/planetscale/vtprotobuf/protohelpers"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -3541,6 +3542,15 @@ func (m *Lease) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.MaskingNames) > 0 {
+		for iNdEx := len(m.MaskingNames) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.MaskingNames[iNdEx])
+			copy(dAtA[i:], m.MaskingNames[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.MaskingNames[iNdEx])))
+			i--
+			dAtA[i] = 0x12
+		}
 	}
 	if m.DeadlineNs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.DeadlineNs))
@@ -8624,6 +8634,12 @@ func (m *Lease) SizeVT() (n int) {
 	_ = l
 	if m.DeadlineNs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.DeadlineNs))
+	}
+	if len(m.MaskingNames) > 0 {
+		for _, s := range m.MaskingNames {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -17722,6 +17738,38 @@ func (m *Lease) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 2:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MaskingNames", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.MaskingNames = append(m.MaskingNames, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -508,10 +508,12 @@ class Item(_message.Message):
     def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ..., request: _Optional[_Union[Request, _Mapping]] = ..., mutable: bool = ..., record: _Optional[str] = ..., arrived_ns: _Optional[int] = ..., stable_id: bool = ..., restored: bool = ..., rewound_ms: _Optional[int] = ..., exact_size: bool = ...) -> None: ...
 
 class Lease(_message.Message):
-    __slots__ = ["deadline_ns"]
+    __slots__ = ["deadline_ns", "masking_names"]
     DEADLINE_NS_FIELD_NUMBER: _ClassVar[int]
+    MASKING_NAMES_FIELD_NUMBER: _ClassVar[int]
     deadline_ns: int
-    def __init__(self, deadline_ns: _Optional[int] = ...) -> None: ...
+    masking_names: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, deadline_ns: _Optional[int] = ..., masking_names: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class LeftOut(_message.Message):
     __slots__ = ["first", "groups", "location"]
