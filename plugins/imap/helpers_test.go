@@ -95,6 +95,26 @@ func newTestSource(t testing.TB, props map[string]any) *source {
 
 func newAnySource(t testing.TB, props map[string]any) sdk.PolledSource {
 	t.Helper()
+	return newSourceWith(t, props, &memoryStore{})
+}
+
+// memoryStore is a checkpoint that several owners can share.
+type memoryStore struct {
+	data []byte
+	err  error // returned by SaveCheckpoint
+}
+
+func (m *memoryStore) LoadCheckpoint(context.Context) ([]byte, error) { return m.data, nil }
+
+func (m *memoryStore) SaveCheckpoint(_ context.Context, data []byte) error {
+	if m.err == nil {
+		m.data = data
+	}
+	return m.err
+}
+
+func newSourceWith(t testing.TB, props map[string]any, store *memoryStore) sdk.PolledSource {
+	t.Helper()
 	data, err := json.Marshal(props)
 	if err != nil {
 		t.Fatal(err)
@@ -103,7 +123,7 @@ func newAnySource(t testing.TB, props map[string]any) sdk.PolledSource {
 	if err != nil {
 		t.Fatalf("properties: %v", err)
 	}
-	s, err := openSource(t.Context(), p, sdk.Env{Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
+	s, err := openWithStore(t.Context(), p, sdk.Env{Log: slog.New(slog.NewTextHandler(io.Discard, nil))}, store)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/mailtest"
 )
 
-func TestOpenedEmailIsReceivedUnlessSeenMeansDelivered(t *testing.T) {
+func TestFirstPollReceivesOpenedEmailsUnlessItMarks(t *testing.T) {
 	server := startServer(t)
 	server.deliver(t, plainMail(1), imap.FlagSeen)
 	server.deliver(t, plainMail(2), imap.FlagSeen, imap.FlagDeleted)

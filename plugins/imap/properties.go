@@ -34,29 +34,26 @@ var ports = mail.Ports{Plain: "143", Implicit: "993"}
 
 // receiveProperties are the endpoint properties of a receive location.
 type receiveProperties struct {
-	mail.Server   `reach:"address:143,tls=implicit:993"`
-	Mailbox       string   `json:"mailbox" jsonschema:"minLength=1,default=INBOX" jsonschema_description:"Full name of the mailbox to read, using the server's hierarchy separator."`
-	Mailboxes     []string `json:"mailboxes,omitempty" jsonschema_description:"Additional mailboxes to read."`
-	Search        string   `json:"search" jsonschema:"enum=unseen,enum=all,enum=auto,default=auto" jsonschema_description:"Which emails to receive: unseen (not marked as seen by any client), all, or auto (unseen with after_delivery: mark, and otherwise all). Emails marked as deleted are always skipped."`
-	SearchFrom    string   `json:"search_from,omitempty" jsonschema_description:"Receive only emails whose sender name or address contains this text."`
-	SearchSubject string   `json:"search_subject,omitempty" jsonschema_description:"Receive only emails whose subject contains this text."`
-	SearchFlag    string   `json:"search_flag,omitempty" jsonschema:"example=\\Flagged" jsonschema_description:"Receive only emails that have this IMAP flag or keyword."`
-	SearchDays    int      `json:"search_days" jsonschema:"minimum=0,default=0" jsonschema_description:"Receive only emails that arrived within this many days. 0 means no limit."`
-	AfterDelivery string   `json:"after_delivery" jsonschema:"enum=mark,enum=delete,enum=move,enum=keep,default=mark" jsonschema_description:"What to do with an email after delivery: mark (mark it as seen; not allowed with search: all), delete, move (to the mailbox move_to) or keep (leave it unchanged). A kept email is not delivered again as long as the search keeps returning it."`
-	MoveTo        string   `json:"move_to,omitempty" jsonschema_description:"Mailbox to which delivered emails are moved. It is created if missing. Required with after_delivery: move."`
-	CopyTo        string   `json:"copy_to,omitempty" jsonschema_description:"Mailbox to which each delivered email is copied before it is marked or deleted. It is created if missing. Requires after_delivery: mark or delete."`
-	Auth          string   `json:"auth" jsonschema:"enum=auto,enum=user,enum=plain,enum=login,enum=xoauth2,enum=oauthbearer,default=auto" jsonschema_description:"Authentication method: user (the LOGIN command), plain or login (SASL), xoauth2, oauthbearer, or auto to choose from those that the server offers. xoauth2 and oauthbearer require an access token."`
-	Idle          bool     `json:"idle" jsonschema:"default=true" jsonschema_description:"Use IMAP IDLE, if the server supports it, to pick up new emails between polls. Only the mailbox named by the mailbox property is watched."`
-	Content       string   `json:"content" several:"parts" several_refused_with:"body_index,body_type,text_charset" jsonschema:"enum=raw,enum=parts,enum=body,default=raw" jsonschema_description:"Form of the message: raw (the whole email, byte for byte), parts (its decoded MIME parts, body first) or body (only the body). An email that cannot be parsed is always delivered raw."`
+	mail.Server `reach:"address:143,tls=implicit:993"`
+	Mailbox     string   `json:"mailbox" jsonschema:"minLength=1,default=INBOX" jsonschema_description:"Full name of the mailbox to read, using the server's hierarchy separator."`
+	Mailboxes   []string `json:"mailboxes,omitempty" jsonschema_description:"Additional mailboxes to read."`
+	filter
+	AfterDelivery string `json:"after_delivery" jsonschema:"enum=mark,enum=delete,enum=move,enum=keep,default=mark" jsonschema_description:"What to do with an email after delivery: mark (mark it as seen and remember its UID; not allowed with search: all), delete, move (to the mailbox move_to) or keep (leave it unchanged). A kept email is not delivered again as long as the search keeps returning it."`
+	MoveTo        string `json:"move_to,omitempty" jsonschema_description:"Mailbox to which delivered emails are moved. It is created if missing. Required with after_delivery: move."`
+	CopyTo        string `json:"copy_to,omitempty" jsonschema_description:"Mailbox to which each delivered email is copied before it is marked or deleted. It is created if missing. Requires after_delivery: mark or delete."`
+	Auth          string `json:"auth" jsonschema:"enum=auto,enum=user,enum=plain,enum=login,enum=xoauth2,enum=oauthbearer,default=auto" jsonschema_description:"Authentication method: user (the LOGIN command), plain or login (SASL), xoauth2, oauthbearer, or auto to choose from those that the server offers. xoauth2 and oauthbearer require an access token."`
+	Idle          bool   `json:"idle" jsonschema:"default=true" jsonschema_description:"Use IMAP IDLE, if the server supports it, to pick up new emails between polls. Only the mailbox named by the mailbox property is watched."`
+	Content       string `json:"content" several:"parts" several_refused_with:"body_index,body_type,text_charset" jsonschema:"enum=raw,enum=parts,enum=body,default=raw" jsonschema_description:"Form of the message: raw (the whole email, byte for byte), parts (its decoded MIME parts, body first) or body (only the body). An email that cannot be parsed is always delivered raw."`
 	mail.PartOptions
 }
 
-// skipsSeen reports whether the location ignores emails that are marked as seen.
-func (p receiveProperties) skipsSeen() bool {
-	if p.Search == searchAuto {
-		return p.AfterDelivery == afterMark
-	}
-	return p.Search == searchUnseen
+// filter holds the properties that select emails.
+type filter struct {
+	Search        string `json:"search" jsonschema:"enum=unseen,enum=all,enum=auto,default=auto" jsonschema_description:"Which emails to receive: unseen (not marked as seen by any client), all, or auto. auto is like all, except that after_delivery: mark skips the emails that were already seen at the first poll. Emails marked as deleted are always skipped."`
+	SearchFrom    string `json:"search_from,omitempty" jsonschema_description:"Receive only emails whose sender name or address contains this text."`
+	SearchSubject string `json:"search_subject,omitempty" jsonschema_description:"Receive only emails whose subject contains this text."`
+	SearchFlag    string `json:"search_flag,omitempty" jsonschema:"example=\\Flagged" jsonschema_description:"Receive only emails that have this IMAP flag or keyword."`
+	SearchDays    int    `json:"search_days" jsonschema:"minimum=0,default=0" jsonschema_description:"Receive only emails that arrived within this many days. 0 means no limit."`
 }
 
 // JSONSchemaExtend declares the default of max_in_flight, which limits how many emails are settled together.
@@ -98,7 +95,7 @@ func (p receiveProperties) Validate() error {
 	}
 	errs = append(errs, p.targetProblems()...)
 	if p.AfterDelivery == afterMark && p.Search == searchAll {
-		errs = append(errs, sdk.PropertyErrorf("after_delivery", "mark cannot be used with search: all, which would receive marked emails again; set search: unseen, or after_delivery: delete or keep"))
+		errs = append(errs, sdk.PropertyErrorf("after_delivery", "mark cannot be used with search: all, because it skips the emails that were seen before the first poll; remove search, or set after_delivery: move, delete or keep"))
 	}
 	return errors.Join(errs...)
 }

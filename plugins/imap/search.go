@@ -17,15 +17,24 @@ import (
 // search only to narrow the candidates.
 
 // search finds the matching emails in the selected mailbox. It records its verdicts in matches.
-func (s *source) search(se *session, criteria imap.SearchCriteria, matches map[ref]bool) ([]ref, error) {
+func (s *source) search(se *session, matches map[ref]bool) ([]ref, error) {
 	// A server may omit emails that it has not yet announced to this session.
 	if err := se.client.Noop().Wait(); err != nil {
 		return nil, err
+	}
+	done, err := s.progress.done(se, s.props.filter)
+	if err != nil {
+		return nil, err
+	}
+	criteria := s.props.criteria()
+	if se.count() > fetchMax && len(done) > 0 && done[0].Start == 1 { // keeps the response short
+		criteria.UID = []imap.UIDSet{{{Start: done[0].Stop + 1}}}
 	}
 	uids, err := se.find(criteria)
 	if err != nil {
 		return nil, err
 	}
+	uids = slices.DeleteFunc(uids, done.Contains)
 	refs := make([]ref, len(uids))
 	for i, uid := range uids {
 		refs[i] = ref{se.mailbox, se.validity, uid}
@@ -48,9 +57,9 @@ func (s *source) search(se *session, criteria imap.SearchCriteria, matches map[r
 	}), nil
 }
 
-func (p receiveProperties) criteria() imap.SearchCriteria {
+func (p filter) criteria() imap.SearchCriteria {
 	criteria := imap.SearchCriteria{NotFlag: []imap.Flag{imap.FlagDeleted}}
-	if p.skipsSeen() {
+	if p.Search == searchUnseen {
 		criteria.NotFlag = append(criteria.NotFlag, imap.FlagSeen)
 	}
 	if p.SearchFlag != "" {
@@ -65,7 +74,7 @@ func (p receiveProperties) criteria() imap.SearchCriteria {
 	return criteria
 }
 
-func (p receiveProperties) headerFilters() []imap.SearchCriteriaHeaderField {
+func (p filter) headerFilters() []imap.SearchCriteriaHeaderField {
 	all := []imap.SearchCriteriaHeaderField{{Key: "From", Value: p.SearchFrom}, {Key: "Subject", Value: p.SearchSubject}}
 	return slices.DeleteFunc(all, func(h imap.SearchCriteriaHeaderField) bool { return h.Value == "" })
 }
@@ -147,7 +156,7 @@ func (s *source) matchHeaders(se *session, refs []ref) error {
 	return nil
 }
 
-func (p receiveProperties) matchesHeader(header parts.Header) bool {
+func (p filter) matchesHeader(header parts.Header) bool {
 	for _, filter := range p.headerFilters() {
 		if !strings.Contains(strings.ToLower(parts.Text(header.Get(filter.Key))), strings.ToLower(filter.Value)) {
 			return false

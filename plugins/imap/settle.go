@@ -134,6 +134,9 @@ func (s *source) settleBatch(ctx context.Context, batch []*settlement) {
 	if refused && len(batch) > 1 {
 		return
 	}
+	if err == nil {
+		err = s.progress.add(ctx, present)
+	}
 	for _, w := range batch {
 		result := err
 		if err == nil {

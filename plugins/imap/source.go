@@ -43,7 +43,8 @@ type source struct {
 	// sizeBatch is the number of sizes to fetch per command.
 	sizeBatch int
 	// copied holds the emails that have been copied but not yet marked or deleted.
-	copied map[ref]bool
+	copied   map[ref]bool
+	progress *progress // nil unless after_delivery is mark
 
 	watch       *watch // nil if IDLE is disabled
 	onNewMail   func()
@@ -60,12 +61,23 @@ type ref struct {
 }
 
 func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PolledSource, error) {
+	return openWithStore(ctx, p, env, env)
+}
+
+func openWithStore(ctx context.Context, p receiveProperties, env sdk.Env, store mail.Checkpointer) (sdk.PolledSource, error) {
+	if env.Examining {
+		store = nil
+	}
 	if err := p.Prepare(ctx, p.User, &p.Tokens); err != nil {
 		return nil, err
 	}
+	p.Deletes = p.AfterDelivery == afterDelete && p.CopyTo == ""
 	s := &source{
 		props: p, log: env.Log, onNewMail: env.Changed, reportError: env.ReportError,
 		busyCh: make(chan struct{}, 1), sizeBatch: fetchMax, copied: map[ref]bool{}, matches: map[ref]bool{},
+	}
+	if p.AfterDelivery == afterMark {
+		s.progress = &progress{store: store, warn: env.WarnAbout}
 	}
 	s.ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if p.Idle {
@@ -153,6 +165,9 @@ func (s *source) List(ctx context.Context) ([]sdk.Item, error) {
 		return nil, mail.Waited(err)
 	}
 	defer s.free()
+	if err := s.progress.load(ctx); err != nil {
+		return nil, err
+	}
 	var items []sdk.Item
 	err := s.attempt(ctx, func(se *session) (err error) {
 		items, err = s.list(se)
@@ -160,6 +175,9 @@ func (s *source) List(ctx context.Context) ([]sdk.Item, error) {
 	})
 	if err != nil {
 		return nil, fmt.Errorf("list mailbox %s: %w", strings.Join(s.props.mailboxes(), ", "), err)
+	}
+	if err := s.progress.save(ctx); err != nil {
+		return nil, err
 	}
 	return items, nil
 }
@@ -172,7 +190,7 @@ func (s *source) list(se *session) ([]sdk.Item, error) {
 		if err := se.open(s.props, mailbox); err != nil {
 			return nil, err
 		}
-		refs, err := s.search(se, s.props.criteria(), matches)
+		refs, err := s.search(se, matches)
 		if err != nil {
 			return nil, err
 		}

@@ -327,7 +327,7 @@ func TestSizesAreFetchedOnce(t *testing.T) {
 }
 
 func TestInvalidPropertiesAreRejected(t *testing.T) {
-	base := receiveProperties{Mailbox: "INBOX", Search: "unseen", AfterDelivery: "mark", Content: "raw"}
+	base := receiveProperties{Mailbox: "INBOX", filter: filter{Search: "unseen"}, AfterDelivery: "mark", Content: "raw"}
 	base.Address, base.User, base.Password, base.TLS, base.Timeout = "mail.example", "u", "p", "none", 1
 	if err := base.Validate(); err != nil {
 		t.Fatalf("good properties: %v", err)
