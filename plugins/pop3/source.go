@@ -76,6 +76,7 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Poll
 	if err := p.Prepare(ctx, p.User, &p.Tokens); err != nil {
 		return nil, err
 	}
+	p.Deletes = p.AfterDelivery == afterDelete || p.KeepDays > 0 || p.KeepLatest > 0
 	s := newSource(p, env, idleTimeout)
 	return p.Source(s, s, env), nil
 }

@@ -54,6 +54,9 @@ func (d PartOptions) Open(r io.ReadCloser, content, uid string) (*sdk.Content, e
 		return out, openErr
 	}
 	body, err := d.body(taken.Parts)
+	if err == nil && content == ContentBody {
+		err = d.checkBodyAlone(taken, body)
+	}
 	if err != nil {
 		about := identity(taken.Header)
 		err = fmt.Errorf("email from %q with subject %q: %w", about["mail.from"], about["mail.subject"], err)
@@ -71,6 +74,18 @@ func (d PartOptions) Open(r io.ReadCloser, content, uid string) (*sdk.Content, e
 		}
 	}
 	return out, nil
+}
+
+// checkBodyAlone returns an error if delivering only the body would destroy an attachment.
+func (d PartOptions) checkBodyAlone(m *parts.Mail, body int) error {
+	for i, p := range m.Parts {
+		if i != body && d.wouldLose(p) {
+			l := leaf{mail: m, index: i, number: strconv.Itoa(i + 1)}
+			return fmt.Errorf("content: body skips part %s, which would be deleted with the email; "+
+				"use split instead, or list the attachment in discard_parts, and resume this message", l.label())
+		}
+	}
+	return nil
 }
 
 // droppedFrom returns the parts of an email that its message does not contain.

@@ -71,6 +71,9 @@ func (d PartOptions) selectParts(m *parts.Mail, scratch parts.Scratch) (selectio
 		return selection{}, err
 	}
 	nameParts(m, all)
+	if slices.ContainsFunc(all, func(l *leaf) bool { return l.dropped == "" }) { // otherwise unmatched applies
+		d.blockLosses(all)
+	}
 	out := selection{strayText: s.strayText}
 	for _, l := range all {
 		if l.dropped == "" {
@@ -81,6 +84,23 @@ func (d PartOptions) selectParts(m *parts.Mail, scratch parts.Scratch) (selectio
 	}
 	return out, nil
 }
+
+// blockLosses suspends the attachments that would be deleted with the email.
+func (d PartOptions) blockLosses(all []*leaf) {
+	for _, l := range all {
+		if l.dropped == "" || l.dropped == droppedUnpacked || !d.wouldLose(l.part()) {
+			continue
+		}
+		l.blocked = fmt.Errorf("%s skips this attachment, so the email is not deleted; change %[1]s and resume this message, "+
+			"or discard it; to always delete such attachments, list them in discard_parts", l.dropped)
+		l.dropped = ""
+		if l.name == "" { // named last, so that it renames no delivered part
+			l.name = uniqueName(l, map[string]bool{})
+		}
+	}
+}
+
+const droppedUnpacked = "unpacked container"
 
 func (s *selector) walk(m *parts.Mail, prefix string, depth int) (all []*leaf, err error) {
 	s.strayText = s.strayText || m.StrayText
@@ -124,7 +144,7 @@ func (s *selector) lookInside(l *leaf, depth int) ([]*leaf, error) {
 		return nil, err // nothing would replace the container
 	}
 	if l.part().IsContainer() {
-		l.dropped = "unpacked container"
+		l.dropped = droppedUnpacked
 	}
 	return inside, err
 }

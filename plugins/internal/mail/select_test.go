@@ -3,6 +3,7 @@ package mail
 import (
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -193,6 +194,62 @@ func TestSubstitutesAreNeverDelivered(t *testing.T) {
 	for _, mail := range []string{"Received: by x\r\n" + mt.ExchangeNotice("POP3"), mt.Entity("message/rfc822", mt.ExchangeNotice("POP3"))} {
 		if _, err := RejectSubstitute(io.NopCloser(strings.NewReader(mail)), -1); err != nil {
 			t.Errorf("an email about a notice: %v", err)
+		}
+	}
+}
+
+func TestSkippedAttachmentKeepsAnEmailThatWouldBeDeleted(t *testing.T) {
+	const cover = "u1/1:cover.pdf=COVER"
+	credit := mt.Entity("application/vnd.ms-excel; name=credit.xls", "CREDIT")
+	logo := mt.Entity("image/png\r\nContent-ID: <logo>", "PNG")
+	for name, c := range map[string]struct {
+		entity string
+		change func(*PartOptions)
+		want   string
+	}{
+		"attachment":     {credit, nil, cover + " u1/2:suspended"},
+		"forwarded":      {forwarded(mailText, credit), nil, cover + " u1/2.2:suspended"},
+		"too large":      {invoicePDF, func(d *PartOptions) { d.PartMaxSize = 5 }, cover + " u1/2:suspended"},
+		"too small":      {mt.Entity("text/csv; name=a.csv", "1"), func(d *PartOptions) { d.PartMinSize = 5 }, cover + " u1/2:suspended"},
+		"another name":   {credit, func(d *PartOptions) { d.DiscardParts = []string{"*.vcf"} }, cover + " u1/2:suspended"},
+		"given up":       {credit, func(d *PartOptions) { d.DiscardParts = []string{"*.XLS"} }, cover},
+		"unnamed":        {logo, func(d *PartOptions) { d.DiscardParts = []string{"*"} }, cover},
+		"email stays":    {credit, func(d *PartOptions) { d.Deletes = false }, cover},
+		"text":           {mailText, func(d *PartOptions) { d.Split = SplitParts }, cover},
+		"inline logo":    {mt.Multipart("related", mt.Entity("text/html", `<img src="cid:logo">`), logo), nil, cover},
+		"small logo":     {logo, func(d *PartOptions) { d.PartMinSize = 5 }, cover},
+		"nothing wanted": {credit, func(d *PartOptions) { d.PartNames, d.Unmatched = []string{"*.xml"}, UnmatchedLeave }, ""},
+	} {
+		options := onlyPDF
+		options.Deletes = true
+		if c.change != nil {
+			c.change(&options)
+		}
+		s := options.Source(rawBox(mt.Multipart("mixed", coverPDF, c.entity)), nil, sdk.Env{Log: slog.New(slog.DiscardHandler)})
+		if got := outcome(t, s); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+		s.Close()
+	}
+}
+
+func TestBodyAloneDoesNotDestroyAnAttachment(t *testing.T) {
+	for _, c := range []struct {
+		options   PartOptions
+		other     string
+		suspended bool
+	}{
+		{PartOptions{Deletes: true}, invoicePDF, true},
+		{PartOptions{Deletes: true, DiscardParts: []string{"*"}}, invoicePDF, false},
+		{PartOptions{Deletes: true}, mt.Entity("text/html", "hello"), false},
+		{PartOptions{}, invoicePDF, false},
+	} {
+		content, err := c.options.Open(io.NopCloser(strings.NewReader(mt.Multipart("mixed", mailText, c.other))), ContentBody, "1")
+		if sdk.IsPermanent(err) != c.suspended {
+			t.Errorf("%+v: %v", c, err)
+		}
+		if err == nil {
+			content.Close()
 		}
 	}
 }
