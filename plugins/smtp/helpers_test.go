@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"crypto/tls"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -39,12 +40,15 @@ type received struct {
 type testServer struct {
 	props map[string]any
 	addr  string
+	tls   *tls.Config // for STARTTLS, from the next call of up
 
 	mu     sync.Mutex
 	stop   func()
 	mails  []received
 	logins []string
 	conns  int
+	// encrypted describes the latest session.
+	encrypted bool
 	// answer can reject a step: "login", "mail", "rcpt" (with the address), or "data".
 	answer func(step, what string) error
 }
@@ -66,6 +70,7 @@ func (s *testServer) up(t testing.TB, addr string) {
 	}
 	server := smtp.NewServer(s)
 	server.AllowInsecureAuth = true
+	server.TLSConfig = s.tls
 	server.MaxMessageBytes = 20 << 20
 	server.EnableSMTPUTF8 = false
 	server.ErrorLog = discard{}
@@ -97,10 +102,11 @@ func (s *testServer) down() {
 }
 
 // NewSession implements [smtp.Backend].
-func (s *testServer) NewSession(*smtp.Conn) (smtp.Session, error) {
+func (s *testServer) NewSession(c *smtp.Conn) (smtp.Session, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.conns++
+	_, s.encrypted = c.TLSConnectionState()
 	return &testSession{s: s}, nil
 }
 

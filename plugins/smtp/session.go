@@ -76,6 +76,14 @@ func (se *session) bind(ctx context.Context) (release func()) {
 }
 
 func (se *session) encrypt(ctx context.Context, p sendProperties, cfg *tls.Config) error {
+	if p.PrefersTLS() {
+		conn, err := maillogin.TrySTARTTLS(ctx, se.conn, cfg.ServerName, se.helloName(p))
+		if err != nil {
+			return fmt.Errorf("%w; if the server's TLS is faulty, tls: none sends emails unencrypted", err)
+		}
+		se.client = smtp.NewClient(conn)
+		return nil
+	}
 	if p.TLS == mail.TLSNone {
 		se.client = smtp.NewClient(se.conn)
 		return nil

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/mail"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -187,11 +186,6 @@ func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	}
 	if limit := se.limit(); limit > 0 {
 		x.Step("size", fmt.Sprintf("emails up to %d bytes, attachments up to about %d bytes", limit, limit/4*3))
-	}
-	if s.props.TLS == mail.TLSNone && s.props.User != "" {
-		if offers, _ := se.client.Extension("STARTTLS"); offers {
-			x.Warn("the password is sent in plain text although the server offers STARTTLS; set tls: starttls")
-		}
 	}
 	return nil
 }

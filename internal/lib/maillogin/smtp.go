@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/textproto"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/emersion/go-smtp"
@@ -30,6 +31,22 @@ func SecureSMTP(ctx context.Context, conn net.Conn, cfg *tls.Config, implicit bo
 	}
 	return afterGreeting(secured), secured.HandshakeContext(ctx)
 }
+
+// TrySTARTTLS sets up opportunistic TLS (RFC 7435) on a new connection: it accepts any certificate, and
+// continues unencrypted if the server declines. The result starts with the server's greeting.
+func TrySTARTTLS(ctx context.Context, conn net.Conn, serverName, helloName string) (net.Conn, error) {
+	cfg := &tls.Config{ServerName: serverName, InsecureSkipVerify: true} //nolint:gosec // the alternative is no encryption
+	secured, err := SecureSMTP(ctx, conn, cfg, false, helloName)
+	reply, refused := errors.AsType[*smtp.SMTPError](err)
+	if errors.Is(err, ErrNoStartTLS) || refused && slices.Contains(declinesTLS, reply.Code) {
+		return afterGreeting(conn), nil
+	}
+	return secured, err
+}
+
+// declinesTLS lists the replies to STARTTLS (RFC 3207), and to EHLO from a server that knows only HELO,
+// after which the session can continue.
+var declinesTLS = []int{454, 500, 502}
 
 // HelloName returns the name for EHLO. A machine without a name uses its address (RFC 5321, 4.1.4).
 func HelloName(conn net.Conn) string {

@@ -35,11 +35,13 @@ const (
 // Connection holds the properties of a connection to a mail server.
 type Connection struct {
 	Address string       `json:"address" jsonschema:"required,minLength=1" jsonschema_description:"Server address, as host or host:port. The default port is 143 for IMAP, 110 for POP3 and 25 for SMTP, or 993, 995 and 465 with tls: implicit. Authenticated SMTP often uses 587."`
-	TLS     string       `json:"tls" jsonschema:"enum=none,enum=required,enum=starttls,enum=implicit,enum=auto,default=auto" jsonschema_description:"Encryption: none, required or starttls (upgrade to TLS before logging in, and never fall back to plain text), or implicit (TLS from the start of the connection). With auto, it is required if a password or token would leave this machine, or if a TLS property is set."`
+	TLS     string       `json:"tls" jsonschema:"enum=none,enum=required,enum=starttls,enum=implicit,enum=auto,default=auto" jsonschema_description:"Encryption: none, required or starttls (upgrade to TLS before logging in, and never fall back to plain text), or implicit (TLS from the start of the connection). With auto, it is required if a password or token would leave this machine, or if a TLS property is set. SMTP without a login uses STARTTLS if another machine offers it, and accepts any certificate."`
 	Timeout sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"How long a connection attempt, reply or transfer may go without progress. An SMTP server gets at least ten minutes to accept a complete email."`
 	netconf.Client
 
-	dialer *netconf.Dialer // set by Prepare
+	// Prepare sets these.
+	dialer     *netconf.Dialer
+	prefersTLS bool
 }
 
 // Server holds the properties of a server with mailboxes.
@@ -138,6 +140,7 @@ func (s *Connection) Prepare(ctx context.Context, user string, tokens *Tokens) (
 	if s.TLS == netconf.TLSAuto {
 		host, _, _ := s.hostPort(Ports{"0", "0"}) // validation reports an error
 		s.TLS = s.AutoTLS(host, user != "")
+		s.prefersTLS = s.TLS == TLSNone && s.AutoTLS(host, true) == netconf.TLSRequired
 	}
 	if s.TLS == netconf.TLSRequired {
 		s.TLS = TLSStart
@@ -146,6 +149,9 @@ func (s *Connection) Prepare(ctx context.Context, user string, tokens *Tokens) (
 	tokens.UseDialer(s.dialer)
 	return err
 }
+
+// PrefersTLS reports whether a connection that does not require TLS should use it if the server offers it.
+func (s Connection) PrefersTLS() bool { return s.prefersTLS }
 
 // Dial opens a TCP connection, subject to the timeout and ctx. It does not start TLS, but returns
 // the configuration for it.
