@@ -35,7 +35,7 @@ func TestQueueThatDiscardsMessagesRaisesAnAlert(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := testcluster.Start(t, 1, testcluster.Adapters(t, "queue"))
-	for _, want := range []int{3, 0} {
+	for _, allowed := range []bool{false, true} {
 		c.MustDeploy(t, fmt.Sprintf(`
 hosts: {h: {clustered: true}}
 receive_locations:
@@ -43,15 +43,11 @@ receive_locations:
 send_ports:
   a: {host: h, adapter: queue, endpoint: {broker: "amqp://%[1]s", %[2]s, queue: short}}
   b: {host: h, adapter: queue, endpoint: {broker: "amqp1://%[1]s", %[2]s, queue: short}}
-`, rabbit.Address(0), fmt.Sprint("user: tester, password: secret, allow_loss: ", want == 0)), "h")
-		c.AwaitStatus(t, fmt.Sprint(want, " warnings"), func(s *api.Status) bool {
-			got := 0
-			for _, a := range s.Attention {
-				if a.Type == "endpoint-warning" && strings.Contains(fmt.Sprint(a), "can discard messages") {
-					got++
-				}
-			}
-			return got == want
+`, rabbit.Address(0), fmt.Sprint("user: tester, password: secret, allow_loss: ", allowed)), "h")
+		c.AwaitStatus(t, fmt.Sprint("the alerts with allow_loss: ", allowed), func(s *api.Status) bool {
+			alerts := fmt.Sprint(s.Attention)
+			reported := strings.Contains(alerts, "x-message-ttl=600000") && strings.Contains(alerts, "x-max-length=3")
+			return reported && !allowed || allowed && !strings.Contains(alerts, "can discard messages")
 		})
 	}
 }

@@ -50,7 +50,8 @@ func (r *rabbit) warnsOfDiscards(t *testing.T, scheme string) {
 				at["dead_letter_queue"] = dead
 			}
 			found := adaptertest.Examine(t, queuetest.Adapter(), receive, at)
-			if got := fmt.Sprint(found); queuetest.ProblemOf(found) != "" || !strings.Contains(got, c.want) || strings.Contains(got, "can discard") != (c.want != "") {
+			refused := !receive && c.want != "" && c.arguments["x-delivery-limit"] == nil
+			if got := fmt.Sprint(found); (queuetest.ProblemOf(found) != "") != refused || !strings.Contains(got, c.want) || strings.Contains(got, "can discard") != (c.want != "") {
 				t.Errorf("%v, receive %t: %s; want the warning %q", c.arguments, receive, got, c.want)
 			}
 		}

@@ -37,6 +37,9 @@ func (b *broker) checkQueue(ctx context.Context, c *conn, name string, source bo
 	if !source {
 		b.capacity.Store(d.arguments.Capacity())
 	}
+	if err := d.arguments.CheckRetention(name); err != nil && !source && name != b.cfg.DeadLetters {
+		return q, err
+	}
 	b.cfg.warn(name, d.arguments.Warning(name, name == b.cfg.DeadLetters))
 	return q, nil
 }

@@ -82,6 +82,9 @@ func (b *broker) checkRabbit4(ctx context.Context, c *conn, queue string, source
 	case source && arguments.IsStream():
 		return mq.Stream(queue)
 	default:
+		if err := arguments.CheckRetention(queue); err != nil && !source && queue != b.cfg.DeadLetters {
+			return err
+		}
 		b.cfg.warn(queue, arguments.Warning(queue, queue == b.cfg.DeadLetters))
 	}
 	return nil

@@ -1,7 +1,9 @@
 package mq
 
 import (
+	"errors"
 	"fmt"
+	"maps"
 	"strconv"
 	"strings"
 )
@@ -34,9 +36,19 @@ func (a QueueArguments) Capacity() int64 {
 	return limit
 }
 
-// Warning describes the arguments that make the broker discard messages, or returns "". These are
-// not errors, because refusing to read such a queue would only lose more. deadLetters is true for
-// a location's dead_letter_queue.
+// CheckRetention returns an error if a port must not send to the queue, because it discards unread
+// messages.
+func (a QueueArguments) CheckRetention(queue string) error {
+	unread := maps.Clone(a)
+	delete(unread, "x-delivery-limit") // it applies to messages that a consumer has refused
+	if text := unread.Warning(queue, false); text != "" {
+		return errors.New(text)
+	}
+	return nil
+}
+
+// Warning describes the arguments that make the broker discard messages, or returns "". They do not
+// stop a location, which would only lose more. deadLetters is true for its dead_letter_queue.
 func (a QueueArguments) Warning(queue string, deadLetters bool) string {
 	if a.IsStream() {
 		if deadLetters {

@@ -23,6 +23,6 @@ func TestMessageLargerThanItsStreamIsTooLarge(t *testing.T) {
 	for _, discard := range []jetstream.DiscardPolicy{jetstream.DiscardNew, jetstream.DiscardOld} {
 		b := queuetest.NewNATS(t, natsd.Config{})
 		b.Stream(t, jetstream.StreamConfig{MaxBytes: 1000, Discard: discard})
-		queuetest.CheckCapacity(t, queuetest.NewStreamSink(t, b.Server.URL(), nil))
+		queuetest.CheckCapacity(t, queuetest.NewStreamSink(t, b.Server.URL(), map[string]any{"allow_loss": discard == jetstream.DiscardOld}))
 	}
 }

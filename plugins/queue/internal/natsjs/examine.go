@@ -77,11 +77,10 @@ func (b *Broker) ExamineSink(ctx context.Context, x *sdk.Examination) error {
 		result = "is accepted"
 		err = checkSubject(ctx, stream, b.cfg.Subject)
 	}
-	if err := errors.Join(checkDurability(cfg, b.cfg.AllowLoss), err); err != nil {
+	if err := errors.Join(b.cfg.checkRetention(cfg), err); err != nil {
 		return err
 	}
 	x.Step("subject", fmt.Sprintf("%q %s; maximum message size is %d bytes", b.cfg.Subject, result, c.nc.MaxPayload()))
-	b.examineLosses(ctx, c, x)
 	return nil
 }
 

@@ -111,8 +111,9 @@ func TestExamineWarnsOfAStreamThatDiscardsMessages(t *testing.T) {
 				properties["consumer"] = "fairlead"
 			}
 			found := adaptertest.Examine(t, queuetest.Adapter(), receive, properties)
-			warned := strings.Contains(strings.Join(found.GetWarnings(), "\n"), "can discard messages because of max_msgs=10")
-			if warned == allowed || queuetest.ProblemOf(found) != "" {
+			problem := queuetest.ProblemOf(found)
+			reported := strings.Contains(problem+strings.Join(found.GetWarnings(), "\n"), "can discard messages because of max_msgs=10")
+			if reported == allowed || (problem != "") != (!allowed && !receive) {
 				t.Errorf("allow_loss %t, receive %t: got %v", allowed, receive, found)
 			}
 		}

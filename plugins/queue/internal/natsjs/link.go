@@ -172,6 +172,9 @@ func (l *link) account() sdk.Account {
 
 // dialError classifies the error from a failed dial.
 func dialError(err error) error {
+	if errors.Is(err, nats.ErrSecureConnWanted) {
+		err = fmt.Errorf("%w; enable TLS on the broker, or set tls: none to allow an unencrypted login", err)
+	}
 	wrapped := fmt.Errorf("connect to broker: %w%s", err, netconf.Hint(err))
 	var dial *net.OpError
 	if errors.Is(err, nats.ErrNoServers) || errors.As(err, &dial) && dial.Op == "dial" {

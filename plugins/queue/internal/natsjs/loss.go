@@ -2,6 +2,7 @@ package natsjs
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -16,8 +17,8 @@ import (
 // send would miss a change that is followed by a short burst, and would never clear an idle port's alert.
 const lossCheckInterval = 30 * time.Second
 
-// lossWarning describes the settings that make a stream lose unread messages, or returns "". These are
-// not errors, because stopping an endpoint that reads such a stream would only lose more.
+// lossWarning describes the settings that make a stream lose unread messages, or returns "". They stop
+// a port, but not a location, which would only lose more.
 //
 // allow_msg_ttl and allow_rollup_hdrs do not count. Like a RabbitMQ message's own expiration, they have
 // an effect only if a publisher asks for it, and a port never does.
@@ -53,6 +54,14 @@ func lossWarning(cfg jetstream.StreamConfig) string {
 		return ""
 	}
 	return fmt.Sprintf("stream %q can discard messages because of %s; %s, or set allow_loss: true", cfg.Name, strings.Join(settings, " and "), remedy)
+}
+
+// checkRetention returns an error if a port must not send to the stream.
+func (c *Config) checkRetention(stream jetstream.StreamConfig) error {
+	if text := lossWarning(stream); text != "" && c.checksLosses() {
+		return errors.New(text)
+	}
+	return checkDurability(stream, true)
 }
 
 // checksLosses reports whether the endpoint's streams need checking. Embedded queues have no limits.
@@ -141,6 +150,7 @@ func (b *Broker) reportLosses(ctx context.Context, interval time.Duration) {
 		known := err == nil || shown == "" // a failed check may raise the alert, but never changes it
 		if known && text != shown {
 			shown = text
+			b.forgetStream() // a port stops sending
 			b.cfg.Warn(text)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // alertsOf returns the texts to which a broker sets its alert.
@@ -85,7 +86,7 @@ func TestLossWarningNamesSettingsThatActLater(t *testing.T) {
 	}
 }
 
-func TestPortKeepsSendingToAStreamThatDiscardsAndRaisesAnAlert(t *testing.T) {
+func TestPortWaitsWhileItsStreamDiscards(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, jetstream.LimitsPolicy)
 	s.configure(t, jetstream.StreamConfig{MaxMsgs: 10})
@@ -96,7 +97,17 @@ func TestPortKeepsSendingToAStreamThatDiscardsAndRaisesAnAlert(t *testing.T) {
 		t.Errorf("the alert is %q", got)
 	}
 	sink := mq.NewSink(b, mq.SinkConfig{To: mq.Target{Queue: "orders.in"}, Takes: all, Timeout: waitTimeout})
+	if err := sink.Send(t.Context(), message("1", "x")); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "max_msgs=10") {
+		t.Errorf("send: %v; want the port to wait", err)
+	}
+	s.configure(t, jetstream.StreamConfig{MaxMsgs: 10, Discard: jetstream.DiscardNew})
 	noError(t, sink.Send(t.Context(), message("1", "x")))
+
+	s.configure(t, jetstream.StreamConfig{MaxMsgs: 10})
+	telemetry := s.broker(t)
+	telemetry.cfg.AllowLoss = true
+	sink = mq.NewSink(telemetry, mq.SinkConfig{To: mq.Target{Queue: "orders.in"}, Takes: all, Timeout: waitTimeout})
+	noError(t, sink.Send(t.Context(), message("2", "x")))
 }
 
 func TestLocationRaisesAnAlertForItsDeadLetterStream(t *testing.T) {

@@ -126,7 +126,7 @@ func TestProbeIsUnknownAfterDeletions(t *testing.T) {
 	})
 	t.Run("discarded by a limit", func(t *testing.T) {
 		b.Stream(t, jetstream.StreamConfig{Name: "SMALL", Subjects: []string{"small"}, MaxMsgs: 1})
-		s := queuetest.NewStreamSink(t, b.Server.URL(), map[string]any{"stream": "SMALL", "subject": "small"})
+		s := queuetest.NewStreamSink(t, b.Server.URL(), map[string]any{"stream": "SMALL", "subject": "small", "allow_loss": true})
 		m, next := queuetest.Message(laterID(t), "x"), queuetest.Message(laterID(t), "next")
 		send(t, s, m)
 		send(t, s, next)

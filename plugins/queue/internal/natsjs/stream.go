@@ -48,7 +48,7 @@ func (b *Broker) checkStream(ctx context.Context, c *conn) error {
 	}
 	cfg := stream.CachedInfo().Config
 	b.capacity.Store(cfg.MaxBytes)
-	if err := checkDurability(cfg, true); err != nil { // the monitor reports what allow_loss accepts
+	if err := b.cfg.checkRetention(cfg); err != nil {
 		return err
 	}
 	if b.cfg.Templated {
