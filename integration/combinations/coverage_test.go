@@ -67,11 +67,11 @@ var excluded = map[string][]string{
 		`ftp\.\w+\.(tls13|tls_pins|client_certificate|client_key|proxy|proxy_user|proxy_password)`,
 		`ftp\.\w+\.(connection_limit|disable_epsv|data_mode|active_ports|active_address|trace)`,
 		`(imap|smtp)\.\w+\.(auth|token_file|token_command|token_url|client_id|client_secret|scope)`,
-		`(s3|azureblob)\.\w+\.(ca_file|server_name|insecure_skip_verify|timeout|tls_pins|client_\w+|proxy\w*|platform_identity)`,
+		`(s3|azureblob)\.\w+\.(tls|ca_file|server_name|insecure_skip_verify|timeout|tls_pins|client_\w+|proxy\w*|platform_identity)`,
 		`s3\.\w+\.(region|addressing|session_token|role_arn|external_id|sts_url)`,
 		`azureblob\.\w+\.(account|sas_token|identity_id|scope|token_\w+(\..*)?)`,
 		`smtp\.send\.(user|password|hello_name)`,
-		`(mllp\.receive|queue\.\w+)\.tls(\..*)?`,
+		`(mllp\.receive|http\.send|queue\.\w+)\.tls(\..*)?`,
 		`(http|mllp|sql|queue|imap|smtp)\.\w+\.(tls_pins|server_name|insecure_skip_verify|client_(certificate|key|ca|ca_file|auth)|proxy\w*|token_parameters(\..*)?)`,
 		`http\.receive\.(tls(\..*)?|client_ca|callers(\..*)?|signature(\..*)?)`,
 		`http\.send\.(auth|user|password|token\w*|client_\w+|scope|proxy\w*)`,
@@ -118,7 +118,7 @@ var excluded = map[string][]string{
 	},
 	"it selects or rewrites mails before delivery starts; the oracle knows only attachments in INBOX": {
 		`imap\.receive\.(mailboxes|copy_to|search_(from|subject|flag|days)|content|body_index|body_type|text_charset)`,
-		`imap\.receive\.(part_types|part_min_size|part_max_size|unmatched|unpack)`,
+		`imap\.receive\.(part_types|part_min_size|part_max_size|discard_parts|unmatched|unpack)`,
 	},
 	"it changes the form of a mail; the consumer reads one attachment for one recipient": {
 		`smtp\.send\.(cc|bcc|send_as|text|max_size)`,

@@ -57,6 +57,7 @@ type sendingPartner struct {
 	MDNURL           string     `json:"mdn_url,omitempty" jsonschema_description:"The only URL at which this partner may ask for an asynchronous MDN."`
 	MDNUser          string     `json:"mdn_user,omitempty" jsonschema_description:"User name for basic authentication at mdn_url."`
 	MDNPassword      sdk.Secret `json:"mdn_password,omitempty" jsonschema_description:"Password for mdn_user."`
+	MDNTLS           string     `json:"mdn_tls,omitempty" jsonschema:"enum=auto,enum=none" jsonschema_description:"With none, mdn_password may be sent to an http:// mdn_url on another machine. Default: auto."`
 }
 
 type receiveProperties struct {
@@ -95,7 +96,9 @@ func (p receiveProperties) Validate() error {
 	}
 	seen := map[string]bool{}
 	for _, partner := range p.Partners {
+		exposesLogin := partner.MDNUser != "" && p.Client.CleartextProblem("mdn_url", partner.MDNURL, partner.MDNTLS) != nil
 		errs = append(errs,
+			partner.problemIf(exposesLogin, "mdn_url would send credentials over the network unencrypted; use https://, or set mdn_tls: none to allow that"),
 			partner.problemIf(!isName(partner.ID), "id "+nameRule),
 			partner.problemIf(seen[partner.ID], "id is listed twice; for a second certificate, use next_certificates"),
 			partner.problemIf(partner.Certificates == "" && !partner.AllowUnsigned, "certificates is required, unless allow_unsigned is set"),

@@ -76,6 +76,9 @@ func (c connection) problems() []error {
 	if (c.UsesToken() || c.PlatformIdentity) && strings.HasPrefix(strings.ToLower(c.URL), "http:") {
 		problem("url", "must use https to log in with an access token")
 	}
+	if c.SASToken != "" { // an account key only signs requests
+		errs = append(errs, c.CleartextProblem("url", c.URL, c.TLS))
+	}
 	if c.IdentityID != "" && !c.PlatformIdentity {
 		problem("identity_id", "has no effect without platform_identity: true")
 	}

@@ -88,7 +88,9 @@ func (c connection) problems() []error {
 		problem("role_arn", "is required with external_id or sts_url")
 	}
 	if c.STSURL != "" {
-		errs = append(errs, objects.URLProblem("sts_url", c.STSURL))
+		errs = append(errs, objects.URLProblem("sts_url", c.STSURL), c.CleartextProblem("sts_url", c.STSURL, c.TLS))
+	} else if c.RoleARN != "" { // an access key only signs requests, but the token service returns a secret
+		errs = append(errs, c.CleartextProblem("url", c.URL, c.TLS))
 	}
 	return errs
 }

@@ -51,7 +51,8 @@ func (c *deploymentCheck) listener(name string) (l listener, ok bool) {
 	if l.path, _ = endpoint[l.roles.ListenPath()].(string); l.path == "" {
 		l.path, _ = subschema(s.raw, l.roles.ListenPath())["default"].(string)
 	}
-	l.tls = endpoint[l.roles.ListenTLS()] != nil
+	tls := endpoint[l.roles.ListenTLS()]
+	l.tls = tls != nil && tls != "none"
 	return l, true
 }
 

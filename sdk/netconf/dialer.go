@@ -13,7 +13,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/partnercerts"
@@ -42,16 +41,6 @@ type Client struct {
 // Problems returns the errors that the schema cannot express. It reads no files, because any node
 // may validate a deployment.
 func (c Client) Problems() []error { return append(c.ClientTLS.Problems(), c.Proxy.Problems()...) }
-
-// AutoTLS returns the meaning of tls: auto for a host. TLS is required if a TLS property is set, or if
-// something confidential, such as a password, would leave this machine.
-func (c Client) AutoTLS(host string, confidential bool) string {
-	local := !c.Proxy.Used() && isLoopback(strings.ToLower(host))
-	if len(c.TLSProperties()) > 0 || confidential && !local {
-		return TLSRequired
-	}
-	return TLSNone
-}
 
 // DialFunc opens a connection, like [net.Dialer.DialContext].
 type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)

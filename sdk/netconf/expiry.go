@@ -37,7 +37,7 @@ func (c ClientTLS) ExpiryWarning(now time.Time) string {
 // ExpiryWarning describes the certificates that expire soon or cannot be read, or returns "".
 func (s ServerTLS) ExpiryWarning(now time.Time) string {
 	var warnings []string
-	if s.TLS != nil {
+	if s.enabled() {
 		warnings = expiring("tls.certificate", parseBundle([]byte(s.TLS.Certificate)).certificates, now)
 	}
 	if property, b, err := s.clientBundle(); err != nil {

@@ -111,6 +111,9 @@ func (t Tokens) tokenClient(ctx context.Context) (*http.Client, error) {
 	if d == nil {
 		d = NewDialer(ctx, Client{}, tokenTime)
 	}
+	if d.client.CleartextProblem("token_url", t.TokenURL, TLSAuto) != nil {
+		return nil, errors.New("token_url must be an https:// URL if the endpoint has a proxy")
+	}
 	transport, err := d.loginTransport()
 	if err != nil {
 		return nil, err

@@ -1,10 +1,15 @@
 package netconf
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
+	"strconv"
 	"time"
+
+	"github.com/invopop/jsonschema"
 
 	"github.com/fairlead-io/fairlead/internal/contract/partnercerts"
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
@@ -13,7 +18,7 @@ import (
 
 // ServerTLS holds the TLS properties of a listener.
 type ServerTLS struct {
-	TLS          *KeyPair `json:"tls,omitempty" jsonschema_extras:"x-fairlead-listener=tls" jsonschema_description:"Server certificate and key. Setting it enables TLS. All or none of the locations on an address must set it."`
+	TLS          *KeyPair `json:"tls,omitempty" jsonschema_extras:"x-fairlead-listener=tls" jsonschema_description:"Server certificate and key. Setting them enables TLS, which all or none of the locations on an address must use. The value none allows callers to send passwords and tokens unencrypted."`
 	ClientCA     string   `json:"client_ca,omitempty" jsonschema_description:"CA certificates in PEM format. Every client then needs a certificate from one of them. This is the text itself, not a path; use a reference such as ${secret:NAME}."`
 	ClientCAFile string   `json:"client_ca_file,omitempty" local:"true" jsonschema_description:"Path to a PEM file, as an alternative to client_ca. It is reread for every connection."`
 }
@@ -22,7 +27,30 @@ type ServerTLS struct {
 type KeyPair struct {
 	Certificate string     `json:"certificate" jsonschema:"required,minLength=1" jsonschema_description:"Server certificate and its chain in PEM format. This is the certificate itself, not a path; use a reference such as ${file:/etc/fairlead/edi.crt}."`
 	Key         sdk.Secret `json:"key" jsonschema:"required" jsonschema_description:"Private key of the certificate in PEM format."`
+
+	none bool // the property is tls: none
 }
+
+// JSONSchemaExtend allows the value none.
+func (KeyPair) JSONSchemaExtend(s *jsonschema.Schema) {
+	s.Type = ""
+	s.Pattern = "^" + TLSNone + "$"
+	s.Extras = map[string]any{"type": []string{"object", "string"}}
+}
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (k *KeyPair) UnmarshalJSON(data []byte) error {
+	k.none = string(data) == strconv.Quote(TLSNone)
+	if k.none {
+		return nil
+	}
+	type fields KeyPair
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.DisallowUnknownFields()
+	return d.Decode((*fields)(k))
+}
+
+func (s ServerTLS) enabled() bool { return s.TLS != nil && !s.TLS.none }
 
 func (k KeyPair) parse() (tls.Certificate, error) {
 	pair, err := tls.X509KeyPair(certificates.CleanPEM(k.Certificate), certificates.CleanPEM(k.Key.Reveal()))
@@ -37,7 +65,7 @@ func (s ServerTLS) VerifiesClients() bool { return s.ClientCA != "" || s.ClientC
 
 // Problems returns the errors in the combination of properties. It parses no certificates.
 func (s ServerTLS) Problems() (errs []error) {
-	if s.VerifiesClients() && s.TLS == nil {
+	if s.VerifiesClients() && !s.enabled() {
 		errs = append(errs, sdk.PropertyErrorf("tls", "is required with client_ca or client_ca_file"))
 	}
 	if s.ClientCA != "" && s.ClientCAFile != "" {
@@ -48,7 +76,7 @@ func (s ServerTLS) Problems() (errs []error) {
 
 // CertificateProblems returns the errors in the certificates that are given as text.
 func (s ServerTLS) CertificateProblems() (errs []error) {
-	if s.TLS != nil {
+	if s.enabled() {
 		if _, err := s.TLS.parse(); err != nil {
 			errs = append(errs, err)
 		}
@@ -87,7 +115,7 @@ func OpenServer(ctx context.Context, props ServerTLS) (*Server, error) {
 	if errs := props.Problems(); len(errs) > 0 {
 		return nil, errs[0]
 	}
-	if props.TLS == nil {
+	if !props.enabled() {
 		return nil, nil
 	}
 	pair, err := props.TLS.parse()

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/url"
 	"os"
 	"os/exec"
@@ -134,13 +133,6 @@ func isSecureURL(text string) bool {
 		return isLoopback(u.Hostname())
 	}
 	return u.Scheme == "https"
-}
-
-func isLoopback(host string) bool {
-	if ip := net.ParseIP(host); ip != nil {
-		return ip.IsLoopback()
-	}
-	return host == "localhost"
 }
 
 // AccessToken returns an access token.

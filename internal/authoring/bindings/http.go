@@ -63,6 +63,9 @@ func (e *entry) httpConnection(server string) {
 const handlerProxy = "used the proxy of its send handler, which is not in the export; set proxy if there was one"
 
 func (e *entry) finishHTTPPort() string {
+	if e.plainText && e.authenticates {
+		e.settings.add("tls", "none", "as in BizTalk; to encrypt the login, use an https URL and remove this line")
+	}
 	if e.props.flag("UseSSO") {
 		e.lacks("it looked up credentials for each message in Enterprise Single Sign-On; set one account for the port")
 	}

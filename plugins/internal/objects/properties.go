@@ -18,6 +18,7 @@ import (
 type Connection struct {
 	PlatformIdentity bool         `json:"platform_identity" jsonschema:"default=false" jsonschema_description:"Log in with the node's own identity, such as an instance role, a managed identity or a Kubernetes workload identity. A restricted application needs the grant feature:platform-identity."`
 	Timeout          sdk.Duration `json:"timeout" jsonschema:"default=1m" jsonschema_description:"Maximum time to connect, and to wait for the start of each response."`
+	TLS              string       `json:"tls,omitempty" jsonschema:"enum=auto,enum=none" jsonschema_description:"With none, a password or token may be sent to an http:// URL on another machine. An https:// URL always uses TLS. Default: auto."`
 	netconf.Client
 }
 

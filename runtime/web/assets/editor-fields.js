@@ -28,7 +28,7 @@ export function field(unresolved, value, options) {
   const fits = (test) => value === undefined || value === null || test(value);
   if (schema.writeOnly && fits((v) => typeof v !== "object") && !["object", "array"].includes(schema.type)) return secretField(schema, value, options);
   if (schema.type === "array" && fits(Array.isArray)) return listField(schema, value, options);
-  if (schema.type === "object" && fits(isObject)) {
+  if ([schema.type].flat().includes("object") && fits(isObject)) {
     if (schema.properties) return groupField(schema, value, options);
     if (!options.bare) return mapField(schema, value, options);
   }

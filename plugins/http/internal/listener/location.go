@@ -70,11 +70,8 @@ func open(ctx context.Context, properties Properties, env sdk.Env, ports *httpse
 
 // Examine implements [sdk.Examiner].
 func (l *location) Examine(ctx context.Context, x *sdk.Examination) error {
-	switch {
-	case l.p.Auth == authNone && !l.p.VerifiesClients():
+	if l.p.Auth == authNone && !l.p.VerifiesClients() {
 		x.Warn("auth is none: anyone who can reach %s can submit messages", l.p.Listen)
-	case l.TLS == nil && (l.p.Auth == authBasic || l.p.Auth == authBearer || l.p.Auth == authAPIKey):
-		x.Warn("credentials travel unencrypted; set tls, unless a load balancer terminates TLS")
 	}
 	return l.Location.Examine(ctx, x)
 }

@@ -133,6 +133,9 @@ func (p Properties) Validate() error {
 func (p Properties) validateTLS(f *findings) {
 	f.addIf(p.Auth == authCertificate && !p.VerifiesClients(), "client_ca", "is required with auth: certificate, unless client_ca_file is set")
 	*f = slices.Concat(*f, p.ServerTLS.Problems(), p.ServerTLS.CertificateProblems())
+	if p.Auth == authBasic || p.Auth == authBearer || p.Auth == authAPIKey {
+		*f = append(*f, p.CleartextProblem(p.Listen))
+	}
 }
 
 func (p Properties) validateAuth(f *findings) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/hmac"
 	"crypto/md5"
+	"crypto/tls"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
@@ -20,7 +21,7 @@ import (
 
 func TestOAuth2(t *testing.T) {
 	var issued, validFrom atomic.Int64
-	tokens := serve(t, func(w http.ResponseWriter, r *http.Request) {
+	tokens := newServer(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		if _, secret, _ := r.BasicAuth(); secret+r.FormValue("client_secret") != "CANARY" {
 			w.WriteHeader(http.StatusUnauthorized)
@@ -29,6 +30,9 @@ func TestOAuth2(t *testing.T) {
 		}
 		fmt.Fprintf(w, `{"access_token": "token-%d"}`, issued.Add(1)) // without expires_in
 	})
+	certificate, caFile, _ := newCertificate(t)
+	tokens.TLS = &tls.Config{Certificates: []tls.Certificate{certificate.Certificate}}
+	tokens.StartTLS()
 	server := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		var n int64
 		if fmt.Sscanf(r.Header.Get("Authorization"), "Bearer token-%d", &n); n == 0 || n < validFrom.Load() {
@@ -37,9 +41,11 @@ func TestOAuth2(t *testing.T) {
 	})
 	forward := adaptertest.NewForward(t, "", "")
 	client := func(more ...any) *sink {
-		return newSink(t, server.URL, append([]any{"auth", "oauth2", "token_url", tokens.URL + "?key=CANARY", "client_id", "id", "client_secret", "CANARY"}, more...)...)
+		return newSink(t, server.URL, append([]any{"auth", "oauth2", "ca_file", caFile, "token_url", tokens.URL + "?key=CANARY", "client_id", "id", "client_secret", "CANARY"}, more...)...)
 	}
-	s := client("proxy", "http://"+forward.Addr)
+	proxied := []any{"proxy", "http://" + forward.Addr, "tls", "none"}
+	expect(t, client(append(proxied, "token_url", server.URL)...), message("0"), pause, "token_url must be an https:// URL")
+	s := client(proxied...)
 	expect(t, s, message("1"), delivered)
 	expect(t, s, message("2"), delivered)
 	tokens.wantRequests(t, 1)

@@ -45,8 +45,6 @@ func (s *sink) examineConnection(ctx context.Context, x *sdk.Examination) error 
 		if err := s.examineTLS(ctx, c, x); err != nil {
 			return s.describe(err)
 		}
-	} else if s.props.Auth != authNone {
-		x.Warn("credentials are sent without encryption; use an https:// URL")
 	}
 	if s.props.UsesToken() {
 		if _, err := s.authorization(ctx); err != nil {

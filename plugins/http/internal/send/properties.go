@@ -62,6 +62,7 @@ type Connection struct {
 	// ClientAuth overrides the field of Tokens, to have another default.
 	ClientAuth string `json:"client_auth" jsonschema:"enum=basic,enum=body,default=basic" jsonschema_description:"How client_id and client_secret are sent to token_url: basic (in the Authorization header) or body (as form fields)."`
 
+	TLS string `json:"tls,omitempty" jsonschema:"enum=auto,enum=none" jsonschema_description:"With none, a password or token may be sent to an http:// URL on another machine. An https:// URL always uses TLS. Default: auto."`
 	netconf.Client
 }
 
@@ -78,8 +79,8 @@ func (headerTemplate) JSONSchema() *jsonschema.Schema {
 
 // Validate returns the errors that the schema cannot express.
 func (p properties) Validate() error {
-	_, err := newBuilder(p)
-	errs := slices.Concat([]error{err}, p.authProblems(), p.tlsProblems(), p.OnStatus.problems(), p.Client.Problems())
+	b, err := newBuilder(p)
+	errs := slices.Concat([]error{err, p.cleartextProblem(b.target)}, p.authProblems(), p.tlsProblems(), p.OnStatus.problems(), p.Client.Problems())
 	errs = slices.Concat(errs, p.bodyProblems(), p.expectProblems(), p.healthProblems())
 	if p.Timeout <= 0 {
 		errs = append(errs, sdk.PropertyErrorf("timeout", "must be greater than 0s"))

@@ -41,7 +41,7 @@ func (c connection) streamConfig() natsjs.Config {
 	return natsjs.Config{
 		Servers: c.Broker, Embedded: c.Broker == protocol.EmbeddedQueue, Stream: c.Stream,
 		User: c.User, Password: c.Password, Token: c.Token, CredentialsFile: c.CredentialsFile,
-		Client: c.Client, RequireTLS: c.requiresTLS(),
+		Client: c.Client, RequireTLS: c.requiresTLS() || c.loginRequiresTLS(),
 		Timeout: c.Timeout.D(), AllowLoss: c.AllowLoss,
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,9 +25,9 @@ type connection struct {
 	Password        sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password for the broker. Requires user."`
 	Token           sdk.Secret   `json:"token,omitempty" jsonschema_description:"Authentication token, as an alternative to user and password. JetStream only."`
 	CredentialsFile string       `json:"credentials_file,omitempty" local:"true" jsonschema_description:"Path to a NATS credentials file (.creds) with a user JWT and its seed, as an alternative to user and password or token. JetStream only."`
-	TLS             string       `json:"tls,omitempty" jsonschema:"enum=auto,enum=required" jsonschema_description:"Encryption: required, or auto (TLS if the scheme in broker asks for it, or if ca_file or another TLS property is set). Default: auto."`
+	TLS             string       `json:"tls,omitempty" jsonschema:"enum=auto,enum=required,enum=none" jsonschema_description:"Encryption: required, none (only if the scheme in broker asks for it), or auto (also if a TLS property is set). With auto, a password or token never leaves this machine unencrypted. Default: auto."`
 	Timeout         sdk.Duration `json:"timeout" jsonschema:"default=10s" jsonschema_description:"Timeout for connecting, publishing and acknowledging."`
-	AllowLoss       bool         `json:"allow_loss,omitempty" jsonschema_description:"Accept broker configurations that can lose messages silently, such as a non-durable queue, an in-memory stream or a compacted topic. Without it, they are rejected or raise an alert."`
+	AllowLoss       bool         `json:"allow_loss,omitempty" jsonschema_description:"Accept broker configurations that can lose messages silently, such as a non-durable queue, an in-memory stream or a compacted topic. Without it, a port waits, and a location stops or raises an alert."`
 	netconf.Client
 	kafkaLogin
 }
@@ -34,6 +35,37 @@ type connection struct {
 // requiresTLS reports whether TLS applies whatever the scheme.
 func (c connection) requiresTLS() bool {
 	return c.TLS == netconf.TLSRequired || len(c.TLSProperties()) > 0
+}
+
+// sendsSecret is false for a NATS credentials file, whose key only signs a challenge.
+func (c connection) sendsSecret() bool { return c.Password != "" || c.Token != "" || c.UsesToken() }
+
+func (c connection) addresses() []string {
+	return strings.Split(strings.ReplaceAll(c.Broker, " ", ""), ",")
+}
+
+// loginRequiresTLS is for NATS, which negotiates TLS on its plain port.
+func (c connection) loginRequiresTLS() bool {
+	return c.TLS != netconf.TLSNone && slices.ContainsFunc(c.addresses(), func(address string) bool {
+		u, err := url.Parse(address)
+		return err == nil && c.AutoTLS(u.Hostname(), c.sendsSecret()) == netconf.TLSRequired
+	})
+}
+
+func (c connection) tlsProblems() []error {
+	if c.TLS == netconf.TLSNone {
+		return c.ProblemsWithoutTLS()
+	}
+	servers, _ := mq.ParseServers(c.Broker, "", 0) // checkBroker reports an error
+	if !c.sendsSecret() || c.requiresTLS() || servers.TLS {
+		return nil
+	}
+	for _, address := range c.addresses() {
+		if err := c.CleartextProblem("broker", address, c.TLS); err != nil {
+			return []error{err}
+		}
+	}
+	return nil
 }
 
 // servers returns the addresses of an AMQP or Kafka broker, with their dialer.
@@ -179,6 +211,7 @@ func (p receiveProperties) Validate() error {
 
 func (c connection) problems() []error {
 	errs := append(c.Client.Problems(), checkBroker(c.Broker))
+	errs = append(errs, c.tlsProblems()...)
 	if d := driverOf(c.Broker); d != nil && d != driver(kafkaDriver{}) {
 		errs = append(errs, unsupported(c.Broker, c.given())...)
 	}
