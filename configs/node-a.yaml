@@ -47,8 +47,8 @@ listen:
   # API, web console and metrics. Default: 127.0.0.1:7948
   http: 127.0.0.1:7948
 
-  # token: requests need a token (`fairlead token create`); sign_in implies this.
-  # open (default): any client can read, and local users have full access.
+  # token (default): requests need a token (`fairlead token create`); sign_in implies this.
+  # open: any client can read, and local users have full access.
   http_access: token
 
   # Serve HTTPS with the certificate in the tls section. Required to use tokens from other
@@ -86,11 +86,11 @@ cluster:
   # To change them later, run `fairlead cluster set profile=wan`.
   profile: lan
 
-  # Closes the gossip and cluster ports of a single node, also to users of this
+  # Lets no other node connect, not even one that the same user runs on this
   # machine. Has no effect with a tls section. Default: false
   standalone: false
 
-  # Gossip encryption key, the same on every node. Set it whenever gossip leaves this machine.
+  # Gossip encryption key, the same on every node. Required if gossip leaves this machine.
   # Generate one with: head -c 32 /dev/urandom | base64 > /etc/fairlead/gossip.key
   # gossip_key: ${file:/etc/fairlead/gossip.key}
 
@@ -113,8 +113,7 @@ secrets:
   # Default: none.
   command_dir: /etc/fairlead/commands
 
-  # Reject endpoints that run a program outside command_dir.
-  # Default: false, such programs run with a warning.
+  # Reject endpoints that run a program outside command_dir. Default: true
   confine_commands: true
 
 # Single sign-on with OpenID Connect. Default: off.

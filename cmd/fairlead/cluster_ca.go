@@ -32,7 +32,7 @@ func (c *cli) printCA() error {
 		return err
 	}
 	if node.TLS.CA == "" {
-		return &usageError{errors.New("this node has no CA; with listen.http_tls, a standalone node's certificate is console.pem in its data directory")}
+		return &usageError{errors.New("this node has no CA; with listen.http_tls, its certificate is console.pem in its data directory")}
 	}
 	data, err := os.ReadFile(node.TLS.CA)
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
+	"github.com/fairlead-io/fairlead/runtime/node/credentials"
 	"github.com/fairlead-io/fairlead/runtime/transport"
 )
 
@@ -113,7 +114,7 @@ func (c *cli) reportUnchanged(flags *pflag.FlagSet, p *nodeSetup, file *config.N
 
 // checkSameCluster returns nil if the node belongs to the cluster that it is asked to join.
 func checkSameCluster(ctx context.Context, file *config.Node, address string, token authority.Token) error {
-	secured, err := peerTLS(file.TLS)
+	secured, err := credentials.ClusterTLS(file)
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"runtime/debug"
@@ -15,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/guardian"
-	"github.com/fairlead-io/fairlead/runtime/transport"
+	"github.com/fairlead-io/fairlead/runtime/node/credentials"
 )
 
 // stopReserve is the maximum time that a node needs to shut down after draining.
@@ -31,7 +30,7 @@ func (c *cli) guard(cmd *cobra.Command, f runFlags) error {
 	}
 	log = log.With("component", "guardian")
 	notifier := &guardian.Notifier{}
-	if _, err := peerTLS(cfg.TLS); err != nil && !cfg.IsEnrolling() {
+	if _, err := credentials.ClusterTLS(cfg); err != nil && !cfg.IsEnrolling() {
 		return &usageError{err} // restarting would not help
 	}
 	refresh := func() { refreshTLS(notifier, cfg, log) }
@@ -49,13 +48,6 @@ func (c *cli) guard(cmd *cobra.Command, f runFlags) error {
 		return &statusError{code}
 	}
 	return nil
-}
-
-func peerTLS(t config.TLSSection) (*tls.Config, error) {
-	if !t.Enabled() {
-		return nil, nil
-	}
-	return transport.LoadTLS(t.CA, t.Cert, t.Key)
 }
 
 // tlsReloadInterval is how often the guardian reloads the certificate, which can be renewed while the
@@ -86,7 +78,7 @@ func refreshTLS(m *guardian.Notifier, cfg *config.Node, log *slog.Logger) {
 	if cfg.IsEnrolling() {
 		return
 	}
-	secured, err := peerTLS(cfg.TLS)
+	secured, err := credentials.ClusterTLS(cfg)
 	if err != nil {
 		log.Warn("cannot reload the certificate; keeping the previous one", "error", err)
 		return

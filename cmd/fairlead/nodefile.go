@@ -60,10 +60,8 @@ cluster:
   join: [{{range $i, $a := .Values.Join}}{{if $i}}, {{end}}{{q $a}}{{end}}]
   profile: {{.Values.Profile}}
   gossip_key: {{q .GossipKey}}
-{{- if not .Values.Unconfined}}
 secrets:
-  confine_commands: true  # endpoints may run only the programs in secrets.command_dir
-{{- end}}
+  confine_commands: {{not .Values.Unconfined}}  # if true, endpoints may run only the programs in secrets.command_dir
 # The node renews its certificate automatically.
 tls:
   ca: {{q .Files.CA}}

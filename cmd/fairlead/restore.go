@@ -152,7 +152,7 @@ func (b backup) settingsFor(file *config.Node) config.ClusterValues {
 	old, own := b.fileValues(), file.FileValues()
 	stored := config.ClusterValues(b.state.GetSettings().GetValues())
 	lost := map[string]bool{
-		"listen":       old.Overrides(config.KeyHTTPAccess) && !file.RequiresAuthentication(),
+		"listen":       old.Overrides(config.KeyHTTPAccess) && !own.Overrides(config.KeyHTTPAccess),
 		"console":      !stored.HasSection("console") && !own.HasSection("console"),
 		"notify":       old["notify.url"]+old["notify.smtp"] != "" && !stored.HasSection("notify") && !own.HasSection("notify"),
 		"sign_in":      old["sign_in.issuer"] != "" && !stored.HasSection("sign_in") && file.SignIn.Issuer == "",
@@ -332,14 +332,14 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string, rehea
 	}
 	done := &restored{
 		Node: cfg.Node.Name, Config: p.file, At: r.At.UTC(), Deployment: remains.Deployment, Cluster: remains.ClusterID,
-		TLS: cfg.TLS.Enabled(), HTTPAccess: "open", Settings: api.List(slices.Sorted(maps.Keys(values))),
+		TLS: cfg.TLS.Enabled(), HTTPAccess: config.HTTPOpen, Settings: api.List(slices.Sorted(maps.Keys(values))),
 		Tokens: b.validTokens(revoke, time.Now()), Notes: slices.Concat(target.notes, b.GetWarnings(), queues.notes), Queues: queues.queues,
 		StoredMessages: len(b.content), Rehearsal: rehearse, JournalSince: b.receiptsSince(),
 	}
 	if rehearse { // it needs no second node
 		done.Notes = slices.DeleteFunc(done.Notes, func(note string) bool { return note == importNote })
 	}
-	if cfg.RequiresAuthentication() || values.Overrides(config.KeyHTTPAccess) {
+	if effective, _ := cfg.WithCluster(values); effective.RequiresAuthentication() { // usable even with an error
 		done.HTTPAccess = config.HTTPToken
 	}
 	return done, nil

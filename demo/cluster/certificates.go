@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"crypto/rand"
 	"crypto/x509"
 	"fmt"
 	"net"
@@ -25,4 +26,13 @@ func issue(ca *certificates.Certificate, dir, name, address string) error {
 		return fmt.Errorf("issue a certificate for %s: %w", name, err)
 	}
 	return nil
+}
+
+func (c Config) gossipKeyFile() string { return filepath.Join(c.Dir, "gossip.key") }
+
+func (c Config) writeGossipKey() error {
+	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(c.gossipKeyFile(), []byte(rand.Text()[:24]), 0o600)
 }

@@ -36,6 +36,9 @@ type Config struct {
 	// Addresses holds one IP address per node; all nodes then use the same ports. By default,
 	// all nodes use loopback with free ports.
 	Addresses []string
+	// OpenConsole lets local users use the HTTP port without a token. Insecure sets tls.insecure.
+	// Neither applies with Join.
+	OpenConsole, Insecure bool
 	// QueueServers runs a queue server on each node.
 	QueueServers bool
 	// Join sets the nodes up with `fairlead cluster init` and `fairlead cluster join`, one after
@@ -97,6 +100,9 @@ func Start(cfg Config) (*Cluster, error) {
 	if cfg.TLS {
 		if ca, err = certificates.New(nil, nil); err != nil {
 			return nil, fmt.Errorf("create the CA: %w", err)
+		}
+		if err := cfg.writeGossipKey(); err != nil {
+			return nil, fmt.Errorf("create the gossip key: %w", err)
 		}
 	}
 	var join []string
@@ -160,6 +166,10 @@ func (n *Node) configure(port int, join []string, ca *certificates.Certificate) 
 	if err := os.MkdirAll(n.Dir, 0o700); err != nil {
 		return fmt.Errorf("create the directory of %s: %w", n.Name, err)
 	}
+	access := ""
+	if n.cfg.OpenConsole {
+		access = "\n  http_access: open"
+	}
 	file := fmt.Sprintf(`node:
   name: %s
   data_dir: %q
@@ -168,24 +178,27 @@ listen:
   gossip: %q
   cluster: %q
   http: %q
-  socket: %q
+  socket: %q%s
+log: {level: info, format: text}
 cluster:
   name: demo
   bootstrap_expect: %d
   join: [%s]
   profile: %s
-log: {level: info, format: text}
 `, n.Name, filepath.Join(n.Dir, "data"), n.cfg.Adapters,
-		at(n.address, port), at(n.address, port+1), at(n.address, port+2), n.socket, n.cfg.Nodes,
+		at(n.address, port), at(n.address, port+1), at(n.address, port+2), n.socket, access, n.cfg.Nodes,
 		strings.Join(join, ", "), n.cfg.Profile)
-	if n.cfg.QueueServers {
-		file += fmt.Sprintf("queue_server: {enabled: true, listen: %q}\n", at(n.address, port+3))
-	}
 	if ca != nil {
 		if err := issue(ca, n.Dir, n.Name, n.address); err != nil {
 			return err
 		}
+		file += "  gossip_key: ${file:" + n.cfg.gossipKeyFile() + "}\n"
 		file += "tls: {ca: ca.pem, cert: cert.pem, key: key.pem}\n"
+	} else if n.cfg.Insecure {
+		file += "tls: {insecure: true}\n"
+	}
+	if n.cfg.QueueServers {
+		file += fmt.Sprintf("queue_server: {enabled: true, listen: %q}\n", at(n.address, port+3))
 	}
 	return os.WriteFile(n.file(), []byte(file), 0o600)
 }

@@ -24,7 +24,7 @@ type site struct {
 }
 
 func newSite(t testing.TB) *site {
-	c := testcluster.Start(t, 1, testcluster.QueueServers, testcluster.Adapters(t, "fairlead-batch", "file", "steps"))
+	c := testcluster.Start(t, 1, testcluster.OpenConsole, testcluster.QueueServers, testcluster.Adapters(t, "fairlead-batch", "file", "steps"))
 	s := &site{c.CLI(t, c.Nodes[0]), t, c}
 	s.must(os.Mkdir(s.path("in"), 0o700))
 	s.must(os.Mkdir(s.path("out"), 0o700))

@@ -53,7 +53,7 @@ func startBareFloor(b *testing.B, program string) floorRig {
 
 func startNodeFloor(b *testing.B, program, delivery string) floorRig {
 	build := testcluster.Build{Binary: testcluster.Current(b).Binary, Adapters: filepath.Dir(program)}
-	c := testcluster.Start(b, 1, testcluster.WithBuild(build))
+	c := testcluster.Start(b, 1, testcluster.WithBuild(build), testcluster.OpenConsole)
 	r := floorRig{source: testhttp.ListenAddress(b), sink: testhttp.ListenAddress(b)}
 	r.middle = strings.Trim(strings.TrimPrefix(c.Nodes[0].Console(), "http:"), "/")
 	c.MustDeploy(b, fmt.Sprintf(`

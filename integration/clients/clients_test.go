@@ -57,7 +57,7 @@ func TestGoClientCompiles(t *testing.T) {
 func TestPythonClientDeploysAndDownloads(t *testing.T) {
 	python := installed(t, "openapi-python") + "/bin/python"
 	client := generate(t, "python")
-	c := testcluster.Start(t, 1)
+	c := testcluster.Start(t, 1, testcluster.OpenConsole)
 	const content = "\x00\xfforder"
 	in := t.TempDir()
 	if err := testcluster.PutFile(filepath.Join(in, "order.bin"), []byte(content), 0o600); err != nil {

@@ -33,7 +33,7 @@ send_ports:
 
 func TestCredentialsAreHiddenButDelivered(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 1)
+	c := testcluster.Start(t, 1, testcluster.OpenConsole)
 	cli := c.CLI(t, c.Nodes[0])
 	const query = "api_key=canary-caller&pin=canary-caller&order=A17"
 	var requests atomic.Int32

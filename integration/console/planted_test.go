@@ -78,7 +78,7 @@ func TestNoOutputHasAPlantedCredential(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c := testcluster.Start(t, 1, testcluster.QueueServers, testcluster.Adapters(t, "http", "queue", "discard", "steps"))
+	c := testcluster.Start(t, 1, testcluster.OpenConsole, testcluster.QueueServers, testcluster.Adapters(t, "http", "queue", "discard", "steps"))
 	n, cli := c.Nodes[0], c.CLI(t, c.Nodes[0])
 	var outputs sync.Map
 	erp := httptest.NewServer(http.HandlerFunc(echoCredentials))

@@ -58,7 +58,7 @@ type fleet struct{ *testcluster.Cluster }
 // startFleet starts nodes that all run one build.
 func startFleet(t *testing.T, nodes int, b testcluster.Build, options ...testcluster.Option) *fleet {
 	t.Helper()
-	f := &fleet{testcluster.Start(t, nodes, append(options, testcluster.WithBuild(b))...)}
+	f := &fleet{testcluster.Start(t, nodes, append(options, testcluster.WithBuild(b), testcluster.Insecure)...)}
 	for _, n := range f.Nodes {
 		f.recoverAdapters(t, n, 0)
 	}

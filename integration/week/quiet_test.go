@@ -29,7 +29,7 @@ func TestQuiet(t *testing.T) {
 	disks.Require(t)
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("FAIRLEAD_QUIET"), quietRun))
 	must(t, err)
-	t.Setenv("FAIRLEAD_LISTEN__HTTP_ACCESS", "token") // a node rightly warns of an open console
+
 	w := start(t, selected(t, "FAIRLEAD_FLOWS", flows, func(f flow) string { return f.name }), testcluster.Failover)
 	shop := deployShop(t, w)
 	w.awaitHosts(t, "")

@@ -37,7 +37,7 @@ func startMixedCluster(t *testing.T, w *wine) (map[string]*exec.Cmd, *api.Client
 	nodes := map[string]*exec.Cmd{}
 	for name, port := range ports {
 		text := fmt.Sprintf("node: {name: %[1]s, data_dir: %[1]s}\nlisten: {socket: %[1]s/s, %[2]s}\n"+
-			"cluster: {name: mixed, bootstrap_expect: 3, profile: wan, join: ['127.0.0.1:%[3]d']}\n", name, listenOn(port), ports["lin"])
+			"cluster: {name: mixed, gossip_key: shared-by-both-systems-1, bootstrap_expect: 3, profile: wan, join: ['127.0.0.1:%[3]d']}\n", name, listenOn(port), ports["lin"])
 		must(t, os.WriteFile(filepath.Join(w.drive, name+".yaml"), []byte(text), 0o644))
 		cmd := w.command(t, "wine", `C:\fairlead\fairlead.exe`, "run", "-c", name+".yaml")
 		if name == "lin" {

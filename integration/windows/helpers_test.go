@@ -33,7 +33,7 @@ func takePorts(t *testing.T) int {
 
 // listenOn returns the addresses of a node file's listen section, for three consecutive ports.
 func listenOn(port int) string {
-	return fmt.Sprintf(`gossip: "127.0.0.1:%d", cluster: "127.0.0.1:%d", http: "127.0.0.1:%d"`, port, port+1, port+2)
+	return fmt.Sprintf(`gossip: "127.0.0.1:%d", cluster: "127.0.0.1:%d", http: "127.0.0.1:%d", http_access: open`, port, port+1, port+2)
 }
 
 // dial connects over HTTP, because Wine has no Unix sockets.

@@ -3,7 +3,7 @@ openapi: 3.1.0
 info:
   title: Fairlead API
   version: 0.9.0-dev
-  description: 'Every node serves this API on its unix socket and on `listen.http`, and accepts commands for the whole cluster. Each operation''s `x-required-role` is the minimum role: `viewer`, `operator` or `admin`. The unix socket needs no credentials. Unless `listen.http_access` is `token`, neither do loopback clients, nor viewer GET requests. Later versions add routes, response fields and event kinds, so ignore those you do not know.'
+  description: 'Every node serves this API on its unix socket and on `listen.http`, and accepts commands for the whole cluster. Each operation''s `x-required-role` is the minimum role: `viewer`, `operator` or `admin`. The unix socket needs no credentials. If `listen.http_access` is `open`, neither do loopback clients, nor viewer GET requests. Later versions add routes, response fields and event kinds, so ignore those you do not know.'
 servers:
   - url: /
     description: The node that served this document.

@@ -15,9 +15,9 @@ import (
 // every local user can read, must not contain references.
 //
 // Confine returns a copy of the unresolved properties with each program's full path. A violation is
-// an error if ConfineCommands is set, and otherwise a warning.
-func (s SecretsSection) Confine(properties map[string]any, commands []string) (confined map[string]any, warnings []string, err error) {
-	confined = maps.Clone(properties)
+// an error, unless ConfineCommands is false.
+func (s SecretsSection) Confine(properties map[string]any, commands []string) (map[string]any, error) {
+	confined := maps.Clone(properties)
 	for _, name := range commands {
 		words, _ := properties[name].([]any)
 		if len(words) == 0 {
@@ -29,15 +29,11 @@ func (s SecretsSection) Confine(properties map[string]any, commands []string) (c
 			confined[name] = slices.Concat([]any{path}, words[1:])
 			violation = checkArguments(words[1:])
 		}
-		switch {
-		case violation == nil:
-		case s.ConfineCommands:
-			return nil, nil, fmt.Errorf("%s: %w", name, violation)
-		default:
-			warnings = append(warnings, fmt.Sprintf("%s: %v (nodes with secrets.confine_commands refuse this)", name, violation))
+		if violation != nil && s.ConfineCommands {
+			return nil, fmt.Errorf("%s: %w", name, violation)
 		}
 	}
-	return confined, warnings, nil
+	return confined, nil
 }
 
 // pathOf finds a program, given by its name or its full path, in the command directory.

@@ -32,7 +32,7 @@ func TestConfine(t *testing.T) {
 		{dir, []any{program, "${file:/etc/key}"}, "in ps"},
 	} {
 		properties := map[string]any{"run": tt.words}
-		got, _, err := SecretsSection{CommandDir: tt.dir, ConfineCommands: true}.Confine(properties, []string{"run", "unset"})
+		got, err := SecretsSection{CommandDir: tt.dir, ConfineCommands: true}.Confine(properties, []string{"run", "unset"})
 		if tt.violation == "" && (err != nil || fmt.Sprint(got["run"]) != "["+program+" mail]") {
 			t.Errorf("%v: got %v, %v", tt.words, got, err)
 		}
@@ -42,10 +42,9 @@ func TestConfine(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), tt.violation) {
 			t.Errorf("%v: got %v, want an error with %q", tt.words, err, tt.violation)
 		}
-		// A node file from before the setting existed runs the same command, with a warning.
-		got, warnings, err := SecretsSection{CommandDir: tt.dir}.Confine(properties, []string{"run"})
-		if err != nil || fmt.Sprint(got["run"]) != fmt.Sprint(tt.words) || len(warnings) != 1 || !strings.Contains(warnings[0], tt.violation) {
-			t.Errorf("%v without confinement: got %v, %q, %v", tt.words, got, warnings, err)
+		got, err = SecretsSection{CommandDir: tt.dir}.Confine(properties, []string{"run"})
+		if err != nil || fmt.Sprint(got["run"]) != fmt.Sprint(tt.words) {
+			t.Errorf("%v without confinement: got %v, %v", tt.words, got, err)
 		}
 	}
 }

@@ -51,16 +51,19 @@ type ListenSection struct {
 	Cluster   string `json:"cluster" jsonschema:"default=127.0.0.1:7947" jsonschema_description:"host:port for the ledger, leases and delivery between nodes. Other nodes must be able to reach this address, or this port at listen.advertise."`
 	Advertise string `json:"advertise,omitempty" jsonschema_description:"IP address or DNS name, without a port, at which other nodes reach the gossip, cluster and queue server ports. Set it behind NAT or to listen on 0.0.0.0. Default: the host of each listener or, for 0.0.0.0, the local address that routes to cluster.founders."`
 	HTTP      string `json:"http" jsonschema:"default=127.0.0.1:7948" jsonschema_description:"host:port for the API, web console and metrics."`
-	// HTTPAccess is HTTPToken or empty.
-	HTTPAccess string `json:"http_access,omitempty" jsonschema:"enum=open,enum=token" jsonschema_description:"With token, listen.http requires a token (see fairlead token create). With open, any client that can connect has read access, and local users have full access. Default: open."`
-	HTTPTLS    bool   `json:"http_tls,omitempty" jsonschema_description:"Serve listen.http over HTTPS, with http_cert or else the certificate in the tls section. A standalone node without either creates a self-signed one. Required to use tokens from other machines. Default: false."`
+	// HTTPAccess is HTTPToken, HTTPOpen, or empty if the cluster settings decide.
+	HTTPAccess string `json:"http_access,omitempty" jsonschema:"enum=open,enum=token" jsonschema_description:"With token, listen.http requires a token (see fairlead token create). With open, any client that can connect has read access, and local users have full access. Default: token."`
+	HTTPTLS    bool   `json:"http_tls,omitempty" jsonschema_description:"Serve listen.http over HTTPS, with http_cert or else the certificate in the tls section. A node without either creates a self-signed one. Required to use tokens from other machines. Default: false."`
 	HTTPCert   string `json:"http_cert,omitempty" jsonschema_description:"PEM file with a certificate chain for listen.http alone, such as one from your company's CA. Requires http_tls and http_key. Reloaded when it changes. Default: the node's certificate."`
 	HTTPKey    string `json:"http_key,omitempty" jsonschema_description:"PEM file with the private key of http_cert."`
 	Socket     string `json:"socket" jsonschema:"minLength=1,default=/run/fairlead/fairlead.sock" jsonschema_description:"Unix socket for local client commands. The path is limited to 107 bytes."`
 }
 
-// HTTPToken is the value of listen.http_access that requires a token.
-const HTTPToken = "token"
+// Values of listen.http_access.
+const (
+	HTTPToken = "token"
+	HTTPOpen  = "open"
+)
 
 // ClusterSection identifies the node's cluster.
 type ClusterSection struct {
@@ -68,20 +71,20 @@ type ClusterSection struct {
 	BootstrapExpect int      `json:"bootstrap_expect" jsonschema:"minimum=0,maximum=15,default=1" jsonschema_description:"Number of nodes that bootstrap the cluster; set the same value on each. With 1, this node forms a cluster alone. With 0, it only joins an existing cluster."`
 	Join            []string `json:"join,omitempty" jsonschema_description:"Gossip addresses (host:port) of nodes to contact. The list may include this node. Once a node has joined, it also contacts the members that are not listed."`
 	Profile         string   `json:"profile" jsonschema:"enum=local,enum=lan,enum=wan,enum=fast,default=lan" jsonschema_description:"Timeouts of a new cluster's gossip, ledger and leases: local for one machine, lan for one site, wan for several sites, fast for quicker failover on dedicated machines. To change them later, use fairlead cluster set."`
-	Standalone      bool     `json:"standalone,omitempty" jsonschema_description:"Close the gossip and cluster ports of a single node, also to users of this machine. Has no effect with a tls section. Packages set it. Default: false."`
+	Standalone      bool     `json:"standalone,omitempty" jsonschema_description:"Let no other node connect, not even one that the same user runs on this machine. Has no effect with a tls section. Packages set it. Default: false."`
 	// GossipKey is the raw key, of 16, 24 or 32 bytes, or empty.
-	GossipKey sdk.Secret `json:"gossip_key,omitempty" jsonschema_description:"Gossip encryption key of 16, 24 or 32 bytes, raw or base64, the same on every node. Use ${file:/path} or ${env:NAME}. Default: gossip is not encrypted."`
+	GossipKey sdk.Secret `json:"gossip_key,omitempty" jsonschema_description:"Gossip encryption key of 16, 24 or 32 bytes, raw or base64, the same on every node. Use ${file:/path} or ${env:NAME}. Without a tls section, it also protects the cluster port. Required if listen.gossip is not a loopback address. Default: a key that the nodes of one user on one machine share."`
 	// Secret has its references resolved. With it, the tls section names the built-in CA's files.
 	Secret   sdk.Secret `json:"secret,omitempty" jsonschema_description:"Shared secret of at least 32 random characters with which empty nodes create or join the cluster automatically. Use ${file:/path} or ${env:NAME}. Requires founders, and replaces bootstrap_expect, gossip_key and the tls section. Default: none."`
 	Founders []string   `json:"founders,omitempty" jsonschema_description:"Cluster addresses (host:port of listen.cluster) of all nodes, the same on each. An empty node joins through any of them. A new cluster is created only if all of them confirm that they have none. Requires secret."`
 }
 
-// TLSSection names the files of mutual TLS; empty names mean no TLS.
+// TLSSection names the files of mutual TLS.
 type TLSSection struct {
 	CA       string `json:"ca,omitempty" jsonschema_description:"PEM file with the CA certificates that sign the nodes' certificates."`
 	Cert     string `json:"cert,omitempty" jsonschema_description:"PEM file with this node's certificate chain."`
 	Key      string `json:"key,omitempty" jsonschema_description:"PEM file with this node's private key."`
-	Insecure bool   `json:"insecure" jsonschema:"default=false" jsonschema_description:"Allow addresses other than loopback without TLS. Any machine on the network can then control the cluster, so use this only on isolated test networks."`
+	Insecure bool   `json:"insecure" jsonschema:"default=false" jsonschema_description:"Allow a cluster port without TLS, and gossip without a key. Anyone who can reach these ports can then control the cluster, so use this only on isolated test networks."`
 }
 
 // Enabled reports whether there are certificates.
@@ -94,7 +97,7 @@ type SecretsSection struct {
 	Passphrase sdk.Secret `json:"passphrase,omitempty" jsonschema_description:"Passphrase that encrypts the node's identity file in data_dir, which is needed to decrypt the cluster's secrets. Use ${file:/path}, ${env:NAME} or ${command:NAME}. Default: only file permissions protect the identity."`
 	CommandDir string     `json:"command_dir,omitempty" jsonschema_description:"Directory with the programs that ${command:NAME} and token_command may run, in this file and in deployments. Default: none."`
 	// ConfineCommands is applied by Confine.
-	ConfineCommands bool `json:"confine_commands,omitempty" jsonschema_description:"Reject endpoints that run a program outside command_dir, for example with token_command. If false, such programs run with a warning. Generated node files set it. Default: false."`
+	ConfineCommands bool `json:"confine_commands" jsonschema:"default=true" jsonschema_description:"Reject endpoints that run a program outside command_dir, for example with token_command. If false, anyone who may deploy can run any program as the node's user."`
 }
 
 // SignInSection configures OpenID Connect. It is disabled if Issuer is empty.

@@ -311,29 +311,35 @@ func (c *nodeCheck) httpCertificate() {
 	}
 }
 
-// security requires TLS on addresses other than loopback, and warns about unauthenticated
-// listeners.
+// security requires TLS and a gossip key on addresses other than loopback.
 func (c *nodeCheck) security() {
 	l := c.node.Listen
 	if !c.isSuspect(keyPath{"tls"}) {
 		c.tls()
 	}
-	encrypted := c.node.Cluster.GossipKey != "" || c.node.Cluster.Secret != ""
-	if !loopback(l.Gossip) && !encrypted && !c.isSuspect(keyPath{"cluster", "gossip_key"}) {
-		c.warnf(keyPath{"cluster", "gossip_key"}, "set gossip_key: ${file:/etc/fairlead/gossip.key}, with the same key on every node", "is missing: any client that can reach %s can impersonate a node", l.Gossip)
-	}
+	c.gossipEncryption()
 	c.httpCertificate()
-	if l.HTTPTLS && l.HTTPCert == "" && !c.node.TLS.Enabled() && !c.node.IsStandalone() && !c.isSuspect(keyPath{"tls"}) {
-		c.errorf(keyPath{"listen", "http_tls"}, "add tls: {ca: ..., cert: ..., key: ...}, or remove http_tls", "requires a certificate")
-	}
 	if !loopback(l.HTTP) && c.node.RequiresAuthentication() && !l.HTTPTLS {
 		c.warnf(keyPath{"listen", "http_tls"}, "set http_tls: true", "is not set: tokens from other machines are rejected, because they would be sent in plain text")
 	}
-	if l.HTTPAccess == "open" && c.node.RequiresAuthentication() {
+	if l.HTTPAccess == HTTPOpen && c.node.RequiresAuthentication() {
 		c.warnf(keyPath{"listen", "http_access"}, "set http_access: token, or remove sign_in", "open has no effect: sign_in requires authentication")
 	}
 	if !loopback(l.HTTP) && !c.node.RequiresAuthentication() {
 		c.warnf(keyPath{"listen", "http"}, "use 127.0.0.1, or set http_access: token", "any client that can reach %s can read the cluster's state", l.HTTP)
+	}
+}
+
+func (c *nodeCheck) gossipEncryption() {
+	const remedy = "set gossip_key: ${file:/etc/fairlead/gossip.key}, with the same key on every node"
+	p, n := keyPath{"cluster", "gossip_key"}, c.node
+	switch {
+	case loopback(n.Listen.Gossip), n.Cluster.GossipKey != "", n.Cluster.Secret != "", c.isSuspect(p):
+	case n.TLS.Insecure:
+		c.warnf(p, remedy, "is missing: any client that can reach %s can impersonate a node", n.Listen.Gossip)
+	case n.TLS.Enabled(): // otherwise the missing tls section is reported first
+		c.errorf(p, remedy+"; in a running cluster, set tls.insecure: true until you can stop all nodes to add it",
+			"is required, because other machines can reach %s", n.Listen.Gossip)
 	}
 }
 
@@ -350,9 +356,6 @@ func (c *nodeCheck) tls() {
 		if files[name] == "" && given > 0 && !c.isSuspect(keyPath{"tls", name}) {
 			c.errorf(keyPath{"tls", name}, "set all of ca, cert and key, or none", "is missing")
 		}
-	}
-	if t.Insecure && given > 0 {
-		c.errorf(keyPath{"tls", "insecure"}, "remove it, or remove ca, cert and key", "cannot be combined with certificates")
 	}
 	if given == len(files) && t.Enabled() && c.options.examine != nil {
 		c.certificates()

@@ -23,7 +23,7 @@ import (
 //
 // A cluster value overrides the node file. The sections notify and sign_in are overridden as a
 // whole, so that one source's password never reaches the other's server. Authentication is
-// required if either source requires it.
+// required unless one source turns it off and the other does not ask for it.
 type ClusterValues map[string]string
 
 // Keys of ClusterValues that callers treat specially.
@@ -208,7 +208,7 @@ func (n *Node) FileValues() ClusterValues {
 			v[key] = string(encoded)
 		}
 	}
-	if n.RequiresAuthentication() {
+	if n.demandsToken() {
 		v[KeyHTTPAccess] = strconv.Quote(HTTPToken)
 	}
 	return v
@@ -227,8 +227,12 @@ func (n *Node) WithCluster(v ClusterValues) (*Node, error) {
 		out.SignIn = SignInSection{Address: n.SignIn.Address}
 	}
 	err := v.decodeInto(&out)
-	if out.Listen = n.Listen; n.RequiresAuthentication() || v.requiresToken() {
+	out.Listen = n.Listen
+	switch {
+	case n.demandsToken() || v.requiresToken():
 		out.Listen.HTTPAccess = HTTPToken
+	case v[KeyHTTPAccess] == strconv.Quote(HTTPOpen):
+		out.Listen.HTTPAccess = HTTPOpen
 	}
 	if err == nil && v.HasSection("queue_server") {
 		err = out.completeQueueServer()

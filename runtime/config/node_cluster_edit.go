@@ -167,7 +167,7 @@ func (d *document) checkClusterValues(s *schema) error {
 	if len(object(d.value, "sign_in")) > 0 && n.SignIn.Issuer == "" {
 		d.errorf(keyPath{"sign_in"}, "set sign_in.issuer, or run `fairlead cluster unset sign_in`", "has no issuer")
 	}
-	if n.SignIn.Issuer != "" && n.Listen.HTTPAccess == "open" {
+	if n.SignIn.Issuer != "" && n.Listen.HTTPAccess == HTTPOpen {
 		d.errorf(keyPath{"listen", "http_access"}, "run `fairlead cluster unset sign_in` first", "cannot be open, because sign_in requires authentication")
 	}
 	return nil

@@ -101,12 +101,14 @@ func TestClusterValuesOverrideTheNodeFileButNeverOpenIt(t *testing.T) {
 		closed        bool
 	}{
 		{"", "listen.http_access=open", false},
+		{"", "history.max_age=1d", true},
+		{"listen: {http_access: open}", "history.max_age=1d", false},
 		{"", "listen.http_access=token", true},
 		{"listen: {http_access: open}", "listen.http_access=token", true},
 		{"listen: {http_access: token}", "listen.http_access=open", true},
 		{signInFile, "listen.http_access=open", true},
 	} {
-		if n := apply(c.file, assignments(c.cluster)); (n.Listen.HTTPAccess == HTTPToken) != c.closed {
+		if n := apply(c.file, assignments(c.cluster)); n.RequiresAuthentication() != c.closed {
 			t.Errorf("file %q and cluster %q give http_access %q", c.file, c.cluster, n.Listen.HTTPAccess)
 		}
 	}

@@ -40,7 +40,7 @@ func TestNodeDefaults(t *testing.T) {
 	got := asJSON(t, n)
 	want := `{"node":{"name":"gate-7","role":"member","data_dir":"/var/lib/fairlead","adapter_dirs":["/usr/lib/fairlead/adapters"]},` +
 		`"listen":{"gossip":"127.0.0.1:7946","cluster":"127.0.0.1:7947","http":"127.0.0.1:7948","socket":"/run/fairlead/fairlead.sock"},` +
-		`"cluster":{"name":"fairlead","bootstrap_expect":1,"profile":"lan"},"tls":{"insecure":false},"log":{"level":"info","format":"text"}}`
+		`"cluster":{"name":"fairlead","bootstrap_expect":1,"profile":"lan"},"tls":{"insecure":false},"secrets":{"confine_commands":true},"log":{"level":"info","format":"text"}}`
 	if got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
@@ -208,10 +208,11 @@ cluster: {gossip_key: "${env:PATH}"}
 `, []string{
 			`node.yaml:2:18: listen.gossip: "10.0.0.11:7946" can be reached from other machines, and there is no tls section; add tls: {ca: ..., cert: ..., key: ...}, or use a loopback address`,
 			`node.yaml:2:45: listen.cluster: "10.0.0.11:7947" can be reached from other machines, and there is no tls section; add tls: {ca: ..., cert: ..., key: ...}, or use a loopback address`}},
-		{"insecure beside certificates", `
+		{"certificates without a gossip key", `
 node: {name: node-a}
-tls: {ca: a, cert: b, key: c, insecure: true}
-`, []string{`node.yaml:2:41: tls.insecure: cannot be combined with certificates; remove it, or remove ca, cert and key`}},
+listen: {gossip: "10.0.0.11:7946", cluster: "10.0.0.11:7947"}
+tls: {ca: a, cert: b, key: c}
+`, []string{`node.yaml:1:1: cluster.gossip_key: is required, because other machines can reach 10.0.0.11:7946; set gossip_key: ${file:/etc/fairlead/gossip.key}, with the same key on every node; in a running cluster, set tls.insecure: true until you can stop all nodes to add it`}},
 		{"addresses that peers cannot use", `
 node: {name: node-a}
 listen: {gossip: "0.0.0.0:7946", cluster: ":7947", http: "::1:1"}
@@ -292,7 +293,7 @@ listen: {socket: /` + strings.Repeat("x", 107) + `}
 func TestQuestionableNodeFilesGetWarnings(t *testing.T) {
 	n, err := ParseNode("node.yaml", file(`
 node: {name: node-a, role: witness}
-listen: {gossip: "10.0.0.11:7946", cluster: "10.0.0.11:7947", http: "0.0.0.0:7948"}
+listen: {gossip: "10.0.0.11:7946", cluster: "10.0.0.11:7947", http: "0.0.0.0:7948", http_access: open}
 cluster: {bootstrap_expect: 2, join: ["10.0.0.12:7946"]}
 tls: {insecure: true}
 `))
@@ -305,6 +306,18 @@ tls: {insecure: true}
 		`node.yaml:3:1: warning: cluster.gossip_key: is missing: any client that can reach 10.0.0.11:7946 can impersonate a node; set gossip_key: ${file:/etc/fairlead/gossip.key}, with the same key on every node`,
 		`node.yaml:3:29: warning: cluster.bootstrap_expect: a cluster of 2 nodes tolerates no more failures than one of 1; add a node, which may be a witness (role: witness)`,
 	)
+}
+
+func TestRemediesForNetworkAddressesAreValid(t *testing.T) {
+	t.Setenv("GOSSIP_KEY", "sixteen bytes..!")
+	const peers = "listen: {gossip: '10.0.0.11:7946', cluster: '10.0.0.11:7947'}\n"
+	for _, text := range []string{
+		peers + "tls: {ca: a, cert: b, key: c}\ncluster: {gossip_key: '${env:GOSSIP_KEY}'}",
+		peers + "tls: {ca: a, cert: b, key: c, insecure: true}",
+		"listen: {http: '0.0.0.0:7948', http_tls: true}",
+	} {
+		mustParseNode(t, "node: {name: a}\n"+text)
+	}
 }
 
 func TestCommentedOutSectionCountsAsOmitted(t *testing.T) {
@@ -339,7 +352,7 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 func TestSignInImpliesAuthentication(t *testing.T) {
 	const signIn = "\nsign_in: {issuer: https://login.example, client_id: fairlead, roles: {admins: admin}}"
 	for text, want := range map[string]bool{
-		"listen: {}": false, "listen: {http_access: open}": false, "listen: {http_access: token}": true,
+		"listen: {}": true, "listen: {http_access: open}": false, "listen: {http_access: token}": true,
 		"listen: {}" + signIn: true, "listen: {http_access: open}" + signIn: true,
 	} {
 		n, err := ParseNode("node.yaml", []byte("node: {name: a}\n"+text), Offline())

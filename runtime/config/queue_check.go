@@ -57,7 +57,5 @@ func (c *nodeCheck) queueListen(p keyPath) {
 		c.errorf(p, "use an address of this machine that the other nodes can reach", "%s is a loopback address while listen.cluster (%s) is not", quoted(q.Listen), l.Cluster)
 	case !loopback(q.Listen) && !c.node.TLS.Enabled() && !c.node.TLS.Insecure && !c.isSuspect(keyPath{"tls"}):
 		c.errorf(p, "add tls: {ca: ..., cert: ..., key: ...}, or use a loopback address", "%s can be reached from other machines, and there is no tls section", quoted(q.Listen))
-	case !c.node.TLS.Enabled() && c.node.Cluster.GossipKey == "":
-		c.warnf(p, "set cluster.gossip_key or a tls section on every node", "%s is not authenticated: any program that can connect to it can read and change all queues", quoted(q.Listen))
 	}
 }

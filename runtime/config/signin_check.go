@@ -88,9 +88,14 @@ func (s *SignInSection) Connection() netconf.Client {
 	}
 }
 
-// RequiresAuthentication reports whether the file closes listen.http to anonymous requests.
-// Configuring sign_in implies that.
+// RequiresAuthentication reports whether listen.http rejects anonymous requests.
 func (n *Node) RequiresAuthentication() bool {
+	return n.Listen.HTTPAccess != HTTPOpen || n.SignIn.Issuer != ""
+}
+
+// demandsToken reports whether the file explicitly requires authentication, which the cluster
+// settings cannot override.
+func (n *Node) demandsToken() bool {
 	return n.Listen.HTTPAccess == HTTPToken || n.SignIn.Issuer != ""
 }
 

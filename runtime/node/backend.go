@@ -209,9 +209,6 @@ func (n *Node) openAPI(context.Context) error {
 		Log: n.log, Version: n.cfg.Version, Metrics: telemetry.NewScopedMetrics(n.snapshot, served.Series, n.snapshotFor),
 		TLS: encrypted, CurrentTokensOnly: n.settings.RequiresToken, CurrentPeople: pages.authenticator,
 	}
-	if n.cfg.File.Listen.HTTP != "" && !n.settings.Current().RequiresAuthentication() {
-		n.log.Warn("listen.http gives every local user full access without authentication; run `fairlead cluster set listen.http_access=token`, or set http_access: token in the node file", "address", n.cfg.File.Listen.HTTP)
-	}
 	if options.Pages, err = pages.routes(); err != nil {
 		return err
 	}
@@ -252,13 +249,10 @@ func (n *Node) httpCertificates() (func() []tls.Certificate, error) {
 		n.consoleChain = func() nodecerts.Chain { return nodecerts.OfConsole(nodecerts.Console, own.Certificates()[0]) }
 		return own.Certificates, nil
 	}
-	if file := n.cfg.File; file.IsStandalone() {
+	if file := n.cfg.File; !file.TLS.Enabled() {
 		cert, err := credentials.SelfSigned(file.Node.DataDir, file.Node.Name, time.Now())
 		n.consoleChain = func() nodecerts.Chain { return nodecerts.OfConsole(nodecerts.SelfSignedConsole, cert) }
 		return func() []tls.Certificate { return []tls.Certificate{cert} }, err
-	}
-	if n.credentials.TLS() == nil {
-		return nil, errors.New("listen.http_tls needs a tls section or listen.http_cert")
 	}
 	return func() []tls.Certificate { return n.credentials.TLS().Certificates }, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/internal/enroll"
+	"github.com/fairlead-io/fairlead/runtime/node/credentials"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/advertise"
 	"github.com/fairlead-io/fairlead/runtime/transport"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -14,8 +15,8 @@ import (
 // waitLogInterval is the interval between log messages of a node that cannot start yet.
 const waitLogInterval = 5 * time.Second
 
-// completeFile adds the values that a node file may leave open: the advertised address and, with
-// cluster.secret, the gossip key. It also obtains a missing or expired certificate.
+// completeFile adds the values that a node file may leave open: the advertised address and the
+// gossip key. It also obtains a missing or expired certificate.
 func (n *Node) completeFile(ctx context.Context) (err error) {
 	n.addressSource = advertise.SourceOf(n.cfg.File)
 	file := *n.cfg.File // the caller may use its copy for another start
@@ -27,7 +28,8 @@ func (n *Node) completeFile(ctx context.Context) (err error) {
 		return err
 	}
 	if file.Cluster.Secret == "" {
-		return nil
+		file.Cluster.GossipKey, err = credentials.GossipKey(&file)
+		return err
 	}
 	if err := enroll.Run(ctx, &file, n.log, n.waitingFor("a cluster")); err != nil {
 		return err

@@ -103,9 +103,11 @@ func (n *Node) openTransport(context.Context) (err error) {
 	if n.credentials, err = credentials.Open(n.cfg.File, n.log); err != nil {
 		return err
 	}
-	secured, err := n.credentials.ClusterTLS()
-	if err != nil {
-		return err
+	secured := n.credentials.TLS()
+	if secured == nil {
+		if secured, err = credentials.ClusterTLS(n.cfg.File); err != nil {
+			return err
+		}
 	}
 	enrollTLS, err := enroll.TLS(n.cfg.File.Cluster)
 	if err != nil {
@@ -177,7 +179,7 @@ func (n *Node) openMembership(context.Context) error {
 	}
 	n.membership, err = membership.Start(membership.Config{
 		Node: n.name, Cluster: f.Cluster.Name, Address: f.Listen.Gossip, Advertise: advertised, Join: f.Cluster.Join,
-		Key: credentials.InitialGossipKey(f), Profile: n.settings.Start().Name, Log: n.log,
+		Key: []byte(f.Cluster.GossipKey.Reveal()), Profile: n.settings.Start().Name, Log: n.log,
 		Meta: membership.Meta{
 			ClusterAddress: f.Listen.Advertised(f.Listen.Cluster), Role: f.Node.Role, Version: n.cfg.Version,
 			Expect: founders, HasState: hasState, ClusterID: n.ledger.ClusterID(), Disk: n.disk, OS: runtime.GOOS,

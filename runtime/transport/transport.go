@@ -1,6 +1,6 @@
 // Package transport provides the cluster port, which carries both raft and the gRPC calls
-// between nodes. Under mutual TLS 1.3, the protocols are multiplexed by ALPN. Without TLS (on
-// loopback, or if the node file explicitly allows it), the connection's first byte selects the
+// between nodes. Under mutual TLS 1.3, the protocols are multiplexed by ALPN. Without TLS,
+// which the node file must explicitly allow, the connection's first byte selects the
 // protocol. The package decides who may connect, not what the protocols do.
 package transport
 

@@ -118,10 +118,10 @@ func (w *Workspace) configure(o Options, state, data string) error {
 	w.Node, err = config.LoadNode("", config.WithOverrides(map[string]any{
 		"node.name": "dev", "node.data_dir": data, "node.adapter_dirs": o.AdapterDirs, "node.take_rebuilt": true,
 		"listen.gossip": address(0), "listen.cluster": address(1), "listen.http": o.Console, "listen.socket": socket,
-		"cluster.name": "dev", "cluster.standalone": true,
+		"listen.http_access": config.HTTPOpen, "cluster.name": "dev", "cluster.standalone": true,
 		"queue_server.enabled": hasProgram(o.AdapterDirs, queueserver.Program), "queue_server.listen": address(3),
-		"secrets.command_dir": o.CommandDir, "secrets.confine_commands": true,
-		"console.read_only": true, // the next save would undo an edit
+		"secrets.command_dir": o.CommandDir,
+		"console.read_only":   true, // the next save would undo an edit
 	}))
 	return err
 }

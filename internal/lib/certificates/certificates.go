@@ -1,5 +1,5 @@
 // Package certificates prepares configured certificates for parsing, and generates certificates for
-// tests, the demo and standalone nodes.
+// tests, the demo and nodes without a CA.
 package certificates
 
 import (

@@ -34,6 +34,13 @@ func QueueServers(cfg *cluster.Config) { cfg.QueueServers = true }
 // TLS enables mutual TLS between the nodes.
 func TLS(cfg *cluster.Config) { cfg.TLS = true }
 
+// OpenConsole lets a test use the HTTP port without a token.
+func OpenConsole(cfg *cluster.Config) { cfg.OpenConsole = true }
+
+// Insecure leaves the ports between the nodes unprotected, unless [TLS] or [Joined] protects them.
+// Releases up to 0.8.0 need it to share a cluster with later ones.
+func Insecure(cfg *cluster.Config) { cfg.Insecure = true }
+
 // WithBuild starts all nodes with other programs. [Cluster.SetBuild] changes them for one node.
 func WithBuild(b Build) Option {
 	return func(cfg *cluster.Config) { cfg.Binary, cfg.Adapters = b.Binary, b.Adapters }

@@ -13,7 +13,7 @@ import (
 // selfSignedDays is below the 825 days that Apple's systems accept.
 const selfSignedDays = 820
 
-// SelfSigned returns the HTTPS certificate of a standalone node, which has no CA. The certificate
+// SelfSigned returns the HTTPS certificate of a node that has no CA. The certificate
 // is stored in the data directory, so that clients still trust it after a restart. It is replaced
 // if it is unusable or expires within three months.
 func SelfSigned(dataDir, node string, now time.Time) (tls.Certificate, error) {

@@ -20,12 +20,8 @@ func (dp *Deployer) checkCommands(d *config.Deployment) (warnings []string, err 
 		if err != nil {
 			return // reported by the other checks
 		}
-		_, found, err := dp.cfg.Commands.Confine(properties, binary.Commands(receive))
-		if err != nil {
+		if _, err := dp.cfg.Commands.Confine(properties, binary.Commands(receive)); err != nil {
 			refused = append(refused, fmt.Sprintf("%s.endpoint.%v", key, err))
-		}
-		for _, text := range found {
-			warnings = append(warnings, fmt.Sprintf("%s.endpoint.%s", key, text))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
@@ -37,7 +33,7 @@ func (dp *Deployer) checkCommands(d *config.Deployment) (warnings []string, err 
 	if len(refused) > 0 {
 		return nil, api.Invalid(refused...)
 	}
-	return append(warnings, dp.missingCheckPrograms(d)...), nil
+	return dp.missingCheckPrograms(d), nil
 }
 
 // missingCheckPrograms only warns, because this node may not be one that runs the hosts.

@@ -10,12 +10,9 @@ import (
 // properties returns an endpoint's properties as its adapter gets them: programs are confined, and
 // references are resolved.
 func (l *Launcher) properties(ctx context.Context, binary handler.Binary, endpoint string, receive bool, written map[string]any) ([]byte, error) {
-	confined, warnings, err := l.cfg.Commands.Confine(written, binary.Commands(receive))
+	confined, err := l.cfg.Commands.Confine(written, binary.Commands(receive))
 	if err != nil {
 		return nil, err
-	}
-	for _, text := range warnings {
-		l.cfg.Log.Warn("an endpoint runs an unconfined program", "endpoint", endpoint, "warning", text)
 	}
 	side := binary.Send
 	if receive {

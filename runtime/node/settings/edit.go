@@ -118,11 +118,12 @@ func runsQueueServer(cluster config.ClusterValues, file map[string]string) bool 
 
 // editWarnings reports the consequences of an edit that the operator may not expect.
 func editWarnings(before storedSettings, after config.ClusterValues) (warnings []string) {
-	if before.values.Overrides(config.KeyHTTPAccess) && !after.Overrides(config.KeyHTTPAccess) {
-		if open := before.nodesWhere(isOpen); len(open) > 0 {
-			warnings = append(warnings, "The HTTP API of "+strings.Join(open, ", ")+
-				" no longer requires authentication. To undo this, run `fairlead cluster set listen.http_access=token`")
-		}
+	opened := before.nodesWhere(func(file map[string]string) bool {
+		return !allowsAnonymous(before.values, file) && allowsAnonymous(after, file)
+	})
+	if len(opened) > 0 {
+		warnings = append(warnings, "The HTTP API of "+strings.Join(opened, ", ")+
+			" no longer requires authentication. To undo this, run `fairlead cluster set listen.http_access=token`")
 	}
 	for _, key := range config.CredentialKeys() {
 		if value := after[key]; value != "" && value != before.values[key] && !strings.Contains(value, "${") {
@@ -132,7 +133,11 @@ func editWarnings(before storedSettings, after config.ClusterValues) (warnings [
 	return warnings
 }
 
-func isOpen(file map[string]string) bool { return file[config.KeyHTTPAccess] != config.HTTPToken }
+func allowsAnonymous(cluster config.ClusterValues, file map[string]string) bool {
+	node := config.Node{Listen: config.ListenSection{HTTPAccess: file[config.KeyHTTPAccess]}}
+	effective, _ := node.WithCluster(cluster) // usable even with an error
+	return !effective.RequiresAuthentication()
+}
 
 // storedSettings is a copy of what the ledger knows about settings.
 type storedSettings struct {

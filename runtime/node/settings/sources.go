@@ -10,11 +10,7 @@ import (
 
 // FileSettings returns the node file's values for cluster-wide keys, with secrets hidden.
 func (s *Settings) FileSettings() map[string]string {
-	shown := s.file.FileValues().Display()
-	if shown[config.KeyHTTPAccess] == "" {
-		shown[config.KeyHTTPAccess] = "open"
-	}
-	return shown
+	return s.file.FileValues().Display()
 }
 
 // listValues lists each key's value in the cluster, followed by its values in the node files.
@@ -33,7 +29,7 @@ func listValues(cluster config.ClusterValues, files map[string]map[string]string
 			i := slices.IndexFunc(list[first:], func(v api.Setting) bool { return v.Source == api.SourceNodeFile && v.Value == value })
 			if i < 0 {
 				i = len(list) - first
-				overridden := cluster.Overrides(key) && (key != config.KeyHTTPAccess || isOpen(files[node]))
+				overridden := cluster.Overrides(key) && (key != config.KeyHTTPAccess || value == config.HTTPOpen)
 				list = append(list, api.Setting{Key: key, Value: value, Source: api.SourceNodeFile, Overridden: overridden})
 			}
 			list[first+i].Nodes = append(list[first+i].Nodes, node)

@@ -25,7 +25,7 @@ const (
 
 const introduction = "Every node serves this API on its unix socket and on `listen.http`, and accepts commands for the whole cluster. " +
 	"Each operation's `x-required-role` is the minimum role: `viewer`, `operator` or `admin`. " +
-	"The unix socket needs no credentials. Unless `listen.http_access` is `token`, neither do loopback clients, nor viewer GET requests. " +
+	"The unix socket needs no credentials. If `listen.http_access` is `open`, neither do loopback clients, nor viewer GET requests. " +
 	"Later versions add routes, response fields and event kinds, so ignore those you do not know."
 
 // problems lists the error responses, and which operations declare them. Any operation can return
