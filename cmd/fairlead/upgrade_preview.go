@@ -23,6 +23,7 @@ type upgradePreview struct {
 	From         string               `json:"from"`
 	To           string               `json:"to"`
 	Applications []applicationPreview `json:"applications"`
+	Nodes []nodeStep `json:"nodes,omitempty"`
 }
 
 type applicationPreview struct {
@@ -51,31 +52,38 @@ type keptDefault struct {
 func newUpgradePreviewCommand(c *cli) *cobra.Command {
 	var dirs []string
 	cmd := &cobra.Command{
-		Use:   "preview",
+		Use:   "preview [NODE_FILE]...",
 		Short: "Show what this release would change for the running applications",
 		Long: `Run this command with the new release's binary, before you install it. It reads the applications
 from the cluster, which needs the admin role, and changes nothing.
 
 It validates each application with the new adapters. For one with earlier defaults, it also lists the
 endpoints that can stop or give other results, and the settings that its locations keep.
-The exit status is 2 if an application is no longer valid.`,
+It lists the nodes that need a step, too. Only a node file shows which programs a node allows, so pass
+the other nodes' files as arguments. The exit status is 2 if an application or node file is no longer valid.`,
 		Example: "  fairlead upgrade preview -c /etc/fairlead/node.yaml",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, paths []string) error {
+			if c.flags.nodeFile != "" {
+				paths = append(paths, c.flags.nodeFile)
+			}
+			files, err := readNodeFiles(paths)
+			if err != nil {
+				return err
+			}
 			if dirs = c.adapterDirs(dirs); !hasAdapters(dirs) {
 				return &usageError{errors.New("found no adapters; name the new release's adapter directory with --adapters")}
 			}
 			installed := c.findAdapters(cmd, dirs)
 			defer installed.close()
 			var result *upgradePreview
-			err := callNode(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (_ *upgradePreview, err error) {
-				result, err = previewUpgrade(ctx, n, installed)
+			err = callNode(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (_ *upgradePreview, err error) {
+				result, err = previewUpgrade(ctx, n, installed, files)
 				return result, err
 			}, renderUpgradePreview)
 			if err != nil {
 				return err
 			}
-			wrong := 0
+			wrong := len(files.refused)
 			for _, a := range result.Applications {
 				wrong += a.Errors.Errors()
 			}
@@ -89,13 +97,16 @@ The exit status is 2 if an application is no longer valid.`,
 	return cmd
 }
 
-func previewUpgrade(ctx context.Context, n *api.Client, installed *installedAdapters) (*upgradePreview, error) {
+func previewUpgrade(ctx context.Context, n *api.Client, installed *installedAdapters, files nodeFiles) (*upgradePreview, error) {
 	status, err := n.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
 	from := oldestRelease(status.Nodes)
 	result := &upgradePreview{From: fmt.Sprintf("0.%d", from), To: product.Version, Applications: []applicationPreview{}}
+	if result.Nodes, err = files.steps(ctx, n, status.Nodes); err != nil {
+		return nil, err
+	}
 	if status.Cluster.Deployment == 0 {
 		return result, nil
 	}
@@ -118,7 +129,7 @@ func previewUpgrade(ctx context.Context, n *api.Client, installed *installedAdap
 		a := applicationPreview{Name: cmp.Or(file.Application, appname.Default)}
 		d, err := a.validate(file, installed)
 		if d != nil && from <= lastReleaseWithVersions {
-			a.Steps = sharedAppends(d, status.Nodes)
+			a.Steps = append(sharedAppends(d, status.Nodes), files.refusedPrograms(d)...)
 			err = a.listChanges(d, &pb.Deployment{Name: file.Name, Source: []byte(file.Source), InheritedDefaults: inherited}, installed.facts)
 		}
 		if err != nil {
@@ -196,6 +207,7 @@ func (a *applicationPreview) listChanges(d *config.Deployment, stored *pb.Deploy
 
 func renderUpgradePreview(p *page, u *upgradePreview) {
 	p.linef(bold, "Upgrade from %s to %s", u.From, u.To)
+	renderNodeSteps(p, u.Nodes)
 	for _, a := range u.Applications {
 		p.linef(plain, "")
 		p.linef(bold, "Application %s", a.Name)

@@ -141,8 +141,12 @@ func TestUpgradeGivesEveryApplicationTheSameDefaults(t *testing.T) {
 
 	preview := f.CLI(t, a)
 	preview.Binary = now.Binary
-	if out := preview.Run("upgrade", "preview", "--adapters", now.Adapters); strings.Count(out, "ignore_case: false (orders)") != 2 {
+	out := preview.Run("upgrade", "preview", "--adapters", now.Adapters)
+	if strings.Count(out, "ignore_case: false (orders)") != 2 {
 		t.Errorf("the preview does not list the two locations that keep ignore_case:\n%s", out)
+	}
+	if strings.Count(out, "Check node-a, node-b, node-c:") != 2 {
+		t.Errorf("the preview does not list the nodes for HTTP access and the cluster ports:\n%s", out)
 	}
 
 	staged := startWorkload(t, f)
