@@ -14,6 +14,8 @@ import (
 type serverLimits struct {
 	// packet is MySQL's max_allowed_packet, or 0.
 	packet int
+	// needsRows is plan.needsRows, unless the server sees several statements.
+	needsRows bool
 }
 
 func (l *serverLimits) check(args []any) error {
@@ -72,11 +74,12 @@ func (s *sink) checkServer(ctx context.Context) (*serverLimits, error) {
 	if _, err := s.db.Describe(ctx, s.plan.statement, s.warn); err != nil {
 		return nil, err
 	}
-	limits := &serverLimits{}
+	needsRows, err := s.needsRows(ctx)
+	limits := &serverLimits{needsRows: needsRows}
 	if s.db.Connection.Driver == database.MySQL {
 		return limits, s.db.QueryRowContext(ctx, "SELECT @@max_allowed_packet").Scan(&limits.packet)
 	}
-	return limits, s.checkSingleStatement(ctx)
+	return limits, err
 }
 
 // typesChanged reports whether a column or procedure was altered since the port looked up its types.
@@ -144,7 +147,8 @@ func (s *sink) examineStatement(ctx context.Context, x *sdk.Examination) error {
 	if names := s.plan.statement.Untyped(); len(names) > 0 {
 		x.Warn("the server has no reliable type for :%s, so it may drop fractions or confuse numbers with text; declare each under types, or CAST it if it is already declared", strings.Join(names, ", :"))
 	}
-	return s.checkSingleStatement(ctx)
+	_, err := s.needsRows(ctx)
+	return err
 }
 
 // describe lists the source of each parameter.

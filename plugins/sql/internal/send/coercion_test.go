@@ -52,7 +52,7 @@ func TestTextNeverMatchesAnotherNumericKey(t *testing.T) {
 				}
 			}
 			for _, change := range []string{"DELETE FROM customers", "UPDATE customers SET credit = 1"} {
-				err := startPort(t, db, "out", settings{"statement": change + " WHERE id = :v"}).try(message(`{"v": ` + v + `}`))
+				err := startPort(t, db, "out", settings{"statement": change + " WHERE id = :v", "if_no_rows": "ignore"}).try(message(`{"v": ` + v + `}`))
 				if sdk.IsPermanent(err) != (want != "") {
 					t.Errorf("%s with %.20s: got %v", change, v, err)
 				}
@@ -137,7 +137,7 @@ func TestMySQLWritesNoAlteredValue(t *testing.T) {
 			{"UPDATE IGNORE customers SET credit = 1 WHERE id = :v", `"7-B"`, "70"},
 		} {
 			t.Log(c.statement)
-			p := startPort(t, db, "out", settings{"statement": c.statement})
+			p := startPort(t, db, "out", settings{"statement": c.statement, "if_no_rows": "ignore"})
 			p.fails(message(`{"v": `+c.bad+`}`), sdk.IsPermanent, "")
 			p.send(message(`{"v": ` + c.good + `}`))
 		}

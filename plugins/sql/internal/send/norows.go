@@ -4,12 +4,23 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
-var errNoRows = contentError{errors.New("the statement matched no row, and if_no_rows is fail; correct the message or the table, and resume the message")}
+var errNoRows = contentError{errors.New("the statement matched no row, so nothing was written; correct the message or the table and resume the message, or set if_no_rows: ignore if that is expected")}
+
+// explainRepeat adds that a guarded statement matches no row the second time, if this may be a repeat.
+func (s *sink) explainRepeat(m *sdk.Message, err error) error {
+	mayRepeat := s.ids == nil && (m.Attempted || m.Redelivered)
+	if mayRepeat && errors.Is(err, errNoRows) {
+		return fmt.Errorf("%w; an earlier attempt may have changed the row, so check it first", err)
+	}
+	return err
+}
 
 // outerWords returns the words of a statement that are not in parentheses.
 func outerWords(s *database.Statement) (words []string) {
@@ -37,6 +48,22 @@ func countable(words []string) bool {
 		!slices.Contains(words, ";") && !slices.Contains(words, "EXEC") && !slices.Contains(words, "EXECUTE")
 }
 
+// onlyUpdates reports whether a statement exists to update the rows that a message selects. An upsert, a
+// DELETE or a statement without parameters has done its job even if it matches no row.
+func onlyUpdates(s *database.Statement) bool {
+	words := outerWords(s)
+	if !slices.Contains(words, "UPDATE") || !countable(words) || len(s.Names) == 0 {
+		return false
+	}
+	for i, word := range s.Words {
+		isFunction := i+1 < len(s.Words) && s.Words[i+1] == "(" && !slices.Contains(words, "MERGE")
+		if (word == "INSERT" || word == "REPLACE" || word == "DELETE") && !isFunction {
+			return false
+		}
+	}
+	return true
+}
+
 // looksLikeBatch finds the obvious second statements in T-SQL, for validation without a server.
 func looksLikeBatch(words []string) bool {
 	changes := 0
@@ -51,26 +78,30 @@ func looksLikeBatch(words []string) bool {
 
 var errBatch = errors.New("the SQL has several statements, but if_no_rows checks only one; remove if_no_rows, and add IF @@ROWCOUNT = 0 THROW after the statement that must match")
 
-// checkSingleStatement refuses a T-SQL batch under if_no_rows: fail.
-func (s *sink) checkSingleStatement(ctx context.Context) error {
+// needsRows reports whether the statement must match a row. A T-SQL batch has no single count, so it is
+// refused under if_no_rows: fail.
+func (s *sink) needsRows(ctx context.Context) (bool, error) {
 	if !s.plan.needsRows || s.db.Connection.Driver != database.SQLServer {
-		return nil
+		return s.plan.needsRows, nil
 	}
 	isBatch, err := s.db.IsBatch(ctx, s.plan.statement)
-	if err == nil && isBatch {
-		return errBatch
+	if err == nil && isBatch && s.plan.ifNoRows == "fail" {
+		return false, errBatch
 	}
-	return err
+	return !isBatch, err
 }
 
 // changeRows runs the statement once, and fails unless it matches a row.
 func (s *sink) changeRows(ctx context.Context, tx *sql.Tx, query string, args []any, results *resultSets) (sets []database.Set, err error) {
 	var count int64
-	if s.plan.returning { // drivers report either rows or a count
+	switch {
+	case s.plan.returning: // drivers report either rows or a count
 		if sets, err = s.db.Read(ctx, tx, query, args, maxResultBytes); len(sets) > 0 {
 			count = int64(len(sets[0].Rows))
 		}
-	} else {
+	case s.db.Connection.Driver == database.SQLite:
+		count, err = s.countInSQLite(ctx, tx, query, args)
+	default:
 		count, sets, err = s.db.Count(ctx, tx, query, args, maxResultBytes)
 	}
 	if err == nil && count == 0 {
@@ -78,6 +109,19 @@ func (s *sink) changeRows(ctx context.Context, tx *sql.Tx, query string, args []
 	}
 	results.count(count)
 	return sets, err
+}
+
+// countInSQLite also counts the rows that a view's INSTEAD OF trigger changes, which SQLite does not report.
+func (s *sink) countInSQLite(ctx context.Context, tx *sql.Tx, query string, args []any) (int64, error) {
+	var before int64
+	if err := tx.QueryRowContext(ctx, "SELECT total_changes()").Scan(&before); err != nil {
+		return 0, err
+	}
+	count, _, err := s.db.Count(ctx, tx, query, args, maxResultBytes)
+	if err == nil && count == 0 {
+		err = tx.QueryRowContext(ctx, "SELECT total_changes() - ?", before).Scan(&count)
+	}
+	return count, err
 }
 
 // isQuery reports whether a statement with these words is one SELECT that returns its rows.

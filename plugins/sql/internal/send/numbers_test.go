@@ -58,7 +58,6 @@ func TestAStatementThatMatchesNoRowCanFail(t *testing.T) {
 		createTables(t, db)
 		db.Run(t, "INSERT INTO payments VALUES (1, 5)")
 		const update = "UPDATE payments SET amount = :amount WHERE id = :id"
-		startPort(t, db, "lenient", settings{"statement": update}).send(message(`{"id": 2, "amount": 6}`))
 		p, m := startPort(t, db, "out", settings{"statement": update, "if_no_rows": "fail", "rows": "$"}), message(`[{"id": 1, "amount": 6}, {"id": 2, "amount": 6}]`)
 		p.fails(m, sdk.IsPermanent, "row 2: the statement matched no row")
 		wantColumn(t, db, "SELECT amount FROM payments", "5")

@@ -104,7 +104,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 		if s.dependsOnValues(ctx, err) {
 			err = contentError{fmt.Errorf("write the message in %s: %w", s.db.Connection.Target(), err)}
 		}
-		return s.mark("write the message", err)
+		return s.mark("write the message", s.explainRepeat(m, err))
 	}
 	m.ReportAnswer(s.address, result.answer)
 	s.respond(m, result)
@@ -211,7 +211,7 @@ func (s *sink) execute(ctx context.Context, tx *sql.Tx, m *sdk.Message, limits *
 		if err := limits.check(args); err != nil {
 			return err
 		}
-		if err := s.runRow(ctx, tx, m, query, args, &results); err != nil {
+		if err := s.runRow(ctx, tx, m, query, args, limits.needsRows, &results); err != nil {
 			return s.db.ExplainZone(s.plan.statement, args, err)
 		}
 		return s.db.CheckWarnings(ctx, tx, s.plan.statement, args)
@@ -225,14 +225,14 @@ func (s *sink) execute(ctx context.Context, tx *sql.Tx, m *sdk.Message, limits *
 }
 
 // runRow runs the statement once, and adds its result to results if the message needs a response.
-func (s *sink) runRow(ctx context.Context, tx *sql.Tx, m *sdk.Message, query string, args []any, results *resultSets) error {
+func (s *sink) runRow(ctx context.Context, tx *sql.Tx, m *sdk.Message, query string, args []any, needsRows bool, results *resultSets) error {
 	switch {
-	case s.plan.needsRows && m.WantsResponse():
+	case needsRows && m.WantsResponse():
 		return results.add(s.changeRows(ctx, tx, query, args, results))
-	case s.plan.needsRows:
+	case needsRows:
 		_, err := s.changeRows(ctx, tx, query, args, results)
 		return err
-	case m.IsLookup() && !s.plan.allowsNoRows:
+	case m.IsLookup() && s.plan.ifNoRows != "ignore":
 		return results.add(s.lookUp(ctx, tx, query, args))
 	case m.WantsResponse():
 		return results.add(s.db.Read(ctx, tx, query, args, maxResultBytes))

@@ -39,13 +39,13 @@ func scriptedPort(t *testing.T, peer *tds.Server, more settings) port {
 
 func TestSQLServerGetsDecimalsAndATerminatedMerge(t *testing.T) {
 	t.Parallel()
-	peer := scriptedPeer(t)
+	peer := scriptedPeer(t, tds.Rows("", "1"))
 	scriptedPort(t, peer, settings{
 		"statement": "MERGE pay USING s ON pay.id = :id WHEN MATCHED THEN UPDATE SET total = :net + :tax;",
 		"types":     settings{"net": "decimal", "tax": "decimal"},
 	}).send(message(`{"id": 42, "net": 1234567890123456.70, "tax": 5e-2}`))
 	const want = "DECLARE @fairlead_number2 decimal(18,2) = @p2; DECLARE @fairlead_number3 decimal(2,2) = @p3; " +
-		"MERGE pay USING s ON pay.id = @p1 WHEN MATCHED THEN UPDATE SET total = @fairlead_number2 + @fairlead_number3;"
+		"MERGE pay USING s ON pay.id = @p1 WHEN MATCHED THEN UPDATE SET total = @fairlead_number2 + @fairlead_number3;\n;SELECT @@ROWCOUNT"
 	if r := peer.Requests("pay")[0]; r.SQL != want || !strings.HasPrefix(r.Declarations, "@p1 varchar") || !slices.Equal(r.Args, []string{"42", "1234567890123456.70", "0.05"}) {
 		t.Errorf("got %+v", r)
 	}

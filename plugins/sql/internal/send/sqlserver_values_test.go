@@ -63,7 +63,7 @@ func TestSQLServerGetsDatesThatNoLanguageChanges(t *testing.T) {
 			c.want = c.value
 		}
 		peer := britishPeer(t, c.column)
-		p := scriptedPort(t, peer, settings{"statement": c.statement, "id_table": "none", "types": settings{"v": c.declared}})
+		p := scriptedPort(t, peer, settings{"statement": c.statement, "id_table": "none", "if_no_rows": "ignore", "types": settings{"v": c.declared}})
 		for i := range 2 { // the pool resets the session in between
 			p.send(message(`{"v": "` + c.value + `"}`))
 			if got := peer.Requests("pay")[i].Args[0]; got != c.want {
@@ -140,7 +140,7 @@ func TestSQLServerGetsANullThatCutsNothing(t *testing.T) {
 			want = "DECLARE @fairlead_null1 " + c.variable + "; " + strings.Replace(c.statement, ":v", "@fairlead_null1", 1)
 		}
 		peer := britishPeer(t, c.deduced)
-		scriptedPort(t, peer, settings{"statement": c.statement, "id_table": "none"}).send(message(`{"v": null}`))
+		scriptedPort(t, peer, settings{"statement": c.statement, "id_table": "none", "if_no_rows": "ignore"}).send(message(`{"v": null}`))
 		if got := peer.Requests("pay")[0]; !strings.Contains(got.SQL, want) || got.Declarations != "@p1 nvarchar(4000)" {
 			t.Errorf("%+v: got %+v", c, got)
 		}

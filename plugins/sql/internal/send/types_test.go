@@ -1,6 +1,7 @@
 package send
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -25,6 +26,7 @@ const (
 // sendOnce sends a message through a new port without an ID table.
 func sendOnce(t *testing.T, properties settings, body string) string {
 	t.Helper()
+	properties["if_no_rows"] = cmp.Or(properties["if_no_rows"], "ignore")
 	properties["id_table"] = noIDTable
 	var alerted atomic.Bool
 	a := adapter
