@@ -27,6 +27,7 @@ func TestWaitingCallerGetsAFinalAnswer(t *testing.T) {
 		"page for HTML":        {200, page, "POST", "text/html", nil, inDoubt},
 		"expected page":        {200, page, "POST", "*/*", []any{"expect", object{"content_type": "text/html"}}, delivered},
 		"no page":              {200, "{}", "POST", "*/*", nil, delivered},
+		"GraphQL errors":       {200, `{"errors":[{"message":"no"}]}`, "POST", "*/*", nil, delivered},
 		"malformed":            {200, "no", "POST", "", okJSON, inDoubt},
 		"unmet":                {200, "{}", "POST", "", okJSON, inDoubt},
 		"not modified":         {304, "", "GET", "", []any{"method", "GET"}, delivered},

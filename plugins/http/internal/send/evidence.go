@@ -60,6 +60,11 @@ func (s *sink) confirm(m *sdk.Message, resp *response) outcome {
 		return cmp.Or(e.Otherwise, inDoubt)
 	case endsEarly(resp):
 		resp.doubt = errors.New("the connection closed in the middle of the response")
+	case s.detectsRefusals(m, resp):
+		if resp.doubt = refusalIn(resp); resp.doubt != nil {
+			return permanent
+		}
+		return delivered
 	default:
 		return delivered
 	}

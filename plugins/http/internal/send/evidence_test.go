@@ -31,6 +31,10 @@ func TestDeliveryNeedsEvidence(t *testing.T) {
 		return []any{"expect", object{key: value, "otherwise": "permanent"}}
 	}
 	okJSON, okXML, soap := rules("json", object{"r.ok": true, "id": "*"}), rules("xml", object{"/a/*/s": "OK"}), []any{"soap", "1.1"}
+	const failed, partial = `{"success":false,"error":"no"}`, `{"data":{"a":null},"errors":[{"message":"no"}]}`
+	fault := func(code string) string {
+		return whole(200, "text/xml", envelope(envelope11, "<Fault><faultcode>"+code+"</faultcode></Fault>"))
+	}
 	long := strings.Repeat("x", 2*inspectBytes)
 	for name, c := range map[string]struct {
 		response string
@@ -60,6 +64,20 @@ func TestDeliveryNeedsEvidence(t *testing.T) {
 		"XML":                  {whole(200, "text/xml", `<a xmlns="urn:a"><s/><b><s> OK </s></b></a>`), okXML, delivered},
 		"XML, one failure":     {whole(200, "text/xml", `<a><b><s>OK</s></b><b><s>NO</s></b></a>`), okXML, permanent},
 		"XML, missing":         {whole(200, "text/xml", `<a><s>OK</s></a>`), okXML, permanent},
+		"no success":           {whole(200, "text/plain", failed), nil, permanent},
+		"no success, long":     {whole(200, json, `{"success":false,"trace":"`+long+`"}`), nil, permanent},
+		"no success, expected": {whole(200, json, failed), rules("json", object{"success": "*"}), delivered},
+		"no success, listed":   {whole(200, json, failed), []any{"on_status", object{"delivered": []int{200}}}, delivered},
+		"success":              {whole(200, json, `{"success":true,"job":{"success":false},"errors":[]}`), nil, delivered},
+		"pending job":          {whole(202, json, `{"success":false,"error":null,"job":7}`), nil, delivered},
+		"refused job":          {whole(202, json, failed), nil, permanent},
+		"job with a log":       {whole(200, json, `{"job":7,"errors":[{"message":"retried"}]}`), nil, delivered},
+		"GraphQL errors":       {whole(200, json, partial), nil, permanent},
+		"GraphQL, expected":    {whole(200, json, partial), rules("json", object{"data": "*"}), delivered},
+		"GraphQL, no errors":   {whole(200, json, `{"data":{"errors":[{"message":""}]},"errors":[]}`), nil, delivered},
+		"client fault":         {fault("Client"), nil, permanent},
+		"server fault":         {fault("Server"), nil, inDoubt},
+		"expected fault":       {fault("Client"), rules("xml", object{"/Envelope": "*"}), delivered},
 		"SOAP, headers only":   {unframed(200, "text/xml", ""), soap, inDoubt},
 		"SOAP, expected text":  {whole(202, "text/plain", "Accepted"), append(rules("text", "Accepted"), soap...), delivered},
 		"SOAP, bad entity":     {whole(200, "text/xml", envelope(envelope11, "<a>&nbsp;</a>")), soap, delivered},

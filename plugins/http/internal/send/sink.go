@@ -90,6 +90,8 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 		var valid bool
 		f, valid = parseSOAP(resp)
 		resp.notSOAP = !valid
+	} else if s.detectsRefusals(m, resp) {
+		f, _ = parseSOAP(resp)
 	}
 	o := s.classify(m, resp, f)
 	if o == delivered && m.IsLookup() {

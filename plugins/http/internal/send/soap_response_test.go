@@ -75,7 +75,7 @@ func TestSOAPDeliveryNeedsAnEnvelope(t *testing.T) {
 			expect(t, newSink(t, server.URL, "soap", "1.1"), message(ok), c.want)
 			expect(t, newSink(t, server.URL, "soap", "1.1", "on_status", object{"delivered": []int{200}}), message(ok), delivered)
 			plain := delivered
-			if name == "HTML" || strings.Contains(name, "cut off") {
+			if name == "HTML" || name == "unqualified fault" || strings.Contains(name, "cut off") {
 				plain = inDoubt
 			}
 			expect(t, newSink(t, server.URL), message(ok), plain)
