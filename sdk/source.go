@@ -42,7 +42,8 @@ type Item struct {
 	Kept bool
 	// Recurring means that the source gives a kept item a new Key from time to time, so that it
 	// is delivered again. Otherwise, when most kept items get new keys together, the runtime
-	// suspects a restored source and suspends those whose content was delivered before.
+	// suspects a restored source and suspends those whose content was delivered before. With a
+	// Record, list only the current version; an earlier Key that returns is then delivered again.
 	Recurring bool
 	// StableFor holds the item back until it has been listed with the same key and Version for
 	// this long. If the key or version includes the size and time, this prevents picking up

@@ -17,8 +17,9 @@ import (
 // recordWorld has items such as a1 and a2, which are versions of the record a.
 type recordWorld struct {
 	*world
-	e *Exchange
-	s *source
+	recurring bool // the items are an API's records instead of files
+	e         *Exchange
+	s         *source
 }
 
 func withRecords(t *testing.T, location func(*Location), test func(w *recordWorld)) {
@@ -62,7 +63,11 @@ func (w *recordWorld) poll(times int) {
 		l := &adapterpb.Listing{Location: "in", Final: true}
 		w.mu.Lock()
 		for _, key := range slices.Sorted(maps.Keys(w.items)) {
-			l.Items = append(l.Items, &adapterpb.Item{Key: key, Record: key[:1], Kept: w.kept, Context: map[string]string{"file.path": key[:1], "version": key}})
+			item := &adapterpb.Item{Key: key, Record: key[:1], Kept: w.kept, Context: map[string]string{"file.path": key[:1], "version": key}}
+			if item.Recurring = w.recurring; w.recurring {
+				delete(item.Context, "file.path")
+			}
+			l.Items = append(l.Items, item)
 		}
 		w.mu.Unlock()
 		w.e.Handle(w.s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: l}})
@@ -324,6 +329,21 @@ func TestKeptFileThatIsPutBackIsDeliveredAgain(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRecordThatChangesBackIsDeliveredAgain(t *testing.T) {
+	withRecords(t, func(*Location) {}, func(w *recordWorld) {
+		w.kept, w.recurring = true, true
+		w.write("a1")
+		w.write("a2")
+		w.moveTo("node-b")
+		w.e.SetLookingSince("in", time.Now()) // as after a deployment
+		w.write("a1")
+		w.poll(900)
+		if got, want := w.contents("out"), []string{"a1", "a2", "a1"}; !slices.Equal(got, want) {
+			w.t.Errorf("%v arrived, want %v", got, want)
+		}
+	})
 }
 
 func TestFileThatIsPutBackFollowsItsUnfinishedReplacement(t *testing.T) {

@@ -26,6 +26,8 @@ type scope struct {
 	// Retained counts the waiting records that only this process has. Lost counts those that are gone.
 	Retained int `json:"retained,omitempty"`
 	Lost     int `json:"lost,omitempty"`
+
+	baseline baseline // see storedValues
 }
 
 // collection reads every page at each poll, so the records may be in any order. A record that moves
@@ -88,11 +90,17 @@ func (c *collection) poll(ctx context.Context, f *fetcher) error {
 	if err != nil {
 		return err
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if err := c.replace(f, append(late, records...)); err != nil {
+	records = append(late, records...)
+	baseline, err := c.scope.baseline.addVersions(records, c.p.Volatile)
+	if err != nil {
 		return err
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := c.replace(f, records); err != nil {
+		return err
+	}
+	c.scope.baseline = baseline
 	if f.skipsTies {
 		f.warn(tiesWarning)
 	}
@@ -159,7 +167,7 @@ func (c *collection) replace(f *fetcher, records []record) error {
 		e := byKey[r.key]
 		if e == nil {
 			e = &entry{found: f.now, initial: c.byKey == nil}
-			if before := c.byKey[r.key]; before != nil {
+			if before := c.byKey[r.key]; before != nil && before.version == r.version {
 				*e = *before
 			}
 			byKey[r.key] = e
@@ -206,7 +214,7 @@ func (c *collection) list(ctx context.Context, failure error) (items []sdk.Item,
 	for _, e := range c.entries {
 		item := e.item(c.scope.Prefix)
 		item.Kept = true
-		item.Recurring = c.scope.Prefix != c.scope.Path // an operator has decided which records are new
+		item.Recurring = true // a version that returns is delivered again
 		items = append(items, item)
 	}
 	return items, nil
@@ -217,8 +225,8 @@ func (c *collection) Open(_ context.Context, item sdk.Item) (*sdk.Content, error
 	key, _ := item.Handle.(string)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	e := c.byKey[key]
-	if e == nil {
+	e := c.byKey[identityOf(key)]
+	if e == nil || e.key+e.version != key {
 		return record{}.open()
 	}
 	if e.initial && !e.opened {

@@ -53,6 +53,9 @@ func (d *document) poll(ctx context.Context, f *fetcher) error {
 	if r == nil || r.body.size == 0 {
 		return err
 	}
+	if err := f.checkWholeDocument(r); err != nil {
+		return err
+	}
 	sum, err := checksum(r.body)
 	if err == nil && r.Unframed {
 		err = f.confirmComplete(ctx, r, sum)

@@ -71,7 +71,9 @@ func (f *fetcher) page(ctx context.Context, token string) (*page, error) {
 	p, err := f.parse(r, token)
 	// A last page can gain a link without a change of its ETag.
 	if err == nil && f.responses != nil {
-		if by := f.p.Paging.By; by == "" || by == byLink && p.next != "" {
+		by := f.p.Paging.By
+		isOnlyPage := token == "" && (by == "" || by == byNone)
+		if isOnlyPage || by == byLink && p.next != "" {
 			f.responses[u.String()] = r
 		}
 	}
@@ -85,10 +87,15 @@ func (f *fetcher) parse(r *response, token string) (*page, error) {
 			return nil, f.reject(r, err)
 		}
 	}
-	if paging.By == byLink {
+	switch {
+	case paging.By == byLink:
 		p.next = nextLink(r.Header)
+	case paging.By == "" && f.p.Body == nil: // a link does not say whether to repeat a POST
+		p.next = announcedLink(r, p)
 	}
-	f.warnOfUnreadPages(r, p)
+	if err := f.checkUnreadPages(r, p); err != nil {
+		return nil, err
+	}
 	var err error
 	switch {
 	case paging.followsLinks() && p.next != "":

@@ -23,6 +23,7 @@ const (
 	byCursor  = "cursor"
 	byOffset  = "offset"
 	byPage    = "page"
+	byNone    = "none"
 )
 
 // inBody is a value of paging.in.
@@ -37,7 +38,7 @@ const (
 // paging maps between pages and their tokens. A token is a relative URL or the value of Parameter.
 // With DeltaParameter, it is a query with both parameters. The first page's token is "".
 type paging struct {
-	By             string `json:"by" jsonschema:"required,enum=link,enum=next_url,enum=cursor,enum=offset,enum=page" jsonschema_description:"link (the Link header), next_url (a URL in the body), cursor (a value in the body), offset (the number of records so far) or page (a page number)."`
+	By             string `json:"by" jsonschema:"required,enum=link,enum=next_url,enum=cursor,enum=offset,enum=page,enum=none" jsonschema_description:"link (the Link header), next_url (a URL in the body), cursor (a value in the body), offset (the number of records so far), page (a page number) or none (read only the first page)."`
 	Next           string `json:"next,omitempty" jsonschema:"example=meta.next" jsonschema_description:"For next_url and cursor: JSON path of the next page's URL or cursor."`
 	FromRecord     string `json:"from_record,omitempty" jsonschema:"example=id" jsonschema_description:"For cursor, instead of next: JSON path of the cursor in a page's last record."`
 	Unique         bool   `json:"unique,omitempty" jsonschema_description:"With from_record: no two records have the same value, so none can be skipped at the end of a page. This is implied if from_record is the whole key."`
@@ -49,7 +50,7 @@ type paging struct {
 	Resume         bool   `json:"resume,omitempty" jsonschema_description:"Store the position in the cluster and continue there, instead of reading every page at each poll. The server must list the oldest records first. With since, the time then advances after each page."`
 }
 
-func (p paging) followsLinks() bool { return p.By == byLink || p.By == byNextURL }
+func (p paging) followsLinks() bool { return p.By == "" || p.By == byLink || p.By == byNextURL }
 func (p paging) counts() bool       { return p.By == byOffset || p.By == byPage }
 
 // linkPaths returns the JSON paths of the next page and of the next poll's start. Either may be "".
@@ -74,8 +75,11 @@ func (p paging) mayScroll(at *page) bool {
 }
 
 func (p paging) problems() (errs []error) {
-	if p == (paging{}) {
+	switch {
+	case p == paging{By: byNone}:
 		return nil
+	case p.By == byNone:
+		return []error{sdk.PropertyErrorf("paging", "cannot have other settings with by: none; remove them")}
 	}
 	hasDeltaInQuery := p.Delta != "" && p.By == byCursor && p.In != inBody
 	for _, s := range []struct {

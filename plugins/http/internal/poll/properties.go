@@ -22,11 +22,12 @@ type properties struct {
 	Body          requestBody `json:"body,omitempty" jsonschema_description:"JSON object to send with POST, such as a GraphQL query. Its strings may contain {{since}}. Default: requests use GET."`
 	RedirectHosts []string    `json:"redirect_hosts,omitempty" jsonschema_description:"Other hosts that redirects may lead to, such as files.example.com or *.example.com:8443. They get no credentials, headers or body."`
 
-	Records string        `json:"records,omitempty" jsonschema:"example=data" jsonschema_description:"JSON path of an array whose elements each become a message, or $ if the response is the array. Default: the whole response is one message."`
-	Key     []string      `json:"key,omitempty" jsonschema_description:"Required with records: JSON paths in a record whose values identify it, such as [id]. Each key is delivered once. To receive updates too, use since or paging.delta, or add a version, as in [id, updated_at]."`
-	Paging  paging        `json:"paging,omitzero" jsonschema_description:"How to find the next page of records."`
-	Since   since         `json:"since,omitzero" jsonschema_description:"Ask only for recent changes. {{since}} or {{since:LAYOUT}} in url or body stands for the newest time received, minus an overlap."`
-	Expect  inspect.Rules `json:"expect,omitzero" jsonschema_description:"Rules for a good response. Any other response fails the poll."`
+	Records  string        `json:"records,omitempty" jsonschema:"example=data" jsonschema_description:"JSON path of an array whose elements each become a message, or $ if the response is the array. Default: the whole response is one message."`
+	Key      []string      `json:"key,omitempty" jsonschema_description:"Required with records: JSON paths in a record whose values identify it, such as [id]. A record is delivered again when it changes, except with paging.resume alone."`
+	Volatile []string      `json:"volatile,omitempty" jsonschema_description:"JSON paths in a record whose changes do not make a new version, such as the time of the request. With [$], each key is delivered once."`
+	Paging   paging        `json:"paging,omitzero" jsonschema_description:"How to find the next page of records. Default: follow the link to the next page, if the response to a GET has one."`
+	Since    since         `json:"since,omitzero" jsonschema_description:"Ask only for recent changes. {{since}} or {{since:LAYOUT}} in url or body stands for the newest time received, minus an overlap."`
+	Expect   inspect.Rules `json:"expect,omitzero" jsonschema_description:"Rules for a good response. Any other response fails the poll."`
 
 	MaxBuffered int64 `json:"max_buffered" jsonschema:"minimum=1,default=17179869184" jsonschema_description:"Maximum total size in bytes of the location's temporary files, which hold decompressed responses."`
 
@@ -66,6 +67,9 @@ func (p properties) Validate() error {
 	for _, path := range p.Key {
 		paths = append(paths, [2]string{"key", path})
 	}
+	for _, path := range p.Volatile {
+		paths = append(paths, [2]string{"volatile", path})
+	}
 	for _, path := range paths {
 		if _, err := jsonscan.ParsePath(path[1]); err != nil {
 			errs = append(errs, sdk.PropertyErrorf(path[0], "%v", err))
@@ -74,11 +78,14 @@ func (p properties) Validate() error {
 	switch {
 	case p.Records != "" && len(p.Key) == 0:
 		errs = append(errs, sdk.PropertyErrorf("key", "is required with records; name the fields that identify a record, such as [id]"))
-	case p.Records == "" && (len(p.Key) > 0 || p.Paging != paging{}):
+	case p.Records == "" && (len(p.Key) > 0 || p.Paging.By != "" && p.Paging.By != byNone):
 		errs = append(errs, sdk.PropertyErrorf("records", "is required with key and paging; name the JSON array, or use $ if the response is the array"))
 	}
 	if p.isIncremental() && strings.Contains(p.client().URL, "{{") {
 		errs = append(errs, sdk.PropertyErrorf("url", "cannot have placeholders other than {{since}} with since, paging.delta or paging.resume, because the position belongs to one URL"))
+	}
+	if p.Volatile != nil && (p.Records == "" || p.isIncremental()) {
+		errs = append(errs, sdk.PropertyErrorf("volatile", "has no effect without records, or with since, paging.delta or paging.resume; remove it"))
 	}
 	if p.Paging.In == inBody && p.Body == nil {
 		errs = append(errs, sdk.PropertyErrorf("body", "is required with paging.in: body"))

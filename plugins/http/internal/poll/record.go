@@ -25,7 +25,9 @@ var errTooMany = fmt.Errorf("the server lists more than %d records; use paging w
 type record struct {
 	// key is short, because positions list thousands. name has the same values in readable form.
 	key, name string
-	body      section
+	// version ends the item key of a collection's record; see baseline.
+	version string
+	body    section
 	// time is the value of since.field, or zero if that is null or empty.
 	time time.Time
 	// problem is the reason why the record has no key of its own, or "".
@@ -34,7 +36,7 @@ type record struct {
 
 func (r record) item(prefix string) sdk.Item {
 	return sdk.Item{
-		Key: prefix + r.key, Record: identityOf(r.key), Handle: r.key, Size: r.body.size, SizeIs: sdk.Estimated, // a later poll may replace the content
+		Key: prefix + r.key + r.version, Record: identityOf(r.key), Handle: r.key + r.version, Size: r.body.size, SizeIs: sdk.Estimated, // a later poll may replace the content
 		Context: map[string]string{nameProperty: r.name + ".json", keyProperty: r.name},
 	}
 }

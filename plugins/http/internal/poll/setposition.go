@@ -100,7 +100,7 @@ func (c *collection) moved(ctx context.Context, text string) (*scope, error) {
 	case atCurrent:
 		stored := &scope{Prefix: path}
 		err := c.store.load(ctx, stored)
-		return &scope{Path: path, Prefix: stored.Prefix}, err
+		return &scope{Path: path, Prefix: stored.Prefix, baseline: stored.baseline}, err
 	}
 	return nil, errors.New("the location reads every page, so the position must be start or current")
 }

@@ -185,7 +185,7 @@ func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 		if r.body.size > 0 {
 			x.Take(f.fileName(r), r.body.size, time.Time{})
 		}
-		return nil
+		return f.checkWholeDocument(r)
 	})
 }
 
@@ -205,7 +205,7 @@ func examinePages(ctx context.Context, f *fetcher, x *sdk.Examination) error {
 				x.Take(r.name, r.body.size, time.Time{})
 			}
 		}
-		if f.pages == 1 && f.p.Paging.By != "" && p.next == "" && !p.last {
+		if by := f.p.Paging.By; f.pages == 1 && by != "" && by != byNone && p.next == "" && !p.last {
 			x.Warn("the first page names no next page; if the server has more records, check paging")
 		}
 		if f.skipsTies {

@@ -35,13 +35,21 @@ func (s *store) load(ctx context.Context, position any) error {
 	}
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.DisallowUnknownFields()
-	if d.Decode(position) != nil {
-		return errOtherSettings
-	}
-	if _, isScope := position.(*scope); isScope && d.More() {
-		return d.Decode(position)
+	for _, value := range storedValues(position) {
+		if d.More() && d.Decode(value) != nil {
+			return errOtherSettings
+		}
 	}
 	return nil
+}
+
+// storedValues returns the sequence of JSON values that stands for a position. That of a collection starts
+// with an empty position, and has the baseline apart, where a node of release 0.8.0 ignores it.
+func storedValues(position any) []any {
+	if s, isScope := position.(*scope); isScope {
+		return []any{&struct{}{}, s, &s.baseline}
+	}
+	return []any{position}
 }
 
 // save stores a position that guard protects. Concurrent calls share one commit.
@@ -64,12 +72,10 @@ func (s *store) save(ctx context.Context, guard *sync.Mutex, position storable) 
 
 func encode(position any) []byte {
 	var data bytes.Buffer
-	if _, isScope := position.(*scope); isScope {
-		// Stored checkpoints of a collection start with an empty position.
-		data.WriteString("{}")
-	}
 	e := json.NewEncoder(&data)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(position) // positions and bodies hold only JSON values
+	for _, value := range storedValues(position) {
+		_ = e.Encode(value) // positions and bodies hold only JSON values
+	}
 	return bytes.TrimSpace(data.Bytes())
 }

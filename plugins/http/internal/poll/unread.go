@@ -2,6 +2,7 @@ package poll
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -9,13 +10,16 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
 )
 
-// This file detects paging settings that leave records unread.
+// This file finds the pages that a server announces, and paging settings that would leave them unread.
 
-// pagingHints are the paths at which common APIs announce another page.
-var pagingHints = []string{
-	"next", "next_page", "next_page_url", "next_cursor", "nextCursor", "next_page_token", "nextPageToken", "nextLink", "nextRecordsUrl",
-	`["@odata.nextLink"]`, "d.__next", "links.next", "_links.next.href", "paging.next", "meta.next", "meta.next_cursor", "has_more", "hasMore",
+// linkHints are the paths at which common APIs may give the URL of the next page.
+var linkHints = []string{
+	"next", "next_page", "next_page_url", "nextLink", "nextRecordsUrl",
+	odataNext, "d.__next", "links.next", "_links.next.href", "paging.next", "meta.next",
 }
+
+// pagingHints are the paths at which common APIs announce another page in any way.
+var pagingHints = slices.Concat(linkHints, []string{"next_cursor", "nextCursor", "next_page_token", "nextPageToken", "meta.next_cursor", "has_more", "hasMore"})
 
 // totalHints are the paths at which common APIs give the number of records on all pages.
 var totalHints = []string{"total", "total_count", "totalCount", "totalSize", "totalResults", "totalElements", `["@odata.count"]`, "meta.total", "meta.total_count"}
@@ -37,28 +41,58 @@ func (p *properties) cursorMayTie() bool {
 	})
 }
 
-// warnOfUnreadPages checks a page at which the location's settings end the walk.
-func (f *fetcher) warnOfUnreadPages(r *response, p *page) {
-	const unread = "the server has further pages that are not read; "
+// pageLink matches a URL, an absolute path or a reference with a query.
+var pageLink = regexp.MustCompile(`^(?:https?://|/|[\w./-]*\?)`)
+
+// announcedLink returns the URL that a response gives for its next page, or "".
+func announcedLink(r *response, p *page) string {
+	if link := nextLink(r.Header); link != "" {
+		return link
+	}
+	fields := p.hints(linkHints)
+	for _, path := range linkHints {
+		if text := fields[path].Text(); pageLink.MatchString(text) {
+			return text
+		}
+	}
+	return ""
+}
+
+func unreadPages(sign, remedy string) error {
+	return fmt.Errorf("the response has %s, so the server has further pages; %s, or set paging: {by: none} to read only the first page", sign, remedy)
+}
+
+// checkUnreadPages fails if the location's settings end the walk at a page that announces another.
+func (f *fetcher) checkUnreadPages(r *response, p *page) error {
+	paging := f.p.Paging
 	hasLink := nextLink(r.Header) != ""
-	stuck := f.p.Paging.FromRecord != "" && p.next == p.token
+	stuck := paging.FromRecord != "" && p.next == p.token
 	switch {
-	case p.last, f.p.Paging.counts():
+	case p.last, paging.counts(), paging.By == byNone:
 	case stuck && len(p.records) > 0:
 		if hasLink || len(p.records) >= smallestFullPage {
 			f.warnIncomplete("a whole page of records has the same value of paging.from_record, so later records may be missing; for a time, use since and another paging style")
 		}
-	case p.token != "", p.next != "":
+	case p.next != "", p.token != "" && paging.By != "":
 	case hasLink:
-		f.warnIncomplete(unread + "set paging: {by: link}")
+		return unreadPages("a Link header", "set paging: {by: link}")
 	case len(p.records) > 0:
 		if hint := f.pagingHint(p); hint != "" {
-			f.warnIncomplete(unread + "the response has " + hint + ", so check paging")
+			return unreadPages(hint, "set paging to match the API")
 		}
 	}
+	return nil
 }
 
-// pagingHint describes a first page's sign of further pages, or returns "".
+// checkWholeDocument fails if a document is only the first page of a list.
+func (f *fetcher) checkWholeDocument(r *response) error {
+	if f.p.Paging.By == byNone || announcedLink(r, &page{body: r.body}) == "" {
+		return nil
+	}
+	return unreadPages("a link to its next page", "set records and key")
+}
+
+// pagingHint describes a page's sign of further pages, or returns "".
 func (f *fetcher) pagingHint(p *page) string {
 	array := pathOf(f.p.Records)
 	if len(array) == 0 {
@@ -69,12 +103,15 @@ func (f *fetcher) pagingHint(p *page) string {
 	if connection.Text() == "true" {
 		return "pageInfo.hasNextPage"
 	}
+	if fields["has_more"].Text() == "false" || fields["hasMore"].Text() == "false" { // a cursor is then for later polls
+		return ""
+	}
 	for _, path := range pagingHints {
 		if !slices.Contains([]string{"", "false", "0", "-1", "{}"}, fields[path].Text()) {
 			return path
 		}
 	}
-	if f.p.Paging.By != "" { // a total may also be an amount, or count records that the request filters out
+	if f.p.Paging.By != "" || p.token != "" { // a total may also be an amount, or count records that the request filters out
 		return ""
 	}
 	return totalAbove(p, len(p.records))

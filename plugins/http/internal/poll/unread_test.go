@@ -31,14 +31,47 @@ func TestPagesMayStartAtZero(t *testing.T) {
 	}
 }
 
-func TestUnreadPagesRaiseAnAlert(t *testing.T) {
-	for hint, want := range map[string]string{`"has_more":true`: "has_more", `"@odata.nextLink":"/b"`: "@odata", `"links":{"next":"/b"}`: "links.next"} {
-		url := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+func TestAnnouncedLinksAreFollowed(t *testing.T) {
+	a := &api{size: 2}
+	a.grow(5)
+	start(t, unpaged(serve(t, a.ServeHTTP))).delivers(ids(1, 5)...)
+	for _, hint := range []string{`"@odata.nextLink":"/b"`, `"links":{"next":"b?page=2"}`} {
+		start(t, unpaged(serve(t, func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/b" {
+				io.WriteString(w, `{"data":[{"id":2}],"total":2,"next":null}`)
+			} else {
+				io.WriteString(w, `{"data":[{"id":1}],"total":2,`+hint+"}")
+			}
+		}))).delivers(ids(1, 2)...)
+	}
+}
+
+func TestPageThatCannotBeFollowedFailsThePoll(t *testing.T) {
+	other := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("another origin got a request") })
+	serveWith := func(hint string) string {
+		return serve(t, func(w http.ResponseWriter, _ *http.Request) {
 			io.WriteString(w, `{"data":[{"id":1,"next":2}],"next":null,"next_page":false,`+hint+"}")
 		})
-		start(t, object{"url": url, "records": "data", "key": []string{"id"}}).warns(want)
-		start(t, paged(url, "link", false)).warns(want)
-		start(t, paged(url, "cursor", true)).warns(want)
+	}
+	for hint, want := range map[string]string{
+		`"has_more":true`: "has_more", `"next_cursor":"/w=="`: "next_cursor", `"total":2`: "total", `"nextLink":"` + other + `"`: "was not followed",
+	} {
+		settings := unpaged(serveWith(hint))
+		start(t, settings).fails(want)
+		settings["paging"] = object{"by": "none"}
+		start(t, settings).delivers(`{"id":1,"next":2}`)
+	}
+	start(t, unpaged(serveWith(`"has_more":false,"next_cursor":"c"`))).delivers(`{"id":1,"next":2}`)
+
+	url := serveWith(`"links":{"next":"/b"}`)
+	post := unpaged(url)
+	post["body"] = object{"status": "paid"}
+	for _, settings := range []object{post, paged(url, "link", false), paged(url, "cursor", true)} {
+		start(t, settings).fails("links.next")
+	}
+	start(t, object{"url": url}).fails("set records and key")
+	if got := start(t, object{"url": url, "paging": object{"by": "none"}}).deliver(); len(got) != 1 {
+		t.Errorf("got %q, want the document", got)
 	}
 }
 

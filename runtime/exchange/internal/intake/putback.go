@@ -51,7 +51,11 @@ func (t *fateTable) sentAfter(item *adapterpb.Item, fate *pb.Fate) *knownItem {
 	// Other sources can list several versions of a record together, and other settings can give other keys.
 	path, _ := itemcontext.Find(item.GetContext(), "path")
 	isFile := path != "" && path == item.GetRecord()
-	if !isFile || t.source.olderThanSettings(last.fate) || last.fate.GetContent() == fate.GetContent() {
+	replaces := item.GetRecurring() && item.GetRecord() != ""
+	if isFile {
+		replaces = !t.source.olderThanSettings(last.fate)
+	}
+	if !replaces || last.fate.GetContent() == fate.GetContent() {
 		return nil
 	}
 	return last
