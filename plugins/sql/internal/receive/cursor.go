@@ -104,10 +104,11 @@ func (c *cursor) List(ctx context.Context) ([]sdk.Item, error) {
 		return nil, err
 	}
 	c.checked("look behind the cursor", c.lookBehind(ctx))
+	c.audit(ctx) // before new rows take the room that late ones need
 	if err := c.listBehindTransactions(ctx); err != nil {
 		return nil, err
 	}
-	if c.audit(ctx); !c.truncated {
+	if !c.truncated {
 		c.checked("check for rows that wait for an older transaction", c.checkStall(ctx))
 	}
 	items := c.pending()
@@ -426,7 +427,7 @@ func (c *cursor) Examine(ctx context.Context, x *sdk.Examination) error {
 		x.Step("check the cursor", "rows that reuse passed values, as after a reload of the table, are skipped and may raise no alert")
 	}
 	if c.query.Filters() {
-		x.Warn("the query has a join or filter, so a row can enter its result after the cursor has passed it; it is delivered only within %d rows of the position, so use conditions that never change, or use key and after", recentRows)
+		x.Warn("the query has a join or filter, so a row can enter its result after the cursor has passed it; it is delivered only within %d rows of the position, so use conditions that never change, or use key and after", maxSpans*spanRows)
 	}
 	start, err := c.initial(ctx)
 	if err != nil {

@@ -64,5 +64,5 @@ func (c *cursor) blindNotice() string {
 		return ""
 	}
 	return fmt.Sprintf("rows of a transaction that outlasts commit_delay (%s) are never delivered if the cursor has passed %d more rows, and may raise no alert, because %s",
-		c.p.CommitDelay.D(), recentRows, c.horizon.Hidden)
+		c.p.CommitDelay.D(), maxSpans*spanRows, c.horizon.Hidden)
 }

@@ -106,30 +106,26 @@ func (c *cursor) lookBehind(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	recent, late := c.compareTrail(items)
-	if more || len(late) > 0 && sizeOfKeys(c.saved.Open)+sizeOfKeys(keysOf(late)) > windowBytes {
+	if more || !c.pickUpLate(idsOf(t.recent), items) {
 		c.reportGap("too many rows appeared behind the cursor, after position %s, and were skipped", c.p.positionText(t.counted()))
 		c.saved.Trail, err = c.newTrail(ctx, c.saved.Through)
 		return err
 	}
-	if len(late) > 0 {
-		c.env.Log.Warn("rows appeared behind the cursor, and are delivered out of order", "rows", len(late), "first", late[0].Key)
-	}
-	c.open = append(c.open, late...)
-	c.saved.Open, c.saved.Trail = keysOf(c.open), t.with(recent, recentRows)
-	c.unsaved = c.unsaved || len(late) > 0 || !bytes.Equal(t.Recent, c.saved.Trail.Recent)
+	c.saved.Trail = t.with(passed(nil, items), recentRows)
+	c.unsaved = c.unsaved || !bytes.Equal(t.Recent, c.saved.Trail.Recent)
 	return nil
 }
 
-// compareTrail returns the trail's recent rows as they are now, and the items that are new there.
-func (c *cursor) compareTrail(items []sdk.Item) (recent []passedRow, late []sdk.Item) {
+// pickUpLate adds the items that the cursor has not passed to the open rows. It returns false if
+// they do not fit in the position.
+func (c *cursor) pickUpLate(passedIDs []uint64, items []sdk.Item) bool {
 	known, open := map[uint64]int{}, namesOf(c.open)
-	for _, row := range c.saved.Trail.recent {
-		known[row.id]++
+	for _, id := range passedIDs {
+		known[id]++
 	}
-	recent = passed(nil, items)
+	var late []sdk.Item
 	for i, it := range items {
-		id := recent[i].id
+		id := hashName(it.Key)
 		switch known[id]--; {
 		case known[id] >= 0:
 		case i > 0 && items[i-1].Key == it.Key:
@@ -138,7 +134,17 @@ func (c *cursor) compareTrail(items []sdk.Item) (recent []passedRow, late []sdk.
 			late = append(late, it)
 		}
 	}
-	return recent, late
+	if len(late) == 0 {
+		return true
+	}
+	if sizeOfKeys(c.saved.Open)+sizeOfKeys(keysOf(late)) > windowBytes {
+		return false
+	}
+	c.env.Log.Warn("rows appeared behind the cursor, and are delivered out of order", "rows", len(late), "first", late[0].Key)
+	c.open = append(c.open, late...)
+	c.saved.Open = keysOf(c.open)
+	c.unsaved = true
+	return true
 }
 
 // audit runs the checks that can be slow, for a small share of the time.
@@ -164,19 +170,42 @@ func (c *cursor) checkSpans(ctx context.Context) error {
 		return nil
 	}
 	from := t.Floor
-	for i, s := range t.Spans {
-		ctx, cancel := c.briefly(ctx)
-		n, err := c.selection().notNull().behind(from).upTo(s.Through).count(ctx, s.Rows+spanRows)
-		cancel()
-		if err != nil {
+	for i := range t.Spans {
+		if err := c.checkSpan(ctx, from, &t.Spans[i], expected); err != nil {
 			return err
 		}
-		if extra := n - s.Rows - expected; extra > 0 {
-			c.reportGap("at least %d rows appeared behind the cursor, between positions %s and %s, and were skipped", extra, c.p.positionText(from), c.p.positionText(s.Through))
-		}
-		c.unsaved = c.unsaved || n != s.Rows
-		from, t.Spans[i].Rows = s.Through, n
+		from = t.Spans[i].Through
 	}
+	return nil
+}
+
+// checkSpan picks up the rows that have appeared in a span, or reports them if it cannot tell which they
+// are. Up to expected of them are open rows that have returned.
+func (c *cursor) checkSpan(ctx context.Context, from key, s *span, expected int) error {
+	ctx, cancel := c.briefly(ctx)
+	defer cancel()
+	rows := c.selection().notNull().behind(from).upTo(s.Through)
+	if n, err := rows.count(ctx, s.Rows+1); err != nil || n == s.Rows && s.isIdentified() {
+		return err
+	}
+	items, more, err := rows.list(ctx, s.Rows+spanRows)
+	if err != nil {
+		return err
+	}
+	skipped := len(items) - s.Rows - expected
+	switch {
+	case more, !s.isIdentified():
+	case c.pickUpLate(s.ids, items):
+		skipped = 0
+	default:
+		skipped = max(skipped, 1)
+	}
+	if skipped > 0 {
+		c.reportGap("at least %d rows appeared behind the cursor, between positions %s and %s, and were skipped", skipped, c.p.positionText(from), c.p.positionText(s.Through))
+	}
+	c.unsaved = c.unsaved || len(items) != s.Rows
+	s.Rows = len(items)
+	s.ids = idsOf(passed(nil, items))
 	return nil
 }
 

@@ -103,6 +103,24 @@ func TestRowBehindTheCursorIsDeliveredOrReported(t *testing.T) {
 	})
 }
 
+func TestRowFarBehindTheCursorIsDelivered(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createOrders(t, db, 10, 20, 30, 40, 50, 60, 70, 80, 90, 100)
+		c := drive(t, db.Properties(byID))
+		c.deliver("10 20 30 40 50 60 70 80 90 100", "")
+		insert(t, db, 15)
+		c.deliver("15", "")
+		c = drive(t, db.Properties(byID))
+		c.deliver("", "")
+		db.Run(t, "DELETE FROM orders WHERE id IN (10, 20)")
+		insert(t, db, 25)
+		list(t, c) // it fails before it delivers the row
+		c = drive(t, db.Properties(byID))
+		c.deliver("25", "")
+		c.deliver("", "")
+	})
+}
+
 func TestCursorReportsReusedKeys(t *testing.T) {
 	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
 		createOrders(t, db, 1, 2, 3, 4, 5, 6, 7, 8) // without a counter

@@ -17,7 +17,7 @@ var (
 const maxSpans = 10
 
 // trail describes the rows that a cursor has passed, so that a row that appears among them is noticed.
-// It identifies the most recent rows, and only counts the earlier ones.
+// The ledger identifies the most recent rows, and only counts the earlier ones.
 type trail struct {
 	// Query is a hash of the query, because another one can return other rows.
 	Query uint64 `json:"query"`
@@ -37,6 +37,20 @@ type trail struct {
 type span struct {
 	Through key `json:"through"`
 	Rows    int `json:"rows"`
+
+	// ids has the rows' hashed names, which would not fit in the ledger. It is incomplete until this
+	// process has passed or listed them all.
+	ids []uint64
+}
+
+func (s span) isIdentified() bool { return len(s.ids) == s.Rows }
+
+func idsOf(rows []passedRow) []uint64 {
+	ids := make([]uint64, len(rows))
+	for i, row := range rows {
+		ids[i] = row.id
+	}
+	return ids
 }
 
 type passedRow struct {
@@ -66,6 +80,7 @@ func (t trail) with(recent []passedRow, limit int) *trail {
 			t.Spans = append(t.Spans, span{})
 		}
 		last := &t.Spans[len(t.Spans)-1]
+		last.ids = slices.Concat(last.ids, idsOf(recent[:n]))
 		last.Through, last.Rows, recent = recent[n-1].key, last.Rows+n, recent[n:]
 	}
 	if len(t.Spans) > maxSpans+1 { // the last one is not full
