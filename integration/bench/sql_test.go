@@ -44,7 +44,7 @@ hosts:
   carrier: {clustered: true}
 receive_locations:
   outbox:
-    {host: carrier, adapter: sql, endpoint: {%[1]s, outbox: outbox}, schedule: {every: 1h}, max_in_flight: %[3]d, track: none, to: [stream]}
+    {host: carrier, adapter: sql, endpoint: {%[1]s, outbox: outbox}, schedule: {every: 1h}, ordered: false, max_in_flight: %[3]d, track: none, to: [stream]}
   stream:
     {host: carrier, adapter: queue, endpoint: {%[2]s, stream: IN, consumer: bench, prefetch: %[4]d}, max_in_flight: %[4]d, track: none, to: [table]}
 send_ports:

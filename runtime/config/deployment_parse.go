@@ -179,6 +179,7 @@ func readDeployment(name string, data []byte, facts Facts, s *schema) *deploymen
 		d.root.fill(s.raw)
 		d.addDefaultHost()
 		d.addEmptyEndpoints()
+		d.addDefaultOrder()
 		d.checkDefaultsLine()
 		d.removeRetiredPortKeys()
 		batchPorts = d.expandBatches()

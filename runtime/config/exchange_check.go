@@ -163,15 +163,15 @@ func (c *deploymentCheck) order(name string) {
 		return
 	}
 	if n, ok := number64(c.lookup(p.with("max_in_flight"))); ok && n > 1 && !keyed {
-		c.errorf(p.with("max_in_flight"), "remove it, or set order_by", "is %d, but an ordered location delivers one item at a time", n)
+		c.errorf(p.with("max_in_flight"), c.orUnordered(name, "remove it, or set order_by"), "is %d, but an ordered location delivers one item at a time", n)
 	}
 	holds := l["on_failure"] == FailureHolds || slices.ContainsFunc(c.reach(name), c.holdsOnFailure)
 	if holds && l["delivery"] == AtLeastOnce {
-		c.errorf(p.with("delivery"), "use exactly-once, or set on_failure: suspend", "cannot be combined with on_failure: hold, which needs a record of each item")
+		c.errorf(p.with("delivery"), c.orUnordered(name, "use exactly-once, or set on_failure: suspend"), "cannot be combined with on_failure: hold, which needs a record of each item")
 	}
 	for _, port := range c.reach(name) {
 		if backup := c.text("send_ports", port, "backup"); backup != "" {
-			c.errorf(p.with("ordered"), "remove one of the two", "cannot be combined with %s, because messages sent to a backup port lose their order", c.formatPosition(keyPath{"send_ports", port, "backup"}))
+			c.errorf(p.with("ordered"), c.orUnordered(name, "remove one of the two"), "cannot be combined with %s, because messages sent to a backup port lose their order", c.formatPosition(keyPath{"send_ports", port, "backup"}))
 		}
 	}
 }

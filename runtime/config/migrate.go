@@ -44,6 +44,9 @@ func DecodeStored(s Stored) (*Deployment, error) {
 		at := keyPath{"receive_locations", name}
 		l.Endpoint = m.properties(at.with("endpoint"), l.Adapter, l.Endpoint)
 		m.steps(at.with("steps"), l.Steps)
+		if l.isOutbox() {
+			m.order(name, &l)
+		}
 		if version == "0.4" || version == "0.5" {
 			l.earlierDefaults = version
 		}
@@ -80,6 +83,14 @@ func (m migration) properties(at keyPath, adapter string, stored map[string]any)
 		return slices.Contains(addedByVersions, key) && m.fileLacks(at.with(key))
 	})
 	return out
+}
+
+// order takes the order of an outbox from its file, because the general defaults were stored like its values.
+func (m migration) order(name string, l *ReceiveLocation) {
+	l.Ordered = m.file().flag("receive_locations", name, "ordered", l.Ordered)
+	if l.Delivery != AtLeastOnce { // it cannot hold
+		l.OnFailure = cmp.Or(m.file().text("receive_locations", name, "on_failure"), l.OnFailure)
+	}
 }
 
 func (m migration) fileLacks(p keyPath) bool {

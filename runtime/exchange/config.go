@@ -145,6 +145,8 @@ type Location struct {
 	// lane.
 	Ordered bool
 	Lane    func(properties map[string]string) (string, error)
+	// OrdersParts sends the parts of a split item one at a time, as Ordered does.
+	OrdersParts bool
 	// IgnoresRecords lets the versions of a record overtake each other.
 	IgnoresRecords bool
 	// Hold means that a suspended item of an ordered location blocks its lane.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -133,6 +134,27 @@ func TestOrderedPartsStopAtFailureWithHold(t *testing.T) {
 		if got := strings.Join(w.contents("out"), ""); got != "edcba" {
 			t.Errorf("order: %s", got)
 		}
+	})
+}
+
+func TestPartsStayInOrderThroughRetriesAndFailovers(t *testing.T) {
+	t.Parallel()
+	atEveryCut(t, "e,d,c,b,a", func(w *world, cutAt int, when string) bool {
+		ports := map[string]PortPolicy{"out": retrying(3)}
+		var failed atomic.Bool
+		w.fail = func(_ string, m *Message) error {
+			if string(m.GetParts()[0].GetInline()) == "d" && !failed.Swap(true) {
+				return &AdapterError{Kind: adapterpb.Error_RETRYABLE, Text: "try again"}
+			}
+			return nil
+		}
+		w.useSteps(func(l *Location) { l.OrdersParts = true }, splitting(","))
+		cut := w.term(cutAt, ports)
+		w.term(0, ports)
+		if got := strings.Join(w.contents("out"), ""); got != "edcba" {
+			w.t.Errorf("%s: order: %s", when, got)
+		}
+		return cut
 	})
 }
 

@@ -108,7 +108,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 	return &delivery.Config{
 		Settings: delivery.Settings{
 			Steps: l.Steps, StepsID: l.StepsID, SkipBadParts: l.SkipBadParts, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom, SettleAfter: l.SettleAfter,
-			Ordered: l.Ordered, Hold: l.Hold, HoldFor: l.HoldFor, ArchiveAll: l.Keep, ArchiveSuspended: l.KeepSuspended,
+			Ordered: l.Ordered, OrdersParts: l.OrdersParts, Hold: l.Hold, HoldFor: l.HoldFor, ArchiveAll: l.Keep, ArchiveSuspended: l.KeepSuspended,
 			ArchiveSuspendedOffers: l.KeepSuspendedOffers, StoresFirst: l.storesFirst(), Restored: !l.RestoredAt.IsZero(),
 			Shared: l.Shared, AtLeastOnce: l.AtLeastOnce && !l.Shared, // other nodes need the fates
 		},

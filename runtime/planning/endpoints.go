@@ -23,7 +23,7 @@ func exchangeLocation(name string, l config.ReceiveLocation, routes *route.Table
 		KeepSuspendedOffers: l.Keep != "none" && l.Track != config.TrackNone,
 		PollItems:           l.Schedule.MaxItems, PollBytes: l.Schedule.MaxBytes,
 		Timetable: timetable(l.Schedule), SkipBadParts: l.OnBadPart == config.FailPart, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom,
-		SettleAfter: l.SettleAfter, InFlightReason: l.InFlightReason(), FixedOffers: !l.PacesOffers(),
+		SettleAfter: l.SettleAfter, InFlightReason: l.InFlightReason(), FixedOffers: !l.PacesOffers(), OrdersParts: l.OrdersParts(),
 	}
 	if len(l.To) == 0 {
 		out.Route = func(properties map[string]string) ([]string, error) {

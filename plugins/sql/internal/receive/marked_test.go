@@ -128,6 +128,24 @@ func TestOutboxIsExaminedWithoutChangesAndThenDelivered(t *testing.T) {
 	})
 }
 
+func TestOrderedOutboxNeedsAnIncreasingKey(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		db.Run(t, "CREATE TABLE outbox (id char(36) PRIMARY KEY, created_at int, aggregatetype text, aggregateid text, type text, payload text)")
+		db.Run(t, "INSERT INTO outbox (id, created_at) VALUES ('ff2b8c1e-7c00-4000-8000-000000000001', 1), ('3f2b8c1e-7c00-4000-8000-000000000001', 2)")
+		src := open(t, db, props{"outbox": "outbox"}).(*marked)
+		list(t, src)
+		src.env.Ordered = true
+		_, err := src.List(t.Context())
+		wantError(t, err, "key: [created_at, id]")
+
+		src = open(t, db, props{"outbox": "outbox", "key": []string{"created_at", "id"}}).(*marked)
+		src.env.Ordered = true
+		if items := list(t, src); !strings.Contains(items[0].Key, "id=ff") {
+			t.Errorf("the first row is %s", items[0].Key)
+		}
+	})
+}
+
 func TestQueryCannotWriteThroughAFunction(t *testing.T) {
 	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
 		createOrders(t, db, 1)

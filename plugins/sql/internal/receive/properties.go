@@ -21,7 +21,7 @@ const (
 type Properties struct {
 	database.Connection
 	Query     string   `json:"query,omitempty" jsonschema_description:"SELECT that returns the rows to deliver, without ORDER BY or a row limit. Requires key and after, or cursor."`
-	Outbox    string   `json:"outbox,omitempty" jsonschema_description:"Outbox table with the columns id, aggregatetype, aggregateid, type and payload. Sets query, and the defaults of key, after, column and properties."`
+	Outbox    string   `json:"outbox,omitempty" jsonschema_description:"Outbox table with the columns id, aggregatetype, aggregateid, type and payload. Sets query, and the defaults of key, after, column and properties. Rows are delivered in the order of key, unless the location sets ordered: false."`
 	Procedure string   `json:"procedure,omitempty" jsonschema_description:"Statement or procedure call that returns rows and may consume them. Its transaction commits only after every message is delivered or, with keep: cluster, stored."`
 	Key       []string `json:"key,omitempty" jsonschema_description:"Columns that identify a row, in delivery order."`
 	After     string   `json:"after,omitempty" jsonschema_description:"UPDATE or DELETE that removes one delivered row from the query's result. It must use each key column as a :parameter."`

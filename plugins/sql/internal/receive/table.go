@@ -1,6 +1,7 @@
 package receive
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -249,7 +250,7 @@ func (s *selection) examine(ctx context.Context, x *sdk.Examination) error {
 		return err
 	}
 	items, more, err := s.list(ctx, s.p.MaxRows)
-	if err != nil {
+	if err = cmp.Or(err, s.checkEventOrder(items)); err != nil {
 		return err
 	}
 	x.Step("query", fmt.Sprintf("%d rows", len(items)))

@@ -57,7 +57,7 @@ type Settings struct {
 	SkipBadParts                                         bool
 	FailedTo, ReplyFrom                                  string
 	SettleAfter                                          string
-	Ordered, Hold                                        bool
+	Ordered, OrdersParts, Hold                           bool
 	AtLeastOnce, Shared                                  bool
 	ArchiveAll, ArchiveSuspended, ArchiveSuspendedOffers bool
 	// HoldFor is Hold for failures at these ports.

@@ -112,7 +112,7 @@ func (d *Delivery) partLimits() (inFlight, failed int) {
 	if d.fate.isInsidePart() {
 		inFlight, failed = innerWindow, maxInnerFailures
 	}
-	if d.cfg.Ordered {
+	if d.cfg.Ordered || d.cfg.OrdersParts {
 		inFlight = 1
 	}
 	if d.cfg.Ordered && d.cfg.Hold {
@@ -247,7 +247,7 @@ func (s *partSender) mustStop() bool {
 // newPart returns the delivery of a part.
 func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *Delivery {
 	item := &adapterpb.Item{Key: fmt.Sprintf("%s#%d", s.item.key(), index+1), Context: o.Message.GetContext()}
-	d := newDelivery(s.cfg, items.Job{Candidate: items.Candidate{Item: item}, Fate: fate, InDoubt: fate != nil, Backlog: !s.cfg.Ordered}, s.halt, s.window.activity)
+	d := newDelivery(s.cfg, items.Job{Candidate: items.Candidate{Item: item}, Fate: fate, InDoubt: fate != nil, Backlog: s.maxInFlight > 1}, s.halt, s.window.activity)
 	d.recorder.descendFrom(s.item, o.Message.GetId())
 	d.recorder.partOf = s.item.id
 	d.recorder.tally = &s.tally
