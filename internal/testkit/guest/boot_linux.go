@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"embed"
@@ -11,8 +12,11 @@ import (
 	"path/filepath"
 	"runtime"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
 //go:embed init.sh share.sh
@@ -28,6 +32,8 @@ func boot(ctx context.Context, tree, results string) error {
 		return err
 	}
 	defer console.Close()
+	ctx, kill := context.WithCancel(ctx)
+	defer kill()
 	// The kernel passes unknown settings to init as variables, and the words after -- as arguments.
 	cmd := exec.CommandContext(ctx, filepath.Join(tree, "usr/bin/linux.uml"),
 		"mem=3G", "rootfstype=hostfs", "ro", "quiet", "con=null", "con0=null,fd:1", "ssl=null", "uml_dir=/dev/shm",
@@ -47,8 +53,15 @@ func boot(ctx context.Context, tree, results string) error {
 		if err == nil {
 			err = cmd.Run()
 		}
+		kill()
 		exitCh <- err
 	}()
+	// A kernel that has halted sometimes spins instead of exiting.
+	for pause.For(ctx, time.Second) {
+		if text, _ := os.ReadFile(console.Name()); bytes.Contains(text, []byte("reboot: System halted")) {
+			kill()
+		}
+	}
 	return <-exitCh
 }
 
