@@ -91,25 +91,32 @@ func EndRows(about *journalpb.Delivery, f *pb.Fate, d *tracking.Decision, at tim
 }
 
 // CommandRows returns the rows of an operator's decision about an item.
-func CommandRows(item ledger.DecidedItem, at time.Time) (rows []*journalpb.Record) {
+func CommandRows(item ledger.DecidedItem, at time.Time) []*journalpb.Record {
 	about := About(item.Location, item.Key, item.Was)
-	if end := OfFate(item.Now); end != nil {
-		// A discard clears the pending ports. A pending port without recorded progress may have the message.
-		for _, port := range item.Was.GetPending() {
-			if end.End != delivered && item.Was.ProgressAt(port) == nil {
-				setPort(end, port, unknown)
-			}
-		}
-		return EndRows(about, item.Now, end, at)
+	end := OfFate(item.Now)
+	if end == nil || end.End == delivered {
+		return redirectRows(about, item, at)
 	}
+	// A discard clears the pending ports. A pending port without recorded progress may have the message.
+	for _, port := range item.Was.GetPending() {
+		if item.Was.ProgressAt(port) == nil {
+			setPort(end, port, unknown)
+		}
+	}
+	return EndRows(about, item.Now, end, at)
+}
+
+// redirectRows returns a row for each port whose place an operator has given to another.
+func redirectRows(about *journalpb.Delivery, item ledger.DecidedItem, at time.Time) []*journalpb.Record {
 	earlier := Redirected(item.Was)
 	left := slices.DeleteFunc(Redirected(item.Now), func(port string) bool { return slices.Contains(earlier, port) })
+	about.OtherPorts = item.Now.GetDelivered()
 	if pending := item.Now.GetPending(); len(pending) > 0 {
 		about.RedirectedTo = pending[0]
-		about.OtherPorts = item.Now.GetDelivered()
-		rows = DecisionRows(about, Leaving(item.Now, left, replaced), at)
+		return DecisionRows(about, Leaving(item.Now, left, replaced), at)
 	}
-	return rows
+	// The other port already had the message, so the new fate has no progress anymore.
+	return DecisionRows(about, Leaving(item.Was, left, replaced), at)
 }
 
 // About describes a message from its fate alone.

@@ -23,3 +23,14 @@ func TestDiscardHasARowForAPortThatMayHaveTheMessage(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestRedirectToAPortThatHasTheMessageHasARowForThePortThatRefused(t *testing.T) {
+	was := &pb.Fate{MessageId: "m", State: pb.Fate_SUSPENDED, Pending: []string{"erp"}, Delivered: []string{"archive"}}
+	was.SetDetails(&pb.FateDetails{Progress: []*pb.Progress{{Port: "erp", State: pb.Progress_UNSENT}}})
+	now := &pb.Fate{MessageId: "m", State: pb.Fate_DELIVERED, Delivered: []string{"archive"}}
+	now.SetDetails(&pb.FateDetails{Waived: []string{"erp"}})
+	rows := CommandRows(ledger.DecidedItem{Location: "in", Was: was, Now: now}, time.Now())
+	if len(rows) != 1 || rows[0].GetDelivery().GetPort() != "erp" || rows[0].GetDelivery().GetOutcome() != replaced {
+		t.Errorf("got %v, want erp to be replaced", rows)
+	}
+}
