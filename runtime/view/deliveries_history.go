@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
@@ -145,7 +146,7 @@ func (v *View) deliveriesIn(ctx context.Context, window period, records []tracki
 	for i := range messages {
 		m := &messages[i]
 		summarize(m)
-		deliveries := deliveriesOf(m, lastChange(&records[i]))
+		deliveries := outcome.Deliveries(m, lastChange(&records[i]))
 		carrier := max(slices.IndexFunc(deliveries, func(d apitypes.Delivery) bool { return d.Receipt != nil }), 0)
 		for n, d := range deliveries {
 			if !d.At.Before(window.From) && d.At.Before(window.To) {
@@ -154,30 +155,5 @@ func (v *View) deliveriesIn(ctx context.Context, window period, records []tracki
 		}
 	}
 	slices.SortStableFunc(all, func(a, b exportRow) int { return b.At.Compare(a.At) })
-	return all
-}
-
-// deliveriesOf returns a delivery for each receipt of a message. Once the message has ended, each port without
-// one gets a delivery at the given time. A member of a batch is delivered with that, and the parts of a split
-// message have their own deliveries, so it appears only where they fall short.
-func deliveriesOf(m *api.Message, last time.Time) (all []apitypes.Delivery) {
-	batched := false
-	for _, p := range m.Ports {
-		switch {
-		case p.Batch != "":
-			batched = true
-		case len(p.Receipts) > 0:
-			p.Outcome = apitypes.OutcomeDelivered // the ledger may not have it yet
-			for i := range p.Receipts {
-				all = append(all, apitypes.Delivery{At: p.Receipts[i].At, Message: m, Port: p, Receipt: &p.Receipts[i]})
-			}
-		case hasEnded(m) && (!m.Split || p.Outcome != apitypes.OutcomeDelivered):
-			all = append(all, apitypes.Delivery{At: last, Message: m, Port: p})
-		}
-	}
-	fellShort := m.Split && !batched && len(all) == 0 && m.Outcome != apitypes.OutcomeDelivered
-	if m.Outcome != "" && (len(m.Ports) == 0 || fellShort) {
-		all = append(all, apitypes.Delivery{At: last, Message: m, Port: apitypes.PortOutcome{Outcome: m.Outcome}})
-	}
 	return all
 }

@@ -120,38 +120,24 @@ func (e *journalExport) describe(ctx context.Context, r journalRow) error {
 	return err
 }
 
-// carrier is the row that decides the outcome of a batch's members.
-type carrier struct {
-	journal.Stored
-	outcome string
-}
-
-// decidingCarrier returns a batch's first delivery before a time, or else the last row that gives it up, or nil.
-func (e *journalExport) decidingCarrier(ctx context.Context, batch string, until time.Time) (deciding *carrier, _ error) {
+// decidingRow returns the row that decides a batch's outcome before a time, or nil, and its carrier.
+func (e *journalExport) decidingRow(ctx context.Context, batch string, until time.Time) (*journalpb.Record, outcome.Carrier, error) {
 	q := journal.Query{Since: batchconfig.OpenedAt(batch).Add(-journal.Slack), Until: until, Keys: []string{journal.CarriersOf + batch}}
-	var proof outcome.Proof
-	_, err := e.earlier(ctx, q, func(row journal.Stored) bool {
-		d := row.GetDelivery()
-		givenUp := d.GetReceipt() == nil && d.GetOutcome() != apitypes.OutcomeReplaced
-		if d.GetReceipt() != nil && !d.GetAsFailed() || givenUp && deciding == nil {
-			deciding = &carrier{row, d.GetOutcome()}
-			proof = outcome.Proof{}
+	var rows outcome.BatchRows
+	for row, err := range e.items.journal().Latest(ctx, q) {
+		if err != nil {
+			return nil, outcome.Carrier{}, err
 		}
-		if deciding != nil && deciding.GetDelivery().GetMessage() == d.GetMessage() {
-			proof.Add(row.Record)
-		}
-		return false
-	})
-	if deciding != nil && deciding.outcome == apitypes.OutcomeDelivered { // another port may have taken it
-		deciding.outcome = proof.Outcome()
+		rows.Add(row.Record)
 	}
-	return deciding, err
+	deciding, carrier := rows.Deciding()
+	return deciding, carrier, nil
 }
 
 // addMembers adds a delivery for each member of the batch that a row delivers or gives up.
 func (e *journalExport) addMembers(ctx context.Context, row journal.Stored) error {
 	batch := row.GetDelivery().GetCarriedBatch()
-	deciding, err := e.decidingCarrier(ctx, batch, row.At().Add(1))
+	deciding, carrier, err := e.decidingRow(ctx, batch, row.At().Add(1))
 	if err != nil || deciding == nil || deciding.GetAtNs() != row.GetAtNs() {
 		return err
 	}
@@ -161,7 +147,9 @@ func (e *journalExport) addMembers(ctx context.Context, row journal.Stored) erro
 	for member, err := range e.items.journal().Latest(ctx, q) {
 		if id := member.GetDelivery().GetMessage(); err == nil && !seen[id] {
 			seen[id] = true
-			err = e.add(ctx, e.memberOf(member, deciding))
+			r := e.rowOf(member)
+			outcome.JoinBatch(r.Delivery, batch, deciding, carrier)
+			err = e.add(ctx, r)
 		}
 		if err != nil {
 			return err
@@ -186,28 +174,14 @@ func (e *journalExport) addLateMember(ctx context.Context, member journal.Stored
 	if until.UnixMilli() < d.GetReceivedMs() || until.Before(batchconfig.OpenedAt(d.GetJoinedBatch())) {
 		return nil
 	}
-	deciding, err := e.decidingCarrier(ctx, d.GetJoinedBatch(), until.Add(1))
+	deciding, carrier, err := e.decidingRow(ctx, d.GetJoinedBatch(), until.Add(1))
 	if deciding == nil || err != nil {
 		return err
 	}
-	r := e.memberOf(member, deciding)
+	r := e.rowOf(member)
+	outcome.JoinBatch(r.Delivery, d.GetJoinedBatch(), deciding, carrier)
 	r.At = member.At()
 	return e.add(ctx, r)
-}
-
-// memberOf returns a member's delivery. It has the batch's time, destination and answer, and its own checksum.
-func (e *journalExport) memberOf(member journal.Stored, deciding *carrier) journalRow {
-	r, batch := e.rowOf(member), e.rowOf(deciding.Stored)
-	own := r.Receipt.Parts
-	r.At = batch.At
-	r.Port.Outcome = deciding.outcome
-	r.Port.Batch = r.stored.GetJoinedBatch()
-	r.Port.BatchMessage = batch.Message.ID
-	r.Port.Detail = "with batch " + r.Port.Batch
-	if r.Receipt = batch.Receipt; r.Receipt != nil {
-		r.Receipt.Parts = own
-	}
-	return r
 }
 
 func (e *journalExport) add(ctx context.Context, r journalRow) error {
@@ -274,7 +248,7 @@ func (r journalRow) withDetails(m *api.Message) (all []*apitypes.Delivery) {
 		if m.Parts == nil {
 			m.Parts = r.Message.Parts
 		}
-		for _, d := range deliveriesOf(m, r.At) {
+		for _, d := range outcome.Deliveries(m, r.At) {
 			all = append(all, &d)
 		}
 		return all

@@ -41,12 +41,9 @@ func feedDelivery(row *journalpb.Record) *apitypes.JournalDelivery {
 	d := outcome.DeliveryOf(row)
 	out := &apitypes.JournalDelivery{
 		Message: stored.GetMessage(), Name: stored.GetName(), Location: stored.GetLocation(),
-		Port: stored.GetPort(), Outcome: stored.GetOutcome(), Receipt: d.Receipt, AsFailed: stored.GetAsFailed(),
+		Port: stored.GetPort(), Outcome: outcome.OfRow(stored), Receipt: d.Receipt, AsFailed: stored.GetAsFailed(),
 		JoinedBatch: stored.GetJoinedBatch(), CarriedBatch: stored.GetCarriedBatch(),
 		PartOf: stored.GetPartOf(), ResendOf: stored.GetResendOf(), Replaces: stored.GetReplaces(), Result: stored.GetResult(),
-	}
-	if out.JoinedBatch != "" {
-		out.Outcome = (&apitypes.PortOutcome{Batch: out.JoinedBatch}).Status()
 	}
 	if ms := stored.GetReceivedMs(); ms != 0 {
 		out.Received = time.UnixMilli(ms).UTC()

@@ -22,9 +22,7 @@ import (
 
 // Every view gets a message's outcome from addOutcomes, which needs the message's whole record.
 
-func hasEnded(m *api.Message) bool {
-	return slices.Contains([]string{api.MessageSettled, api.MessageDelivered, api.MessageDiscarded, apitypes.MessageUnknown}, m.State)
-}
+func hasEnded(m *api.Message) bool { return outcome.IsEndState(m.State) }
 
 // addOutcomes sets the outcome of each message, and of its ports, from the record at the same index.
 func (x *items) addOutcomes(ctx context.Context, messages []api.Message, records []tracking.Record) {
@@ -73,8 +71,7 @@ func (x *items) isSamePort(a, b string) bool {
 	return cmp.Or(x.currentName(a), a) == cmp.Or(x.currentName(b), b)
 }
 
-// followResults lets a delivered message keep that outcome only if the results of its calls have it too.
-// A result that a step has dropped was not meant for any port.
+// followResults fetches the results of the delivered messages' calls, and applies their outcomes.
 func (x *items) followResults(ctx context.Context, messages []api.Message, records []tracking.Record) {
 	var results []tracking.Record
 	callers := map[string]*api.Message{} // by the result's ID
@@ -98,21 +95,9 @@ func (x *items) followResults(ctx context.Context, messages []api.Message, recor
 	for _, result := range x.messagesOf(ctx, &api.MessageFilter{}, results) {
 		outcomes[result.ID] = result.Outcome
 	}
-	// A later entry says more about the caller, and replaces an earlier one.
-	ranks := []string{apitypes.OutcomeDelivered, apitypes.OutcomeUnknown, apitypes.OutcomePartlyDelivered, ""}
 	for id, caller := range callers {
-		result, found := outcomes[id]
-		switch {
-		case !found:
-			result = apitypes.OutcomeUnknown
-		case result == apitypes.OutcomeFilteredOut:
-			continue
-		case !slices.Contains(ranks, result):
-			result = apitypes.OutcomePartlyDelivered
-		}
-		if slices.Index(ranks, result) > slices.Index(ranks, caller.Outcome) {
-			caller.Outcome = result
-		}
+		result, recorded := outcomes[id]
+		caller.Outcome = outcome.WithResult(caller.Outcome, result, recorded)
 	}
 }
 
@@ -198,15 +183,14 @@ func (x *items) followBatches(ctx context.Context, messages []api.Message, known
 				location := renames.Follow(p.Port+batchconfig.LocationSuffix, joinedAt(p, &records[i]))
 				members[location] = append(members[location], member{p, batches, records[i].First})
 			} else if port, _ := x.port(p.Port); port.Batch.Store != "" && len(p.Receipts) == 0 {
-				p.Outcome = apitypes.OutcomeUnknown
-				p.Detail = "it was added to a batch, but its history does not say to which"
+				outcome.LoseBatch(p)
 			}
 		}
 	}
 	for location, all := range members {
 		carriers := x.carriersOf(ctx, location, all)
 		for _, m := range all {
-			m.follow(carriers)
+			outcome.FollowBatches(m.PortOutcome, m.batches, carriers)
 		}
 	}
 }
@@ -219,33 +203,8 @@ func joinedAt(p *apitypes.PortOutcome, r *tracking.Record) time.Time {
 	return p.Receipts[len(p.Receipts)-1].At
 }
 
-// follow sets the outcome from the messages that deliver the batches, and names the batch that decides it.
-func (m member) follow(carriers map[string]api.Message) {
-	combined := ""
-	m.Batch = m.batches[0]
-	for _, batch := range m.batches {
-		result := carriers[batch].Outcome
-		if result != apitypes.OutcomeDelivered {
-			m.Batch = batch
-		}
-		if result == "" {
-			combined = ""
-			break
-		}
-		combined = outcome.Combine(combined, result)
-	}
-	if combined != apitypes.OutcomeDelivered {
-		m.Outcome = combined
-	}
-	m.BatchMessage = carriers[m.Batch].ID
-	m.Detail = "with batch " + m.Batch
-	if combined == "" {
-		m.Detail = "in batch " + m.Batch + ", which has no recorded delivery yet"
-	}
-}
-
 // carriersOf returns the messages of a location that deliver the members' batches, by batch ID.
-func (x *items) carriersOf(ctx context.Context, location string, members []member) map[string]api.Message {
+func (x *items) carriersOf(ctx context.Context, location string, members []member) map[string]outcome.Carrier {
 	const clockSkew = time.Minute
 	batches := map[string]bool{}
 	since := time.Now()
@@ -266,10 +225,10 @@ func (x *items) carriersOf(ctx context.Context, location string, members []membe
 	}
 	records := slices.DeleteFunc(page.Records, func(r tracking.Record) bool { return !batches[r.Key] })
 	records = x.addCarriers(ctx, records, slices.Collect(maps.Keys(batches)), since.Add(-clockSkew))
-	carriers := map[string]api.Message{}
+	carriers := map[string]outcome.Carrier{}
 	for _, m := range slices.Backward(x.messagesOf(ctx, &api.MessageFilter{}, records)) {
 		if carriers[m.Key].Outcome != apitypes.OutcomeDelivered { // a batch can be picked up more than once
-			carriers[m.Key] = m
+			carriers[m.Key] = outcome.Carrier{Message: m.ID, Outcome: m.Outcome}
 		}
 	}
 	return carriers

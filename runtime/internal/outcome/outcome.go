@@ -4,6 +4,9 @@
 // finally the message's end, which [OfFate] reads from the fate. [Of] only collects these records, and
 // concludes nothing from a missing one. The decisions that are committed are also rows of the journal
 // (rows.go), from which a [Proof] restores what the history has lost.
+//
+// Batches (batches.go) and the results of calls (results.go) make one message's outcome depend on another's.
+// The caller fetches those messages, and this package has the rules.
 package outcome
 
 import (
