@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -34,6 +35,13 @@ func newEraseCommand(c *cli) *cobra.Command {
 		Long: `List the finished messages that match the filters, ask for confirmation, and erase their stored
 content, properties and error texts on every node. Their parts, responses and resent copies are
 erased with them. Unfinished messages are left alone.
+
+--search and --find match only whole values, so customer-42 does not select customer-420. To match
+a part of a value, use * with --search.
+
+Stored content without properties cannot be examined, for example if a message failed in its first
+step. The command lists such messages. It fails because of them if nothing else matches, or with
+--require-complete.
 
 If a node does not confirm the erasure, the exit status is 1. That node catches up when it is back.
 Run the command again to check, even if nothing matches anymore.
@@ -90,7 +98,8 @@ func (o *eraseCommand) run(cmd *cobra.Command, ids []string) error {
 	if o.dry {
 		return o.c.print(preview, func(p *page) { renderErasePreview(p, preview) })
 	}
-	if !o.yes && len(preview.Messages) > 0 {
+	prompts := !o.yes && len(preview.Messages) > 0
+	if prompts {
 		p := o.c.newPage()
 		renderErasePreview(p, preview)
 		fmt.Fprint(p, "Erase their content and properties? This cannot be undone. [y/N] ")
@@ -107,7 +116,16 @@ func (o *eraseCommand) run(cmd *cobra.Command, ids []string) error {
 	if err != nil {
 		return o.c.explainNoQuorum(cmd.Context(), client, err)
 	}
-	return errors.Join(o.c.print(reply, func(p *page) { renderErased(p, reply) }), unconfirmedError(reply.Unconfirmed))
+	err = o.c.print(reply, func(p *page) {
+		renderErased(p, reply)
+		if !prompts {
+			renderLeftAlone(p, preview)
+		}
+	})
+	if reply.Erased == 0 {
+		err = errors.Join(err, unexaminedError(preview))
+	}
+	return errors.Join(err, unconfirmedError(reply.Unconfirmed))
 }
 
 func (o *eraseCommand) preview(cmd *cobra.Command, client *api.Client, ids []string) (*apitypes.ErasePreview, error) {
@@ -124,23 +142,73 @@ func (o *eraseCommand) preview(cmd *cobra.Command, client *api.Client, ids []str
 	if err != nil {
 		return nil, o.c.explainNoQuorum(cmd.Context(), client, err)
 	}
-	if len(preview.Messages) == 0 {
+	if len(preview.Messages) == 0 && preview.Partial == 0 {
 		o.c.explainNoMatches(ctx, client, o.request.Filter)
 	}
-	return preview, o.coverage.check(api.MessageFilter{History: true}, preview.Coverage)
+	err = o.coverage.check(api.MessageFilter{History: true}, preview.Coverage)
+	if o.coverage.required {
+		err = cmp.Or(err, unexaminedError(preview))
+	}
+	return preview, err
 }
 
 func renderErasePreview(p *page, preview *apitypes.ErasePreview) {
-	rows := make([][]cell, 0, len(preview.Messages))
-	for _, m := range preview.Messages {
-		rows = append(rows, []cell{{text: m.ID}, {text: m.Location}, {text: localTime(m.Received)}, {m.Name, bold}, {text: m.State}})
-	}
-	p.table([]string{"ID", "LOCATION", "RECEIVED", "NAME", "STATE"}, rows)
-	p.linef(bold, "%s to erase, and %d related (parts, items, responses and copies).", plural(len(rows), "message"), preview.Related)
+	renderCandidates(p, preview.Messages)
+	p.linef(bold, "%s to erase, and %d related (parts, items, responses and copies).", plural(len(preview.Messages), "message"), preview.Related)
 	renderUnfinished(p, preview.Unfinished)
+	renderLeftAlone(p, preview)
 	for line := range strings.SplitSeq(notErased, "\n") {
 		p.linef(dim, "%s", line)
 	}
+}
+
+func renderCandidates(p *page, messages []apitypes.EraseCandidate) {
+	header := []string{"ID", "LOCATION", "RECEIVED", "NAME", "STATE"}
+	searched := len(messages) > 0 && len(messages[0].Matched) > 0
+	if searched {
+		header = append(header, "MATCHED")
+	}
+	rows := make([][]cell, len(messages))
+	for i, m := range messages {
+		rows[i] = []cell{{text: m.ID}, {text: m.Location}, {text: localTime(m.Received)}, {m.Name, bold}, {text: m.State}}
+		if searched {
+			rows[i] = append(rows[i], cell{describeMatches(m.Matched), bold})
+		}
+	}
+	p.table(header, rows)
+}
+
+// renderLeftAlone shows the messages that may concern the search, but are not selected.
+func renderLeftAlone(p *page, preview *apitypes.ErasePreview) {
+	if preview.Partial > 0 {
+		p.linef(warn, "Left %s with the text only within a longer value, such as %q. To select those too, add * to the search.",
+			plural(preview.Partial, "message"), preview.PartialValues)
+	}
+	if len(preview.Unexamined) > 0 {
+		renderUnexamined(p, preview.Unexamined)
+	}
+}
+
+// maxUnexaminedRows limits the table. The JSON output has all of them.
+const maxUnexaminedRows = 20
+
+func renderUnexamined(p *page, messages []apitypes.EraseCandidate) {
+	p.linef(warn, "Could not examine the stored content of %s. Check each with `fairlead message content ID`, and erase it by its ID:", plural(len(messages), "message"))
+	renderCandidates(p, messages[:min(len(messages), maxUnexaminedRows)])
+	if len(messages) > maxUnexaminedRows {
+		p.linef(dim, "--dry-run -o json lists the others.")
+	}
+}
+
+// unexaminedError returns an error if data that the search could not examine may match.
+func unexaminedError(preview *apitypes.ErasePreview) error {
+	if c := preview.Coverage; c != nil && !c.Complete {
+		return errors.New("nothing was erased, and the search was incomplete: " + sanitize(strings.Join(c.Gaps, "; ")))
+	}
+	if n := len(preview.Unexamined); n > 0 {
+		return fmt.Errorf("the stored content of %s cannot be examined, and may match; list it with --dry-run, or narrow the selection with --location or --since", plural(n, "message"))
+	}
+	return nil
 }
 
 func renderErased(p *page, reply *apitypes.EraseReply) {

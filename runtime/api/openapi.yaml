@@ -2067,7 +2067,7 @@ paths:
           schema: {type: string}
         - name: state
           in: query
-          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`. `settled` and `unknown` imply `history`.'
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `not-sent`, `unknown`. `settled`, `not-sent` and `unknown` imply `history`.'
           schema: {type: string}
         - name: outcome
           in: query
@@ -2156,7 +2156,7 @@ paths:
           schema: {type: string}
         - name: state
           in: query
-          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`. `settled` and `unknown` imply `history`.'
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `not-sent`, `unknown`. `settled`, `not-sent` and `unknown` imply `history`.'
           schema: {type: string}
         - name: outcome
           in: query
@@ -5183,6 +5183,10 @@ components:
           type: string
           format: date-time
           description: '`received` is when the item was read; absent if that is unknown.'
+        matched:
+          items: {$ref: '#/components/schemas/Match'}
+          type: array
+          description: '`matched` has the values that match the filter''s text and search.'
       type: object
       required: [id, location, name, state]
       description: EraseCandidate is a message in an ErasePreview.
@@ -5194,15 +5198,26 @@ components:
           description: '`messages` are the finished matches, newest first.'
         related:
           type: integer
-          description: '`related` counts the messages that are erased with them: their parts, responses and resent copies, and the messages whose content includes a matching part or response.'
+          description: '`related` counts the messages that are erased with them: their parts, responses, resent copies and interrupted attempts, and the messages whose content includes a matching part or response.'
         unfinished:
           type: integer
           description: '`unfinished` counts the messages that are left alone, because they or their items are not finished.'
+        partial:
+          type: integer
+          description: '`partial` counts the messages that are left alone, because they have the search text only within a longer value. `partial_values` has some of those values.'
+        partial_values:
+          items: {type: string}
+          type: array
+          description: '`partial` counts the messages that are left alone, because they have the search text only within a longer value. `partial_values` has some of those values.'
+        unexamined:
+          items: {$ref: '#/components/schemas/EraseCandidate'}
+          type: array
+          description: '`unexamined` has the messages whose stored content may concern the search, but has no properties to tell. They are left alone. Each node lists at most 1000.'
         coverage:
           $ref: '#/components/schemas/Coverage'
           description: '`coverage` says whether further messages may match.'
       type: object
-      required: [messages, related, unfinished]
+      required: [messages, related, unfinished, partial, unexamined]
       description: ErasePreview says what an erasure would cover.
     EraseReply:
       properties:
@@ -5212,18 +5227,21 @@ components:
         unfinished:
           type: integer
           description: '`unfinished` is as in ErasePreview.'
+        unexamined:
+          type: integer
+          description: '`unexamined` counts the messages in `ErasePreview.unexamined`.'
         unconfirmed:
           items: {$ref: '#/components/schemas/UnconfirmedNode'}
           type: array
           description: '`unconfirmed` lists the nodes that may still have data of this erasure, or of an earlier one.'
       type: object
-      required: [erased, unfinished, unconfirmed]
+      required: [erased, unfinished, unexamined, unconfirmed]
       description: EraseReply is the response of POST /v1/messages/erase.
     EraseRequest:
       properties:
         filter:
           $ref: '#/components/schemas/MessageFilter'
-          description: '`filter` selects at most 10000 messages. It always includes the history, and cannot be empty or have a limit.'
+          description: '`filter` selects at most 10000 messages. It always includes the history, and cannot be empty or have a limit. Its text, and each word of its search, must be a whole value.'
         ids:
           items: {type: string}
           type: array
@@ -5829,7 +5847,7 @@ components:
           description: '`sender_receipt` describes the latest receipt that the sender is known to have been sent, such as an AS2 MDN.'
         state:
           type: string
-          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`.'
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `not-sent`, `unknown`.'
         outcome:
           type: string
           description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`. It is omitted while the message is unfinished, or waits in a batch.'
@@ -5910,10 +5928,10 @@ components:
           description: '`resend_of` is the `id` of the message that this one is a resent copy of.'
         replaces:
           type: string
-          description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction. `replaced_by` is returned only for a single message.'
+          description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction, which is returned only for a single message. In the state not-sent, `replaced_by` is the message that the item became when it was received again.'
         replaced_by:
           type: string
-          description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction. `replaced_by` is returned only for a single message.'
+          description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction, which is returned only for a single message. In the state not-sent, `replaced_by` is the message that the item became when it was received again.'
         overtaken:
           type: boolean
           description: '`overtaken` means that the message is suspended, and a newer version of its record or a later batch has gone ahead of it. Resuming it may overwrite newer data. Later batches do not contain an overtaken batch''s messages, so discarding that batch loses them.'
@@ -5966,7 +5984,7 @@ components:
           description: '`sha256`, in hexadecimal, selects the messages that had a body or an attachment with this checksum, as they were received or as a port sent them. It implies `history`.'
         state:
           type: string
-          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`. `settled` and `unknown` imply `history`.'
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `not-sent`, `unknown`. `settled`, `not-sent` and `unknown` imply `history`.'
         outcome:
           type: string
           description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`, and implies `history`. Together with `port`, it is the outcome at that port.'

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
+	"github.com/fairlead-io/fairlead/runtime/internal/manifest"
 	"github.com/fairlead-io/fairlead/runtime/internal/outputs"
 	"github.com/fairlead-io/fairlead/runtime/internal/tracing"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -80,7 +81,7 @@ type Config struct {
 	// Tracer records spans. It may be nil.
 	Tracer *tracing.Tracer
 	// Keep stores a copy of a message's content. It may be nil, and must not retain m.
-	Keep func(ctx context.Context, m *Message) error
+	Keep func(ctx context.Context, m *Message, found manifest.Findings) error
 	// ArchiveOutput stores a copy of what a port was sent or has responded, for locations with Keep. It may be nil.
 	ArchiveOutput func(context.Context, outputs.Output) error
 	// EarlierSteps returns the steps with the given Location.StepsID from any retained deployment,

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/internal/manifest"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -137,7 +138,7 @@ func TestSuspendedContentIsArchived(t *testing.T) {
 		}
 		copies := make(chan string, 10)
 		w.configure = func(cfg *Config) {
-			cfg.Keep = func(_ context.Context, m *Message) error {
+			cfg.Keep = func(_ context.Context, m *Message, _ manifest.Findings) error {
 				copies <- string(m.Parts[0].GetInline())
 				return nil
 			}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/fairlead-io/fairlead/runtime/internal/manifest"
 	"github.com/fairlead-io/fairlead/runtime/internal/outputs"
 )
 
@@ -24,7 +25,7 @@ func TestOnlyOutputThatDiffersIsArchivedAndFailuresAreIgnored(t *testing.T) {
 			w.items["one"] = "a,b"
 			var got []string
 			w.configure = func(cfg *Config) {
-				cfg.Keep = func(context.Context, *Message) error { return nil }
+				cfg.Keep = func(context.Context, *Message, manifest.Findings) error { return nil }
 				cfg.ArchiveOutput = func(_ context.Context, o outputs.Output) error {
 					w.mu.Lock()
 					defer w.mu.Unlock()

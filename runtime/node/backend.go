@@ -124,7 +124,7 @@ func (n *Node) openBackend(context.Context) error {
 	})
 	b.stored = &stored.Lister{Node: n.name, Locations: n.groups.Stored, HideCredentials: n.settings.HideCredentials}
 	b.View = view.New(view.Config{
-		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Deployed: n.deployed, History: n.history,
+		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Deployed: n.deployed, History: n.history, Identity: n.identity,
 		Members: n.membership.Members, Quorum: n.cluster.Quorum, Peer: n.peers.Client, Report: n.report, Placement: n.succession.Cluster,
 		Findings: b.Findings, FindingOwners: b.FindingOwners,
 		Dial: n.connTo, Stored: b.stored, MissingAdapters: n.distributor.Missing, Rehearsal: n.rehearsal, UpgradeBlocker: n.peers.UpgradeBlocker,

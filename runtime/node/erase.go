@@ -50,25 +50,31 @@ func (n *Node) historyPeers() map[string]bool {
 
 // PreviewErase implements api.Eraser.
 func (b *backend) PreviewErase(ctx context.Context, r apitypes.EraseRequest) (*apitypes.ErasePreview, error) {
-	plan, err := b.planErase(ctx, r.Filter, func(string) bool { return true })
+	found, plan, err := b.planErase(ctx, r.Filter, func(string) bool { return true })
 	if err != nil {
 		return nil, err
 	}
 	preview := &apitypes.ErasePreview{
-		Messages: []apitypes.EraseCandidate{}, Related: len(plan.Locations) - len(plan.Selected), Unfinished: len(plan.Unfinished),
+		Messages: eraseCandidates(plan.Selected), Related: len(plan.Locations) - len(plan.Selected), Unfinished: len(plan.Unfinished),
+		Partial: found.Partial, PartialValues: found.PartialValues, Unexamined: eraseCandidates(found.Unexamined(plan)),
 	}
-	for _, m := range plan.Selected {
-		name := credential.Declared().Text(mask.Data(m.Name))
-		preview.Messages = append(preview.Messages, apitypes.EraseCandidate{ID: m.ID, Location: m.Location, Name: name, State: m.State, Received: m.Received})
-	}
-	preview.Coverage, err = b.Coverage(ctx, r.Filter)
+	preview.Coverage, err = b.ErasureCoverage(ctx, r.Filter)
 	return preview, err
+}
+
+func eraseCandidates(messages []api.Message) []apitypes.EraseCandidate {
+	all := make([]apitypes.EraseCandidate, len(messages))
+	for i, m := range messages {
+		name := credential.Declared().Text(mask.Data(m.Name))
+		all[i] = apitypes.EraseCandidate{ID: m.ID, Location: m.Location, Name: name, State: m.State, Received: m.Received, Matched: m.Matched}
+	}
+	return all
 }
 
 // EraseMessages implements api.Eraser.
 func (b *backend) EraseMessages(ctx context.Context, r apitypes.EraseRequest) (*apitypes.EraseReply, error) {
 	slices.Sort(r.IDs)
-	plan, err := b.planErase(ctx, r.Filter, func(id string) bool {
+	found, plan, err := b.planErase(ctx, r.Filter, func(id string) bool {
 		_, confirmed := slices.BinarySearch(r.IDs, id)
 		return confirmed
 	})
@@ -81,25 +87,24 @@ func (b *backend) EraseMessages(ctx context.Context, r apitypes.EraseRequest) (*
 	if err := b.erasures.Add(slices.Sorted(maps.Keys(plan.Locations))); err != nil {
 		return nil, api.Unavailable("%s cannot store the list of erased messages: %v; try again on another node", b.node.name, err)
 	}
-	return &apitypes.EraseReply{Erased: len(plan.Locations), Unfinished: len(plan.Unfinished), Unconfirmed: b.erasures.Confirm(ctx)}, nil
+	return &apitypes.EraseReply{
+		Erased: len(plan.Locations), Unfinished: len(plan.Unfinished), Unexamined: len(found.Unexamined(plan)), Unconfirmed: b.erasures.Confirm(ctx),
+	}, nil
 }
 
 // planErase plans the erasure of the confirmed messages that match a filter.
-func (b *backend) planErase(ctx context.Context, f api.MessageFilter, confirmed func(id string) bool) (*erasure.Plan, error) {
-	var matches []api.Message
-	err := b.ExportMessages(ctx, f, func(m *api.Message) error {
-		if m.ID != "" {
-			matches = append(matches, api.Message{ID: m.ID, Location: m.Location, Name: m.Name, State: m.State, Received: m.Received})
-		}
-		if len(matches) > api.MaxMessages {
-			return api.BadRequest("more than %d messages match; select a shorter period", api.MaxMessages)
-		}
-		return nil
-	})
+func (b *backend) planErase(ctx context.Context, f api.MessageFilter, confirmed func(id string) bool) (*erasure.Selection, *erasure.Plan, error) {
+	found, err := b.SelectForErasure(ctx, f)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return erasure.NewPlan(ctx, matches, confirmed, b.Relatives)
+	plan, err := erasure.NewPlan(ctx, found.Matches, confirmed, b.Relatives)
+	if err != nil {
+		return nil, nil, err
+	}
+	attempts, err := b.EarlierAttempts(ctx, plan.Items)
+	maps.Copy(plan.Locations, attempts)
+	return found, plan, err
 }
 
 // recordErase adds an event for each location. It omits the search, which may be personal data.

@@ -42,8 +42,7 @@ func (f *finder) gatherEach(messages []string) error {
 func Description(message, name string, size int64, properties map[string]string) Record {
 	st := Entry{Message: message, Name: truncate(name, maxKey), Size: size}
 	if len(properties) > 0 {
-		st.Context = map[string]string{}
-		eachStoredProperty(properties, maxContext, func(key, value, mark string) { st.Context[key] = value + mark })
+		st.Context = storedProperties(properties)
 	} else {
 		st.At = time.Now() // Merge prefers the earlier record, which should be one with properties
 	}

@@ -114,8 +114,8 @@ func frame(b []byte) (payload []byte, length int, err error) {
 // head holds the leading fields of a step, which are all that a search needs. The slices alias
 // the payload.
 type head struct {
-	at                int64
-	message, location []byte
+	at                     int64
+	message, location, key []byte
 }
 
 func decodeHead(payload []byte) (head, error) {
@@ -123,7 +123,7 @@ func decodeHead(payload []byte) (head, error) {
 		return head{}, errDamaged
 	}
 	r := reader[[]byte]{rest: payload[8:]}
-	h := head{at: int64(binary.LittleEndian.Uint64(payload)), message: r.bytes(), location: r.bytes()}
+	h := head{at: int64(binary.LittleEndian.Uint64(payload)), message: r.bytes(), location: r.bytes(), key: r.bytes()}
 	if r.bad {
 		return head{}, errDamaged
 	}

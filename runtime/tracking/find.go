@@ -25,7 +25,8 @@ type finder struct {
 	s            *Store
 	q            Query
 	words        search.Query
-	locations    []string // empty selects all
+	locations    []string        // empty selects all
+	keys         map[string]bool // empty selects all
 	parts        []part
 	since, until int64
 
@@ -55,6 +56,10 @@ func newFinder(s *Store, q Query, parts []part) *finder {
 		for _, name := range append([]string{q.Location}, q.FormerNames...) {
 			f.locations = append(f.locations, truncate(name, maxName))
 		}
+	}
+	f.keys = make(map[string]bool, len(q.Keys))
+	for _, key := range q.Keys {
+		f.keys[truncate(key, maxKey)] = true
 	}
 	f.q.Limit = q.limit()
 	return f
@@ -173,11 +178,12 @@ func (f *finder) isNewest(message []byte, at position) (bool, error) {
 	return false, nil
 }
 
-// wanted reports whether the step matches the query's location and time.
+// wanted reports whether the step matches the query's location, time and keys.
 func (f *finder) wanted(h head) bool {
 	inPeriod := h.at >= f.since && h.at < f.until
 	atLocation := len(f.locations) == 0 || slices.Contains(f.locations, string(h.location))
-	return inPeriod && atLocation
+	hasKey := len(f.keys) == 0 || f.keys[string(h.key)]
+	return inPeriod && atLocation && hasKey
 }
 
 // gather collects the message's steps, and adds its record to the result if one of them

@@ -30,6 +30,8 @@ type Query struct {
 	FormerNames []string
 	// Message is a message's ID; empty selects all.
 	Message string
+	// Keys, if not empty, selects the messages with one of these keys.
+	Keys []string
 	// IDPrefix selects the messages whose ID starts with it, however short it is. It implies ByArrival.
 	IDPrefix string
 	// Text selects the messages that have it in a field, as package searchable defines them. It implies ByArrival.

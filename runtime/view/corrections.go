@@ -15,7 +15,7 @@ import (
 // ledger has forgotten the fate, which is then nil.
 func linkCorrection(m *api.Message, fate *pb.Fate) {
 	m.Replaces = cmp.Or(fate.GetCorrection().GetReplaces(), m.Context[apitypes.ReplacesProperty])
-	m.ReplacedBy = fate.GetCorrection().GetReplacedBy()
+	m.ReplacedBy = cmp.Or(fate.GetCorrection().GetReplacedBy(), m.ReplacedBy)
 	for _, step := range m.History {
 		if step.Kind == apitypes.StepReplaced {
 			m.ReplacedBy = strings.TrimPrefix(step.Text, apitypes.ReplacedByPrefix)

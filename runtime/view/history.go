@@ -12,6 +12,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/internal/historypages"
+	"github.com/fairlead-io/fairlead/runtime/internal/manifest"
 	"github.com/fairlead-io/fairlead/runtime/internal/peererr"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
@@ -163,6 +164,9 @@ func (v *View) HistoryHere(ctx context.Context, r *peerpb.HistoryRequest) (recor
 		return page.Records, false, err
 	}
 	q := v.localQuery(r)
+	if r.GetCopies() {
+		return manifest.Searcher{Node: v.cfg.Node, Store: v.cfg.History, Identity: v.cfg.Identity}.Search(ctx, q)
+	}
 	page, err := v.eachStore(func(s *tracking.Store) (tracking.Page, error) {
 		records, truncated, err := s.Query(ctx, q)
 		return q.Page(records, truncated), err

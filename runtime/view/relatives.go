@@ -26,7 +26,7 @@ func (v *View) Relatives(ctx context.Context, messages []string) (map[string]era
 		}
 		for i, m := range v.items().messagesOf(ctx, &api.MessageFilter{}, page.Records) {
 			r := &page.Records[i]
-			found[m.ID] = erasure.Relatives{State: m.State, Cause: containerOf(r), Derived: derivedFrom(r)}
+			found[m.ID] = erasure.Relatives{State: m.State, Key: m.Key, Cause: containerOf(r), Derived: derivedFrom(r)}
 		}
 	}
 	return found, nil

@@ -106,11 +106,7 @@ func (v *View) localQuery(request *peerpb.HistoryRequest) tracking.Query {
 		wanted = "" // the store selects the steps with that name
 	}
 	selects := func(location string) bool { return selectsLocation(wanted, request.GetApplications(), location) }
-	keys := slices.Sorted(slices.Values(request.GetKeys()))
 	q.Match = func(r *tracking.Record) bool {
-		if _, listed := slices.BinarySearch(keys, r.Key); len(keys) > 0 && !listed {
-			return false
-		}
 		kind := request.GetStepKind()
 		if kind != "" && !hasStep(r, kind) {
 			return false

@@ -70,7 +70,13 @@ func (x *items) resolveUnknown(ctx context.Context, messages []api.Message, reco
 			m.State = api.MessageSettled
 		}
 	}
+	var attempts []*api.Message
 	for _, m := range x.resolveStored(ctx, slices.DeleteFunc(unknown, isKnown)) {
 		m.Reason = reasonUnknown
+		if x.wasNeverSent(recordOf[m.ID]) {
+			setNotSent(m)
+			attempts = append(attempts, m)
+		}
 	}
+	x.linkAttempts(ctx, attempts)
 }

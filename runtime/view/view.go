@@ -21,6 +21,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
 	"github.com/fairlead-io/fairlead/runtime/placement"
+	"github.com/fairlead-io/fairlead/runtime/secrets"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
@@ -37,6 +38,8 @@ type Config struct {
 	UpgradeBlocker func() *alerts.UpgradeBlocker
 	// History is this node's message history.
 	History *tracking.Store
+	// Identity, if not nil, decrypts the properties of its stored copies.
+	Identity *secrets.Identity
 	// Journal, if not nil, is this node's copy of the cluster's journal. It requires CatchUp, which returns
 	// once this node has applied every entry that was committed before.
 	Journal *journal.Store

@@ -86,9 +86,9 @@ func (s *search) filter(zone *time.Location) (f api.MessageFilter, err error) {
 		return f, err
 	}
 	f = m.Filter
-	onlyFinished := s.Outcome != "" || s.State == api.MessageSettled || s.State == apitypes.MessageUnknown
+	onlyFinished := s.Outcome != "" || slices.Contains([]string{api.MessageSettled, apitypes.MessageNotSent, apitypes.MessageUnknown}, s.State)
 	if s.historyGiven && !s.History && f.History && !onlyFinished { // the API's text search always includes them
-		f.Where = cmp.Or(f.Where, "true") + ` && state != "settled" && state != "unknown"`
+		f.Where = cmp.Or(f.Where, "true") + ` && !(state in ["settled", "not-sent", "unknown"])`
 	} else {
 		s.History = f.History
 	}

@@ -51,6 +51,8 @@ type Failure struct {
 	Reason                 string
 	// Input is the message or part that the step failed on. It is set only with Options.Observer.
 	Input *adapterpb.Message
+	// Properties are those that earlier steps had set on the message, or on the part that has failed it.
+	Properties map[string]string
 
 	rewrittenBy int // as in run
 }

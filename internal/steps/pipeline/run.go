@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"maps"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/status"
@@ -43,6 +45,8 @@ type run struct {
 	// rewrittenBy is the number of the last step that replaced the whole message's content, or 0.
 	// Positions then refer to that step's output, and not to what was received.
 	rewrittenBy int
+	// whole is the message as the latest step got it, before any split.
+	whole *entry
 }
 
 func (c *Chain) run(ctx context.Context, m *adapterpb.Message, o Options) (*Result, error) {
@@ -123,11 +127,24 @@ type queued struct {
 func (s *stage) describe(err error) error {
 	if f, ok := errors.AsType[*Failure](err); ok {
 		f.rewrittenBy = s.rewrittenBy
+		f.Properties = s.found()
 		if s.Observer != nil && s.culprit != nil {
 			f.Input = messageOf(s.root, s.culprit)
 		}
 	}
 	return err
+}
+
+// found returns the properties that earlier steps have set. A part's name and position are not its message's.
+func (s *stage) found() map[string]string {
+	found := map[string]string{}
+	maps.Copy(found, s.whole.GetContext())
+	for name, value := range s.culprit.GetContext() {
+		if !strings.HasPrefix(name, "fairlead.") {
+			found[name] = value
+		}
+	}
+	return found
 }
 
 func (s *stage) processAll(ctx context.Context, in *entryList) error {
@@ -153,6 +170,9 @@ func (s *stage) processAll(ctx context.Context, in *entryList) error {
 func (s *stage) enqueue(e *entry) error {
 	q := queued{entry: e, index: s.seen}
 	s.seen++
+	if s.inputParts == 0 {
+		s.whole = e
+	}
 	s.bytes += e.SizeVT()
 	if e.GetKind() == adapterpb.StepResult_PASSED {
 		q.input = messageOf(s.root, e)

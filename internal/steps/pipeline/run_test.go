@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime"
 	"slices"
 	"strconv"
@@ -400,7 +401,10 @@ func TestFailureHasItsStepAndPositions(t *testing.T) {
 			got = only.Failure
 		}
 		want := Failure{Step: "step 2 (check)", Number: 2, Position: "part 1 (record 3 of the part)", Part: "part 1", Within: "record 3", Reason: "bad"}
-		if got == nil || *got != want {
+		if !skips {
+			want.Properties = map[string]string{}
+		}
+		if got == nil || !reflect.DeepEqual(*got, want) {
 			t.Errorf("with SkipBadParts %v: got %#v (%v), want %#v", skips, got, err, want)
 		}
 	}

@@ -36,13 +36,16 @@ const (
 	MessageDiscarded = "discarded"
 	// MessageSettled is complete. It appears only in the history.
 	MessageSettled = "settled"
+	// MessageNotSent was interrupted before it was routed. It appears only in the history. Once its item has been
+	// received again, only a filter for this state or for its ID selects it.
+	MessageNotSent = "not-sent"
 	// MessageUnknown is not being delivered, and its history has no outcome. It appears only in the history.
 	MessageUnknown = "unknown"
 )
 
 // MessageStates are the states GET /v1/messages filters by.
 var MessageStates = []string{MessageSuspended, MessageInDoubt, MessageHeld, MessageInFlight, MessageDelivered,
-	MessageDiscarded, MessageSettled, MessageUnknown}
+	MessageDiscarded, MessageSettled, MessageNotSent, MessageUnknown}
 
 const (
 	// defaultMessages is the default of MessageFilter.Limit.
@@ -72,7 +75,7 @@ type MessageFilter struct {
 	// SHA256, in hexadecimal, selects the messages that had a body or an attachment with this checksum, as they were
 	// received or as a port sent them. It implies History.
 	SHA256 string `json:"sha256,omitempty"`
-	// State is one of MessageStates. MessageSettled and MessageUnknown imply History.
+	// State is one of MessageStates. MessageSettled, MessageNotSent and MessageUnknown imply History.
 	State string `json:"state,omitempty"`
 	// Outcome is one of Outcomes, and implies History. Together with Port, it is the outcome at that port.
 	Outcome string `json:"outcome,omitempty"`
@@ -113,7 +116,8 @@ type MessageMatcher struct {
 	Filter MessageFilter
 	where  cel.Program
 	// Pointers keep this released type comparable.
-	text, search *search.Query
+	text, search           *search.Query
+	exactText, exactSearch *search.Exact
 	// applications is Filter.Application between commas.
 	applications string
 }
@@ -157,6 +161,7 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	}
 	f.ID, f.SHA256 = strings.ToLower(f.ID), strings.ToLower(f.SHA256)
 	m := &MessageMatcher{Filter: f, text: new(search.Phrase(f.Text)), search: &query, applications: "," + f.Application + ","}
+	m.exactText, m.exactSearch = new(search.ExactPhrase(f.Text)), new(search.ParseExact(f.Search))
 	if f.Where == "" {
 		return m, nil
 	}
@@ -182,11 +187,17 @@ func (m *MessageMatcher) Matches(msg *Message) (bool, error) {
 	return m.evalWhere(msg)
 }
 
-func isHistoryState(state string) bool { return state == MessageSettled || state == MessageUnknown }
+func isHistoryState(state string) bool {
+	return state == MessageSettled || state == MessageNotSent || state == MessageUnknown
+}
 
 func (m *MessageMatcher) matchesState(msg *Message) bool {
 	f := &m.Filter
 	if isHistoryState(msg.State) && !f.History {
+		return false
+	}
+	receivedAgain := msg.State == MessageNotSent && msg.ReplacedBy != ""
+	if receivedAgain && f.State == "" && f.ID == "" {
 		return false
 	}
 	inState := f.State == "" || f.State == msg.State

@@ -78,7 +78,8 @@ type Message struct {
 	// ResendOf is the ID of the message that this one is a resent copy of.
 	ResendOf string `json:"resend_of,omitempty"`
 	// Replaces is the ID of the message that this one corrects, and ReplacedBy is the ID of its own
-	// correction. ReplacedBy is returned only for a single message.
+	// correction, which is returned only for a single message. In the state not-sent, ReplacedBy is the
+	// message that the item became when it was received again.
 	Replaces   string `json:"replaces,omitempty"`
 	ReplacedBy string `json:"replaced_by,omitempty"`
 	// Overtaken means that the message is suspended, and a newer version of its record or a later batch has

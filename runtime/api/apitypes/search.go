@@ -27,6 +27,21 @@ func masked(field string) string { return credential.Declared().Text(mask.Data(f
 // must include its context and history.
 func (m *MessageMatcher) Matched(msg *Message) (matched []Match) {
 	found, _ := m.findText(msg)
+	return matchesOf(found)
+}
+
+// MatchedExactly is like Matched, but Text and each word of Search must be a whole value. ok is false if they are not.
+func (m *MessageMatcher) MatchedExactly(msg *Message) (matched []Match, ok bool) {
+	if !m.Filter.HasText() {
+		return nil, true
+	}
+	fields := maskFields(msg.fields())
+	text, hasText := m.exactText.Find(fields)
+	words, hasWords := m.exactSearch.Find(fields)
+	return matchesOf(append(text, words...)), hasText && hasWords
+}
+
+func matchesOf(found []search.Field) (matched []Match) {
 	for _, f := range found {
 		if match := (Match{f.Name, f.Value}); !slices.Contains(matched, match) {
 			matched = append(matched, match)

@@ -14,7 +14,7 @@ const maxPlanned = 1_000_000
 
 // Relatives describes a message and those that share its data.
 type Relatives struct {
-	State string
+	State, Key string
 	// Cause is the message whose stored content includes this one: a part's item, or a response's request.
 	Cause string
 	// Derived lists its parts, responses and resent copies.
@@ -28,16 +28,18 @@ type Lookup func(ctx context.Context, messages []string) (map[string]Relatives, 
 type Plan struct {
 	// Selected has the matches that can be erased.
 	Selected []api.Message
+	// Items has the outermost cause of each, or the match itself.
+	Items []api.Message
 	// Locations has the location of each message to erase, by ID.
 	Locations map[string]string
 	// Unfinished has the IDs of the messages that are left alone.
 	Unfinished map[string]bool
 }
 
-// isFinished reports whether a message in the state can be erased. That includes the state unknown, because no
-// node will continue such a message.
+// isFinished reports whether a message in the state can be erased. That includes the states not-sent and
+// unknown, because no node will continue such a message.
 func isFinished(state string) bool {
-	return slices.Contains([]string{api.MessageSettled, api.MessageDelivered, api.MessageDiscarded, apitypes.MessageUnknown}, state)
+	return slices.Contains([]string{api.MessageSettled, api.MessageDelivered, api.MessageDiscarded, apitypes.MessageNotSent, apitypes.MessageUnknown}, state)
 }
 
 // NewPlan adds to the confirmed matches of a search their causes, and everything derived from them. The other
@@ -51,7 +53,7 @@ func NewPlan(ctx context.Context, matches []api.Message, confirmed func(id strin
 	p := &Plan{Locations: map[string]string{}, Unfinished: map[string]bool{}}
 	derived := map[string]string{}
 	for _, m := range matches {
-		lineage := append(causesOf(m.ID, known), m.ID)
+		lineage := append([]string{m.ID}, causesOf(m.ID, known)...)
 		if !isFinished(m.State) || slices.ContainsFunc(lineage, isOpen) {
 			p.Unfinished[m.ID] = true
 			continue
@@ -60,6 +62,10 @@ func NewPlan(ctx context.Context, matches []api.Message, confirmed func(id strin
 			continue
 		}
 		p.Selected = append(p.Selected, m)
+		item := lineage[len(lineage)-1]
+		if _, listed := p.Locations[item]; !listed {
+			p.Items = append(p.Items, api.Message{ID: item, Location: m.Location, Key: known[item].Key})
+		}
 		for _, id := range lineage {
 			p.Locations[id] = m.Location
 		}

@@ -19,6 +19,7 @@ type Answer struct {
 // QueryOf returns the part of a request that a store can apply without the ledger.
 func QueryOf(r *peerpb.HistoryRequest) tracking.Query {
 	q := tracking.Query{Message: r.GetMessage(), Location: r.GetLocation(), Limit: int(r.GetLimit()), Text: r.GetText(), Search: r.GetSearch(), ByArrival: r.GetByArrival()}
+	q.Keys = r.GetKeys()
 	q.IDPrefix, q.WithoutChecksum = r.GetIdPrefix(), r.GetWithoutChecksum()
 	if q.Text == q.IDPrefix { // release 0.8.0 repeats the prefix there, which may be too short for a search
 		q.Text = ""

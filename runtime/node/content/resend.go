@@ -11,14 +11,13 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/internal/manifest"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -26,9 +25,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 	"github.com/fairlead-io/fairlead/runtime/view"
 )
-
-// maxManifest is the size limit of a message's stored properties and part descriptions.
-const maxManifest = 16 << 20
 
 var errNoCopy = errors.New("no stored copy")
 
@@ -103,6 +99,8 @@ func (f *Finder) checkResend(ctx context.Context, m *api.Message, port string) (
 		return "", api.Conflict("cannot resend message %s: %s", m.ID, reasonErased)
 	case m.ReplacedBy != "":
 		return "", api.Conflict("message %s was replaced; resend its replacement, %s, instead", m.ID, m.ReplacedBy)
+	case m.State == apitypes.MessageNotSent:
+		return "", api.Conflict("message %s was only an attempt; its source or its sender delivers the item again", m.ID)
 	case m.State == apitypes.MessageUnknown:
 		return "", api.Conflict("the outcome of message %s is unknown; check the destination, and download it with `fairlead message content` if it is missing", m.ID)
 	case m.State != api.MessageSettled && m.State != api.MessageDelivered && m.State != api.MessageDiscarded:
@@ -233,13 +231,13 @@ func readManifest(open func(part int) (io.ReadCloser, error)) (*exchange.Message
 		return nil, err
 	}
 	defer func() { _ = body.Close() }()
-	m := &exchange.Message{}
-	data, err := io.ReadAll(io.LimitReader(body, maxManifest+1))
+	var m *exchange.Message
+	data, err := io.ReadAll(io.LimitReader(body, manifest.MaxBytes+1))
 	switch {
-	case err == nil && len(data) > maxManifest:
-		err = fmt.Errorf("they exceed %d bytes", maxManifest)
+	case err == nil && len(data) > manifest.MaxBytes:
+		err = fmt.Errorf("they exceed %d bytes", manifest.MaxBytes)
 	case err == nil:
-		err = proto.Unmarshal(data, m)
+		m, _, err = manifest.Decode(data)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read its stored properties: %w", err)
@@ -256,8 +254,8 @@ func (f *Finder) findManifest(message string) (*api.Content, error) {
 		return nil, err
 	}
 	defer func() { _ = body.Close() }()
-	if size > maxManifest {
-		return nil, fmt.Errorf("its stored properties exceed %d bytes", maxManifest)
+	if size > manifest.MaxBytes {
+		return nil, fmt.Errorf("its stored properties exceed %d bytes", manifest.MaxBytes)
 	}
 	data, err := io.ReadAll(body)
 	if err == nil && f.cfg.Identity != nil {

@@ -5,13 +5,10 @@ import (
 	"context"
 	"fmt"
 
-	"google.golang.org/protobuf/proto"
-
-	"github.com/fairlead-io/fairlead/internal/contract/credential"
-	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/internal/manifest"
 	"github.com/fairlead-io/fairlead/runtime/internal/outputs"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
@@ -79,18 +76,12 @@ func (gs *Groups) recordStep(h exchange.Event) {
 }
 
 // archive stores a copy of a message's content, and then the manifest that is needed to resend it.
-func (gs *Groups) archive(_ context.Context, m *exchange.Message) error {
-	manifest := &exchange.Message{Id: m.GetId(), Context: m.GetContext()}
+func (gs *Groups) archive(_ context.Context, m *exchange.Message, found manifest.Findings) error {
 	var sizes []int64
 	for _, p := range m.GetParts() {
 		sizes = append(sizes, p.GetSize())
-		manifest.Parts = append(manifest.Parts, withoutContent(p))
 	}
-	data, err := proto.Marshal(manifest)
-	// Other manifests stay readable after a downgrade or the loss of the identity.
-	if err == nil && gs.cfg.Identity != nil && hasCredentials(m.GetContext()) {
-		data, err = gs.cfg.Identity.Encrypt(data)
-	}
+	data, err := manifest.Encode(m, found, gs.cfg.Identity)
 	if err != nil {
 		return fmt.Errorf("encode the properties: %w", err)
 	}
@@ -104,21 +95,6 @@ func (gs *Groups) archive(_ context.Context, m *exchange.Message) error {
 		}
 	}
 	return gs.cfg.History.Content(m.GetId(), tracking.ManifestPart, bytes.NewReader(data))
-}
-
-func hasCredentials(properties map[string]string) bool {
-	for name, value := range properties {
-		if credential.Declared().Property(name, mask.Data(value)) != value {
-			return true
-		}
-	}
-	return false
-}
-
-func withoutContent(p *adapterpb.Part) *adapterpb.Part {
-	bare := proto.CloneOf(p)
-	bare.Content = nil
-	return bare
 }
 
 func (gs *Groups) archivePart(message string, i int, p *adapterpb.Part) error {

@@ -9,12 +9,14 @@
 package peerpb
 
 import (
-	proto "github.com/fairlead-io/fairlead/sdk/proto"
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+
+	proto "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 const (
@@ -760,8 +762,10 @@ type HistoryRequest struct {
 	IdPrefix string `protobuf:"bytes,40,opt,name=id_prefix,json=idPrefix,proto3" json:"id_prefix,omitempty"`
 	// See tracking.Query. Older nodes ignore it, and record no checksums.
 	WithoutChecksum bool `protobuf:"varint,41,opt,name=without_checksum,json=withoutChecksum,proto3" json:"without_checksum,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Asks for stored copies instead; see manifest.Searcher. Release 0.8.0 ignores it.
+	Copies        bool `protobuf:"varint,42,opt,name=copies,proto3" json:"copies,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HistoryRequest) Reset() {
@@ -895,6 +899,13 @@ func (x *HistoryRequest) GetIdPrefix() string {
 func (x *HistoryRequest) GetWithoutChecksum() bool {
 	if x != nil {
 		return x.WithoutChecksum
+	}
+	return false
+}
+
+func (x *HistoryRequest) GetCopies() bool {
+	if x != nil {
+		return x.Copies
 	}
 	return false
 }
@@ -2359,7 +2370,7 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\tPollReply\x12\x14\n" +
 	"\x05asked\x18\x01 \x01(\bR\x05asked\x12\x18\n" +
 	"\apreview\x18\x02 \x01(\fR\apreview\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xd0\x03\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xe8\x03\n" +
 	"\x0eHistoryRequest\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x19\n" +
@@ -2376,7 +2387,8 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\bmessages\x18  \x03(\tR\bmessages\x12\x12\n" +
 	"\x04keys\x18! \x03(\tR\x04keys\x12\x1b\n" +
 	"\tid_prefix\x18( \x01(\tR\bidPrefix\x12)\n" +
-	"\x10without_checksum\x18) \x01(\bR\x0fwithoutChecksum\"J\n" +
+	"\x10without_checksum\x18) \x01(\bR\x0fwithoutChecksum\x12\x16\n" +
+	"\x06copies\x18* \x01(\bR\x06copies\"J\n" +
 	"\n" +
 	"MessageRef\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +

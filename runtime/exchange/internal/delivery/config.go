@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
+	"github.com/fairlead-io/fairlead/runtime/internal/manifest"
 	"github.com/fairlead-io/fairlead/runtime/internal/outputs"
 	"github.com/fairlead-io/fairlead/runtime/internal/tracing"
 	"github.com/fairlead-io/fairlead/runtime/kept"
@@ -144,7 +145,7 @@ type Observers struct {
 	AddHistory       func(Event)
 	Untracked        func(location string)
 	Arrived          func(location, name string, properties map[string]string)
-	Archive          func(context.Context, *Message) error
+	Archive          func(context.Context, *Message, manifest.Findings) error
 	ArchiveOutput    func(context.Context, outputs.Output) error // nil without ArchiveAll
 	HideCredentials  func(map[string]string) map[string]string
 	Failpoint        func(Failpoint)

@@ -231,6 +231,9 @@ func (d *Delivery) prepare(ctx context.Context) error {
 		}
 	}
 	err := d.process(ctx)
+	if err == nil && d.cfg.ArchiveAll && d.stream == nil {
+		d.recorder.archiveContent(ctx, d.m)
+	}
 	large := d.steps.parts != nil || ports.SizeOf(d.m) > spool.InlineMax
 	d.activity.hold(max(ports.SizeOf(d.m), ports.SizeOf(d.steps.m)), large)
 	return err

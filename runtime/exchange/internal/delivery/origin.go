@@ -3,6 +3,7 @@ package delivery
 import (
 	"cmp"
 	"context"
+	"maps"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/growing"
@@ -48,7 +49,7 @@ type rejection struct {
 func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 	base := wholeItem{
 		recorder: &d.recorder, fate: &d.fate, reader: &d.reader, copy: &d.copy, session: session,
-		content: c.Content, orderKey: d.orderKey(), archives: d.cfg.ArchiveSuspended && !d.cfg.ArchiveAll,
+		content: c.Content, orderKey: d.orderKey(), archives: d.cfg.ArchiveSuspended || d.cfg.ArchiveAll,
 	}
 	switch c.Kind {
 	case items.Listed:
@@ -62,7 +63,7 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 		d.copy.readOnce = true
 		d.yieldsDuringRemoval = true
 	case items.Pushed:
-		base.archives = base.archives || d.cfg.ArchiveSuspendedOffers && !d.cfg.ArchiveAll
+		base.archives = base.archives || d.cfg.ArchiveSuspendedOffers
 		d.origin = &pushedItem{wholeItem: base, job: &d.job, scheduler: d.cfg.Scheduler, noticed: &d.repeatNoticed, original: !c.Recalled}
 	case items.Accepted:
 		d.origin = &request{wholeItem: base, responses: &d.responses, activity: d.activity, storesFirst: d.cfg.StoresFirst}
@@ -147,15 +148,15 @@ func (o *wholeItem) Reject(ctx context.Context, r rejection) error {
 	if o.archives {
 		rec.archiveContent(ctx, r.original)
 	}
-	item := items.Properties(rec.to.Location, rec.item)
-	delete(item, items.CorrectionProperty)
-	message := cmp.Or(r.processed, r.original).GetContext()
+	properties := items.Properties(rec.to.Location, rec.item)
+	delete(properties, items.CorrectionProperty)
+	maps.Copy(properties, rec.found.Properties)
+	maps.Copy(properties, cmp.Or(r.processed, r.original).GetContext())
 	if hide := rec.to.HideCredentials; hide != nil {
-		item = hide(item)
-		message = hide(message)
+		properties = hide(properties)
 	}
 	r.Name = rec.name()
-	r.Context = boundedContext(item, message)
+	r.Context = boundedContext(properties)
 	if r.pushed {
 		r.Context[items.PushedProperty] = "true"
 	}

@@ -23,7 +23,7 @@ type result struct {
 	// send has made the call, as one of sends.
 	sends *fanOut
 	send  *portSend
-	// journal, own and call are those of the result's delivery. call is nil for a plain response.
+	// recorder, own and call are those of the result's delivery. call is nil for a plain response.
 	recorder *recorder
 	own      *itemFate
 	call     *call
@@ -97,7 +97,7 @@ func (o *result) Reject(ctx context.Context, r rejection) error {
 			return err
 		}
 	}
-	if cfg := o.sends.cfg; cfg.ArchiveSuspended && !cfg.ArchiveAll && r.processed != nil {
+	if cfg := o.sends.cfg; cfg.ArchiveAll || cfg.ArchiveSuspended && r.processed != nil {
 		o.recorder.archiveContent(ctx, r.original)
 	}
 	o.reason = reason

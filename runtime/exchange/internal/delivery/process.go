@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
+	"github.com/fairlead-io/fairlead/runtime/internal/manifest"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -110,19 +111,22 @@ func (p *processing) run(ctx context.Context, m *Message, steps ports.Pipeline, 
 		p.m = m
 		return nil
 	}
+	rec := p.runner.recorder
+	rec.found = manifest.Findings{}
 	result, room, err := p.runner.run(ctx, steps, m, options)
 	p.room = room
 	if err != nil {
+		rec.found = rec.recordFailure("", m, err)
 		return err
 	}
-	p.runner.recorder.at(AtProcessed)
-	p.runner.recorder.recordCounts("", result)
+	rec.at(AtProcessed)
+	rec.recordCounts("", result)
 	if result.Split {
 		p.parts = &partSet{digest: result.Digest, count: result.Count, outcomes: result.Outcomes()}
 		return nil
 	}
 	only, err := result.Only()
-	p.runner.recorder.recordProcessed("", m, only.Message)
+	rec.found = manifest.Findings{Properties: rec.recordProcessed("", m, only.Message), Examined: true}
 	switch {
 	case err != nil:
 		return err

@@ -20,6 +20,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
+	"github.com/fairlead-io/fairlead/runtime/internal/manifest"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -99,7 +100,9 @@ func (d *Delivery) accept(ctx context.Context, content *adapterpb.Content) error
 	} else if to := d.recorder.to; to.Quiet && to.Untracked != nil {
 		to.Untracked(to.Location)
 	}
-	if d.cfg.ArchiveAll {
+	stepless := d.cfg.Steps == nil || d.skipsSteps
+	d.recorder.found = manifest.Findings{Examined: stepless}
+	if d.cfg.ArchiveAll && stepless { // otherwise the copy waits for what the steps find
 		d.recorder.archiveContent(ctx, d.m)
 	}
 	d.recorder.at(AtTaken)

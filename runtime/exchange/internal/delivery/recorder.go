@@ -3,8 +3,10 @@ package delivery
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/internal/manifest"
 	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -61,6 +64,8 @@ type recorder struct {
 	// While postponing is set, the message may still be dropped and get another ID, so its events wait.
 	postponing bool
 	postponed  []Event
+	// found is the result of the latest run of the location's steps, even if they have failed.
+	found manifest.Findings
 	// tally is set for a part.
 	tally *partTally
 	rows  rowQueue
@@ -167,10 +172,10 @@ func (rec *recorder) recordRouted(ports, carriedOver []string) {
 	}
 }
 
-// recordProcessed records the properties that steps have set. port is empty for the location's steps.
-func (rec *recorder) recordProcessed(port string, before, after *Message) {
+// recordProcessed records and returns the properties that steps have set. port is empty for the location's steps.
+func (rec *recorder) recordProcessed(port string, before, after *Message) map[string]string {
 	if !rec.hasHistory() {
-		return
+		return nil
 	}
 	set := map[string]string{}
 	for name, value := range after.GetContext() {
@@ -179,7 +184,7 @@ func (rec *recorder) recordProcessed(port string, before, after *Message) {
 		}
 	}
 	if len(set) == 0 {
-		return
+		return nil
 	}
 	if mask := echoMask(after.GetContext(), rec.to.HideCredentials); mask != nil { // a step may have copied a credential
 		for name, value := range set {
@@ -187,6 +192,20 @@ func (rec *recorder) recordProcessed(port string, before, after *Message) {
 		}
 	}
 	rec.addEvent(Event{Kind: "processed", Port: port, Context: set})
+	return set
+}
+
+// recordFailure is recordProcessed for the steps before the one that has failed. It does nothing for another error.
+func (rec *recorder) recordFailure(port string, before *Message, err error) (found manifest.Findings) {
+	failure, ok := errors.AsType[*pipeline.Failure](err)
+	if !ok {
+		return found
+	}
+	properties := maps.Clone(before.GetContext())
+	maps.Copy(properties, failure.Properties)
+	found.Properties = rec.recordProcessed(port, before, &Message{Context: properties})
+	found.Examined = len(found.Properties) > 0 && failure.Part == ""
+	return found
 }
 
 // maxDroppedEvents limits the events about dropped parts in one read or send.
@@ -208,10 +227,12 @@ func (rec *recorder) recordDropped(port string, all []*adapterpb.Dropped) {
 
 // archiveContent stores a copy of the content for operators. Delivery continues even if that fails.
 func (rec *recorder) archiveContent(ctx context.Context, m *Message) {
-	if m == nil || rec.to.Archive == nil {
+	if m == nil || rec.to.Archive == nil || rec.hasArchivedAll(m) {
 		return
 	}
-	if err := rec.to.Archive(ctx, m); err == nil {
+	found := rec.found
+	found.Name = rec.name()
+	if err := rec.to.Archive(ctx, m, found); err == nil {
 		rec.noteArchived(m)
 	} else if ctx.Err() == nil {
 		rec.log().Warn("cannot archive message content", "error", err)

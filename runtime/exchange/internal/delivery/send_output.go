@@ -48,6 +48,13 @@ func (rec *recorder) hasArchived(part *adapterpb.Part) bool {
 	return slices.ContainsFunc(rec.archived, func(sum []byte) bool { return bytes.Equal(sum, part.GetSha256()) })
 }
 
+// hasArchivedAll reports whether this delivery has already stored a copy of the message.
+func (rec *recorder) hasArchivedAll(m *Message) bool {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	return slices.EqualFunc(rec.archived, m.GetParts(), func(sum []byte, part *adapterpb.Part) bool { return bytes.Equal(sum, part.GetSha256()) })
+}
+
 func (rec *recorder) noteArchived(m *Message) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()

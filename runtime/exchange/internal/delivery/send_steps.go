@@ -70,6 +70,7 @@ func (s *portSend) runSteps(ctx context.Context, runner *stepRunner, source *Mes
 	s.output.track(source, s.m)
 	switch {
 	case err != nil:
+		s.recorder.recordFailure(s.port, s.m, err)
 		return s.stepsFailed(ctx, err)
 	case only.Dropped == "":
 		s.state = sendingMessage

@@ -175,9 +175,7 @@ func (d *Delivery) missingChanges() (changes []*pb.FateChange) {
 }
 
 // boundedContext returns the properties that are stored with a suspended item.
-func boundedContext(item, message map[string]string) map[string]string {
-	all := maps.Clone(item)
-	maps.Copy(all, message)
+func boundedContext(all map[string]string) map[string]string {
 	kept := map[string]string{}
 	size := 0
 	// Properties such as mail.subject come before the many of the form mail.header.NAME.
