@@ -39,11 +39,6 @@ func TestClassicWithJMS(t *testing.T) {
 			t.Errorf("the port reports %v", got)
 		}
 	})
-	t.Run("warns of a subscription that is not durable", func(t *testing.T) {
-		if note := b.location(t, map[string]any{"queue": "topic://ticks"}).WaitNote("in"); !strings.Contains(note, "set consumer") {
-			t.Errorf("the location reports %q", note)
-		}
-	})
 }
 
 func (b activeMQ) runShared(t *testing.T) {

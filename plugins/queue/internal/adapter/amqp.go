@@ -99,7 +99,7 @@ func (q *amqpDriver) subscriptionProblems(p *receiveProperties) []error {
 		err = sdk.PropertyErrorf("consumer", "must not contain |")
 	case p.Topic != "" && p.Sessions > 0:
 		err = sdk.PropertyErrorf("sessions", "is not supported with topic; on Azure Service Bus, set queue: TOPIC/Subscriptions/NAME")
-	case p.Topic != "" && p.Consumer == "" && !p.AllowLoss:
+	case isTopic && p.Consumer == "" && !p.AllowLoss && !amqp10.IsQualified(p.Queue):
 		err = sdk.PropertyErrorf("consumer", "is required, because only a durable subscription gets the messages published while the location is not connected; choose a name for it, or set allow_loss: true")
 	}
 	return []error{err}

@@ -221,9 +221,7 @@ func (b *broker) check(ctx context.Context, c *conn, at mq.Target, source bool) 
 		return b.checkRabbit3(ctx, c, at.Queue)
 	case c.rabbit == 4:
 		return b.checkRabbit4(ctx, c, at.Queue, source)
-	case source:
-		b.cfg.warnIfNotDurable()
-	case c.product == artemis:
+	case !source && c.product == artemis:
 		return c.checkArtemisTarget(ctx, at)
 	}
 	return nil

@@ -40,16 +40,8 @@ func (c *Config) clientID() string {
 	return "fairlead-" + strings.TrimPrefix(c.Queue, TopicPrefix) + "-" + c.Subscription
 }
 
-// warnIfNotDurable reports a subscription that ends with its connection.
-func (c *Config) warnIfNotDurable() {
-	isTopic := c.Topic || strings.HasPrefix(c.Queue, TopicPrefix)
-	if isTopic && c.Subscription == "" && !isQualified(c.Queue) && !c.AllowLoss {
-		c.warn(c.Queue, fmt.Sprintf("%q is a topic, so the location misses every message published while it is not connected; set consumer to a name for a durable subscription, or set allow_loss: true", c.Queue))
-	}
-}
-
-// isQualified reports whether an address has Artemis's form ADDRESS::QUEUE.
-func isQualified(address string) bool { return strings.Contains(address, "::") }
+// IsQualified reports whether an address has Artemis's form ADDRESS::QUEUE.
+func IsQualified(address string) bool { return strings.Contains(address, "::") }
 
 // linkAddress returns the broker's address of a queue or topic.
 func (c *conn) linkAddress(to mq.Target) string {
@@ -81,7 +73,7 @@ func (c *conn) subscribe(ctx context.Context, topic mq.Target, name string) (*am
 // targetCapabilities returns the capabilities of a sending link. With none, Artemis uses the address's
 // own routing type. With the wrong one, it confirms a message to ADDRESS::QUEUE and drops it.
 func (c *conn) targetCapabilities(to mq.Target) []string {
-	if c.product == artemis && isQualified(to.Queue) {
+	if c.product == artemis && IsQualified(to.Queue) {
 		return nil
 	}
 	return []string{kindOf(to)}
@@ -100,7 +92,7 @@ func (c *conn) checkArtemisTarget(ctx context.Context, to mq.Target) error {
 	if err == nil {
 		return link.Close(ctx)
 	}
-	if c.isWrongKind(err) || isQualified(to.Queue) && conditionOf(err) == amqp.ErrCondNotFound {
+	if c.isWrongKind(err) || IsQualified(to.Queue) && conditionOf(err) == amqp.ErrCondNotFound {
 		return c.linkError(to, err)
 	}
 	return nil // the user may have only the send permission
