@@ -35,7 +35,7 @@ func SecureSMTP(ctx context.Context, conn net.Conn, cfg *tls.Config, implicit bo
 // TrySTARTTLS sets up opportunistic TLS (RFC 7435) on a new connection: it accepts any certificate, and
 // continues unencrypted if the server declines. The result starts with the server's greeting.
 func TrySTARTTLS(ctx context.Context, conn net.Conn, serverName, helloName string) (net.Conn, error) {
-	cfg := &tls.Config{ServerName: serverName, InsecureSkipVerify: true} //nolint:gosec // the alternative is no encryption
+	cfg := &tls.Config{ServerName: serverName, InsecureSkipVerify: true} // the alternative is no encryption
 	secured, err := SecureSMTP(ctx, conn, cfg, false, helloName)
 	reply, refused := errors.AsType[*smtp.SMTPError](err)
 	if errors.Is(err, ErrNoStartTLS) || refused && slices.Contains(declinesTLS, reply.Code) {
