@@ -294,6 +294,7 @@ chaos: all servers
 	FAIRLEAD_RANGE=lookups FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -run TestSeeds ./integration/combinations
 	FAIRLEAD_RANGE=restores FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -run TestSeeds ./integration/combinations
 	FAIRLEAD_RANGE=power FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -run TestSeeds ./integration/combinations
+	FAIRLEAD_RANGE=erasures FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -run TestSeeds ./integration/combinations
 	FAIRLEAD_SEEDS=20 $(GO) test -count=1 -timeout 120m -v ./integration/tables
 
 # soak: traffic between all adapters for SOAK (30m), with faults, checking for resource growth

@@ -396,6 +396,7 @@ parts:
     tests:
       - integration/combinations TestSeeds/accounts
       - integration/combinations TestSeeds/crashes
+      - integration/combinations TestSeeds/erasures
       - integration/combinations TestSeeds/partners
       - integration/combinations TestSeeds/power
       - integration/combinations TestSeeds/restores

@@ -8,7 +8,8 @@
 // is a named test.
 //
 // At the end, each node's receipts must match the bytes that arrived, and its outcomes the truth; see
-// proof_test.go.
+// proof_test.go. If a step extracts order numbers, a search for each must find one message, and an erasure must
+// remove exactly one customer; see erasures_test.go.
 //
 // Seeds are divided into named ranges, which ranges_test.go describes.
 // Some ranges also check names and encodings, and that no input waits for an unrelated one.

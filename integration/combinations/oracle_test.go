@@ -31,6 +31,8 @@ const (
 	unanswered  = "unanswered"  // a sender gets no final answer although the outcome is known
 	rerun       = "rerun"       // a call that the reply_from port had refused ran again
 	leftover    = "leftover"    // a temporary file or a claim remains at the end
+	miscounted  = "miscounted"  // a search for an input does not find exactly one message with an outcome
+	leaked      = "leaked"      // an erasure has missed a customer's data, or erased another's
 	refused     = "refused"     // a valid deployment was refused
 	accepted    = "accepted"    // an invalid deployment was accepted
 	failed      = "failed"      // a command failed, or a process panicked

@@ -30,6 +30,7 @@ const (
 	lookupSeeds      = 38000
 	restoreSeeds     = 40000
 	powerSeeds       = 42000
+	erasureSeeds     = 44000
 )
 
 const (
@@ -163,6 +164,13 @@ var seedRanges = []seedRange{
 		first:    powerSeeds,
 		generate: generatePowerCuts,
 		sample:   []uint64{0, 5, 7}, // the second cuts an FTP source, and the third has batches on three nodes
+	},
+	{
+		name:     "erasures",
+		about:    "a step extracts an order number and a customer; also searches for each order, and erases a customer during a kill",
+		first:    erasureSeeds,
+		generate: generateErasures,
+		sample:   []uint64{0, 3}, // one node; three nodes with a split
 	},
 }
 

@@ -498,7 +498,10 @@ func (r *run) finish() error {
 	for _, found := range r.judge(true) {
 		r.report(found.kind, "%s", found.detail)
 	}
-	return r.checkProof(last != nil)
+	if err := r.checkProof(last != nil); err != nil || !r.extractsOrders() {
+		return err
+	}
+	return errors.Join(r.checkSearches(), r.checkErasure())
 }
 
 // unfinished returns something that must not remain at the end of a run.

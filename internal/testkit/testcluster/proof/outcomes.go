@@ -2,6 +2,7 @@ package proof
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
@@ -93,7 +94,9 @@ func (c *checker) checkMessage(m *apitypes.Message) {
 	consistent := true
 	switch m.Outcome {
 	case "":
-		if !c.Busy {
+		if m.State == apitypes.MessageNotSent {
+			c.checkNotSent(m)
+		} else if !c.Busy {
 			c.report(FalseOutcome, m, "is %s and has no outcome, although no delivery is pending", m.State)
 		}
 		return
@@ -114,6 +117,15 @@ func (c *checker) checkMessage(m *apitypes.Message) {
 	}
 	if want := c.OutcomeOf(m); want != "" && want != m.Outcome && !c.hasSuccessor(m) {
 		c.report(FalseOutcome, m, "is %s, want %s; its ports are %s", m.Outcome, want, describePorts(m))
+	}
+}
+
+// checkNotSent requires that no file at a destination is named after an interrupted attempt.
+func (c *checker) checkNotSent(m *apitypes.Message) {
+	for name, d := range c.Destinations {
+		if slices.ContainsFunc(d.arrivals, func(a *Arrival) bool { return strings.Contains(a.Name, m.ID) }) {
+			c.report(FalseOutcome, m, "is not sent, but has arrived at %s", name)
+		}
 	}
 }
 
