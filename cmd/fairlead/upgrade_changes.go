@@ -2,8 +2,6 @@ package main
 
 import (
 	"maps"
-	"net"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -19,28 +17,6 @@ type defaultChange struct {
 	// isStep means that the user may have to act before the upgrade.
 	isStep  bool
 	affects func(e previewedEndpoint) bool
-}
-
-type previewedEndpoint struct {
-	adapter string
-	sends   bool
-	// replies means that a location names the port in reply_from.
-	replies    bool
-	properties map[string]any
-	steps      []config.Step
-}
-
-func (e previewedEndpoint) uses(adapters ...string) bool { return slices.Contains(adapters, e.adapter) }
-func (e previewedEndpoint) sets(property string) bool    { return e.properties[property] != nil }
-
-func (e previewedEndpoint) hasDefaultWait() bool {
-	return !e.sends && !slices.ContainsFunc([]string{"stable_for", "max_write_pause", "done_file"}, e.sets)
-}
-
-func (e previewedEndpoint) isLocal() bool {
-	address, _ := e.properties["address"].(string)
-	host := (&url.URL{Host: address}).Hostname()
-	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
 
 var defaultChanges = []defaultChange{
@@ -94,6 +70,79 @@ var defaultChanges = []defaultChange{
 		since: "0.9", subject: "Waiting for local writers", isStep: true,
 		text:    "A file that is not renamed into a local directory is picked up after it has not changed for 30s, or 65s on NFS. Set stable_for or done_file to wait less.",
 		affects: func(e previewedEndpoint) bool { return e.hasDefaultWait() && e.uses("file") },
+	},
+	{
+		since: "0.9", subject: "Unencrypted logins", isStep: true,
+		text:    "The endpoint stops unless it uses TLS. To keep the login unencrypted, deploy tls: none right after the upgrade.",
+		affects: previewedEndpoint.sendsCleartextLogin,
+	},
+	{
+		since: "0.9", subject: "Skipped attachments", isStep: true,
+		text: "A skipped attachment is suspended instead of being deleted with its email. After the upgrade, list those that may go in discard_parts.",
+		affects: func(e previewedEndpoint) bool {
+			skips := e.properties["content"] == "body" || e.setsAny("part_names", "part_types", "part_min_size", "part_max_size")
+			return skips && e.deletesEmails()
+		},
+	},
+	{
+		since: "0.9", subject: "Opened emails",
+		text: "A new email is delivered even if a user has opened it, and marking it as unread does not resend it. Set search: unseen to go by the flag.",
+		affects: func(e previewedEndpoint) bool {
+			after := e.properties["after_delivery"]
+			return e.uses("imap") && (after == nil || after == "mark") && e.properties["search"] != "unseen"
+		},
+	},
+	{
+		since: "0.9", subject: "Brokers that discard", isStep: true,
+		text: "The port waits if its status warns that the stream or queue can lose messages. Change the broker's setting, or set allow_loss: true.",
+		affects: func(e previewedEndpoint) bool {
+			return e.sends && e.uses("queue") && e.properties["allow_loss"] != true && e.setsAny("stream", "queue") && e.text("broker") != "embedded:"
+		},
+	},
+	{
+		since: "0.9", subject: "Topic subscriptions", isStep: true,
+		text: "The location stops without a durable subscription. Set consumer, or allow_loss: true.",
+		affects: func(e previewedEndpoint) bool {
+			return !e.sends && e.uses("queue") && strings.HasPrefix(e.text("queue"), "topic://") && !e.setsAny("consumer", "allow_loss")
+		},
+	},
+	{
+		since: "0.9", subject: "Updates of no row", isStep: true,
+		text: "An UPDATE that matches no row suspends its message. Set if_no_rows: ignore if that is expected.",
+		affects: func(e previewedEndpoint) bool {
+			return e.uses("sql") && !e.sets("if_no_rows") && slices.Contains(strings.Fields(strings.ToUpper(e.text("statement"))), "UPDATE")
+		},
+	},
+	{
+		since: "0.9", subject: "Errors in a 2xx response",
+		text:    `A SOAP fault, GraphQL errors or "success": false suspend the message. Set expect if that is no failure.`,
+		affects: func(e previewedEndpoint) bool { return e.sends && e.uses("http") && !e.replies && !e.sets("soap") },
+	},
+	{
+		since: "0.9", subject: "Outbox order", isStep: true,
+		text:    "Events are delivered in order, and a suspended one holds the rest. Set ordered: false if they are independent. The location stops if its key is a random UUID; start key with an increasing column.",
+		affects: func(e previewedEndpoint) bool { return e.uses("sql") && e.sets("outbox") },
+	},
+	{
+		since: "0.9", subject: "HL7 order",
+		text: "The messages of a file are sent one at a time. Set record_order: ignore if they are independent.",
+		affects: func(e previewedEndpoint) bool {
+			return !e.sends && config.ReceiveLocation{Steps: e.steps}.OrdersParts()
+		},
+	},
+	{
+		since: "0.9", subject: "Changed records", isStep: true,
+		text: "A record that changes is delivered again, and the location stops if all records change at every poll. After the upgrade, list fields such as the current time under volatile.",
+		affects: func(e previewedEndpoint) bool {
+			paging, _ := e.properties["paging"].(map[string]any)
+			incremental := e.sets("since") || paging["delta"] != nil || paging["resume"] == true
+			return e.uses("http-poll") && e.sets("records") && !incremental
+		},
+	},
+	{
+		since: "0.9", subject: "Further pages", isStep: true,
+		text:    "If the server announces a next page, the location follows its link or stops. Set paging to match the API.",
+		affects: func(e previewedEndpoint) bool { return e.uses("http-poll") && !e.sets("paging") },
 	},
 }
 
