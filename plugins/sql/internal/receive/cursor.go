@@ -1,6 +1,7 @@
 package receive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,7 +132,7 @@ func (c *cursor) listAhead(ctx context.Context) error {
 		return err
 	}
 	all, more, err := s.behind(c.saved.Through).list(ctx, min(c.p.MaxRows, maxWindow)+len(c.saved.Early))
-	if err != nil {
+	if err = cmp.Or(err, c.checkKeyOrder(all)); err != nil {
 		return err
 	}
 	ahead, err := c.untilNow(ctx, all)

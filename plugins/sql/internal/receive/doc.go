@@ -26,9 +26,9 @@
 //
 // A cursor's checks for skipped rows are only a safety net. They miss a row that enters a counted range
 // as another leaves it, and can only report one that enters while no process knows the range's rows.
-// A reload after TRUNCATE raises an alert on PostgreSQL, and on MySQL with the
-// PROCESS privilege. A reload after DELETE is noticed only if the first row differs, and can be told
-// from an UPDATE only on PostgreSQL, for a query without a filter or join.
+// A reload after TRUNCATE raises an alert on PostgreSQL, and on MySQL with the PROCESS privilege. A reload
+// after DELETE is noticed only if the first row differs, and can be told from an UPDATE only on PostgreSQL,
+// for a query without a filter or join.
 //
 // Suspended rows are part of a cursor's position. With several thousand of them, the location raises an
 // alert and picks up no new rows.

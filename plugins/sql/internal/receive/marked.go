@@ -55,7 +55,7 @@ func (m *marked) List(ctx context.Context) ([]sdk.Item, error) {
 		m.from = nil
 		items, more, err = m.selection().list(ctx, m.p.MaxRows)
 	}
-	if err = cmp.Or(err, m.checkEventOrder(items)); err != nil {
+	if err = cmp.Or(err, m.checkKeyOrder(items)); err != nil {
 		return nil, err
 	}
 	m.inspectView.Do(func() { m.volatile = append(m.volatile, m.db.ClockColumns(ctx, m.query.Table)...) })

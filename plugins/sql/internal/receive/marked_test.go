@@ -128,7 +128,7 @@ func TestOutboxIsExaminedWithoutChangesAndThenDelivered(t *testing.T) {
 	})
 }
 
-func TestOrderedOutboxNeedsAnIncreasingKey(t *testing.T) {
+func TestOrderedOutboxAndCursorNeedAnIncreasingKey(t *testing.T) {
 	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
 		db.Run(t, "CREATE TABLE outbox (id char(36) PRIMARY KEY, created_at int, aggregatetype text, aggregateid text, type text, payload text)")
 		db.Run(t, "INSERT INTO outbox (id, created_at) VALUES ('ff2b8c1e-7c00-4000-8000-000000000001', 1), ('3f2b8c1e-7c00-4000-8000-000000000001', 2)")
@@ -137,6 +137,8 @@ func TestOrderedOutboxNeedsAnIncreasingKey(t *testing.T) {
 		src.env.Ordered = true
 		_, err := src.List(t.Context())
 		wantError(t, err, "key: [created_at, id]")
+		_, err = drive(t, db.Properties(with(byID, props{"query": "SELECT * FROM outbox"}))).List(t.Context())
+		wantError(t, err, "start cursor with an increasing column")
 
 		src = open(t, db, props{"outbox": "outbox", "key": []string{"created_at", "id"}}).(*marked)
 		src.env.Ordered = true

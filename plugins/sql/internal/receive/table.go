@@ -250,7 +250,7 @@ func (s *selection) examine(ctx context.Context, x *sdk.Examination) error {
 		return err
 	}
 	items, more, err := s.list(ctx, s.p.MaxRows)
-	if err = cmp.Or(err, s.checkEventOrder(items)); err != nil {
+	if err = cmp.Or(err, s.checkKeyOrder(items)); err != nil {
 		return err
 	}
 	x.Step("query", fmt.Sprintf("%d rows", len(items)))
