@@ -135,6 +135,9 @@ func (r *run) deploy() {
 		endpoint := tb.endpoint()
 		maps.Copy(endpoint, tb.connection)
 		l := tree{"host": host, "adapter": "sql", "endpoint": endpoint, "to": to, "ordered": tb.ordered, "schedule": tree{"every": pollEvery.String()}}
+		if tb.ordered && tb.mode == outbox {
+			l["on_failure"] = "suspend" // no operator discards a row that was deleted in flight
+		}
 		if tb.mode == keptProcedure {
 			l["keep"] = "cluster"
 		}
