@@ -265,6 +265,7 @@ notify: {}
 #   to: [orders-oncall@example.com]   # through the cluster's mail server
 #   url: https://chat.example/hooks/${secret:orders-hook}
 #   authorization: Bearer ${secret:orders-token}
+#   tls: auto   # none allows credentials with an http:// url
 #   template: '{"content": {{json .Text}}}'
 
 # Chooses adapter binaries by their SHA-256; see docs/how-to/adapters.md. A node that has none of

@@ -165,6 +165,7 @@ secrets:
 #   # A webhook that accepts a POST.
 #   # url: ${file:/etc/fairlead/webhook}
 #   # authorization: Bearer ${file:/etc/fairlead/webhook-token}
+#   # tls: auto   # none allows credentials with an http:// url
 #   # Go template for the body. Default: a JSON object with all fields.
 #   template: '{"text": {{json .Text}}}'
 #
@@ -206,6 +207,8 @@ secrets:
 #   url: https://collector.example:4318
 #   headers:
 #     Authorization: Bearer ${file:/etc/fairlead/collector-token}
+#   # With none, credentials may be sent to an http:// url on another machine. Default: auto.
+#   tls: auto
 #   # CA certificates for the collector. Default: the system's.
 #   ca_file: /etc/fairlead/collector-ca.pem
 #   # Fraction of messages to trace, the same on every node. Default: 1.

@@ -86,7 +86,7 @@ func sendNotification(ctx context.Context, properties []byte) string {
 	if err := json.Unmarshal(properties, &n); err != nil {
 		return err.Error()
 	}
-	send := (&notify.HTTP{URL: n.URL, Connection: n.WebhookConnection()}).Send
+	send := n.Webhook().Send
 	if n.SMTP != "" {
 		send = (&notify.Mail{Server: n.SMTP, Connection: n.MailConnection()}).Send
 	}

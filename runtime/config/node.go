@@ -135,6 +135,7 @@ type NotifySection struct {
 	Password      sdk.Secret `json:"password,omitempty" jsonschema_description:"Password for the mail server. Use ${file:/path} or ${env:NAME}."`
 	URL           sdk.Secret `json:"url,omitempty" jsonschema_description:"Webhook URL that receives an HTTP POST. May contain ${file:/path} or ${env:NAME}. Default: no webhook."`
 	Authorization sdk.Secret `json:"authorization,omitempty" jsonschema_description:"Value of the webhook's Authorization header, such as Bearer ${file:/path}."`
+	TLS           string     `json:"tls,omitempty" jsonschema:"enum=auto,enum=none" jsonschema_description:"With none, credentials may be sent to an http:// url on another machine. Default: auto."`
 	Template      string     `json:"template,omitempty" jsonschema_description:"Go template for the webhook's body. It can use .Cluster, .Node, .Subject, .Text, .Brief, .Authorization, and the lists .Begun and .Over. With .Alert, each alert gets its own request. The function json encodes a value. Default: a JSON object with all fields, including text for chat services."`
 
 	CAFile             string            `json:"ca_file,omitempty" jsonschema_description:"Path to a PEM file with CA certificates to trust in addition to the system's."`

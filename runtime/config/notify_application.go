@@ -14,12 +14,13 @@ type ApplicationNotify struct {
 	To            []string `json:"to,omitempty" jsonschema:"maxItems=20" jsonschema_description:"Email addresses, at most 20. The mail is sent through the server in the cluster's notify.smtp setting."`
 	URL           string   `json:"url,omitempty" jsonschema_description:"Webhook URL that receives an HTTP POST. Use a reference such as ${secret:NAME} for any part that is secret. Default: no webhook."`
 	Authorization string   `json:"authorization,omitempty" jsonschema_description:"Value of the webhook's Authorization header, such as Bearer ${secret:NAME}."`
+	TLS           string   `json:"tls,omitempty" jsonschema:"enum=auto,enum=none" jsonschema_description:"With none, credentials may be sent to an http:// url on another machine. Default: auto."`
 	Template      string   `json:"template,omitempty" jsonschema:"maxLength=4096" jsonschema_description:"Template for the webhook's body. It can use {{.FIELD}}, {{json .FIELD}} and {{if .FIELD}} with Cluster, Application, Node, Subject, Text, Brief, Begun, Over, Alert and Authorization. Default: a JSON object, which includes text for chat services."`
 }
 
 // IsZero reports whether nothing is set. An empty list counts as not set.
 func (n ApplicationNotify) IsZero() bool {
-	return len(n.To) == 0 && n.URL+n.Authorization+n.Template == ""
+	return len(n.To) == 0 && n.URL+n.Authorization+n.TLS+n.Template == ""
 }
 
 // Credentials returns the settings that may contain references and secrets, by key.
@@ -31,7 +32,7 @@ func (n ApplicationNotify) Credentials() map[string]any {
 // the cluster's section, so the webhook never receives the cluster's credentials.
 func (n ApplicationNotify) Webhook(cluster NotifySection) NotifySection {
 	return NotifySection{
-		URL: sdk.Secret(n.URL), Authorization: sdk.Secret(n.Authorization), Template: n.Template,
+		URL: sdk.Secret(n.URL), Authorization: sdk.Secret(n.Authorization), TLS: n.TLS, Template: n.Template,
 		CAFile: cluster.CAFile, Proxy: cluster.Proxy, ProxyUser: cluster.ProxyUser, ProxyPassword: cluster.ProxyPassword,
 	}
 }
@@ -59,6 +60,11 @@ func (c *deploymentCheck) notify() {
 			c.notifyCredential(key, text)
 		}
 	}
+	var n ApplicationNotify
+	n.URL, _ = section["url"].(string)
+	n.Authorization, _ = section["authorization"].(string)
+	n.TLS, _ = section["tls"].(string)
+	c.refuseCleartext(at.with("url"), n.Webhook(NotifySection{}).Webhook().CleartextProblem())
 }
 
 func (c *deploymentCheck) notifyCredential(key, text string) {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"net"
 	"net/mail"
 	"net/url"
@@ -20,6 +21,7 @@ func (c *nodeCheck) notify() {
 		n.Authorization = sdk.Secret(text)
 	}
 	c.webhook(at)
+	c.refuseCleartext(at.with("url"), n.Webhook().CleartextProblem())
 	c.notifyConnection(at)
 	if err := notify.CheckTemplate(n.Template); err != nil {
 		c.errorf(at.with("template"), "see https://pkg.go.dev/text/template", "is invalid: %v", err)
@@ -69,5 +71,12 @@ func (d *document) webhookURL(p keyPath, text string) {
 	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
 	if !isHTTP || u.Host == "" {
 		d.errorf(p, "use a form such as https://host/path", "is not an HTTP or HTTPS URL")
+	}
+}
+
+// refuseCleartext reports the result of a CleartextProblem method, whose text includes the remedy.
+func (d *document) refuseCleartext(p keyPath, err error) {
+	if problem, ok := errors.AsType[*sdk.PropertyError](err); ok {
+		d.errorf(p, "", "%s", problem.Problem)
 	}
 }

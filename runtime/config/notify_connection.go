@@ -15,9 +15,9 @@ import (
 // MailConnection returns the connection settings for email.
 func (n NotifySection) MailConnection() *notify.Connection { return n.connection(n.mailsWithToken()) }
 
-// WebhookConnection returns the connection settings for the webhook.
-func (n NotifySection) WebhookConnection() *notify.Connection {
-	return n.connection(!n.mailsWithToken())
+// Webhook returns the sender for the webhook.
+func (n NotifySection) Webhook() *notify.HTTP {
+	return &notify.HTTP{URL: n.URL, Authorization: n.Authorization, Template: n.Template, TLS: n.TLS, Connection: n.connection(!n.mailsWithToken())}
 }
 
 // mailsWithToken decides which channel gets the token, so that the other one never sees it.

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
@@ -18,6 +20,8 @@ import (
 type HTTP struct {
 	URL, Authorization sdk.Secret
 	Template           string
+	// TLS is netconf.TLSNone if credentials may be sent unencrypted.
+	TLS string
 	// Connection may be nil.
 	Connection *Connection
 }
@@ -25,11 +29,23 @@ type HTTP struct {
 // errRejected means that the server responded with a status other than 2xx.
 var errRejected = errors.New("the server rejected the request")
 
+// CleartextProblem returns an error if a credential would leave this machine unencrypted.
+func (h *HTTP) CleartextProblem() error {
+	via := cmp.Or(h.Connection, &Connection{})
+	if h.Authorization == "" && !via.Tokens.UsesToken() && !credential.InURL(h.URL.Reveal()) {
+		return nil
+	}
+	return via.Client.CleartextProblem("notify.url", h.URL.Reveal(), h.TLS)
+}
+
 // Send returns nil when the server has accepted the report.
 func (h *HTTP) Send(ctx context.Context, r Report) error {
 	u, err := url.Parse(h.URL.Reveal())
 	if err != nil {
 		return errors.New("notify.url is not a valid URL")
+	}
+	if err := h.CleartextProblem(); err != nil {
+		return err
 	}
 	body, err := render(h.Template, h.Authorization.Reveal(), r)
 	if err != nil {

@@ -129,8 +129,7 @@ func (w *Watch) transmit(ctx context.Context, d destination, r notify.Report) er
 		return err
 	}
 	if d.method == byWebhook {
-		webhook := notify.HTTP{URL: n.URL, Authorization: n.Authorization, Template: n.Template, Connection: n.WebhookConnection()}
-		return webhook.Send(ctx, r)
+		return n.Webhook().Send(ctx, r)
 	}
 	mail := notify.Mail{
 		Server: n.SMTP, TLS: n.SMTPTLS, From: n.From, To: d.section.To,
