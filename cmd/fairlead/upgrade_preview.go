@@ -23,7 +23,7 @@ type upgradePreview struct {
 	From         string               `json:"from"`
 	To           string               `json:"to"`
 	Applications []applicationPreview `json:"applications"`
-	Nodes []nodeStep `json:"nodes,omitempty"`
+	Nodes        []nodeStep           `json:"nodes,omitempty"`
 }
 
 type applicationPreview struct {

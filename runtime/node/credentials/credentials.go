@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net"
 	"os"
 	"slices"
 	"sync"
@@ -263,14 +262,6 @@ func (c *Credentials) renew(now time.Time) error {
 		return fmt.Errorf("renew the node's certificate: %w", err)
 	}
 	return nil
-}
-
-func hostOf(address string) string {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return address
-	}
-	return host
 }
 
 // HasAuthority reports whether the cluster has a built-in CA.
