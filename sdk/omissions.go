@@ -89,7 +89,7 @@ func (o *omissions) next(location string, omitted []Omission, now time.Time) *ad
 			m.Groups = append(m.Groups, g)
 		}
 		g.Count++
-		if x.Code == Unmatched && complete {
+		if complete {
 			g.AllNames = append(g.AllNames, sanitize(x.Name))
 		}
 		if len(g.Names) < maxOmittedNames {

@@ -202,7 +202,7 @@ func renderBacklog(p *page, l *api.LocationStatus) {
 		rows = append(rows, []cell{count(g.Count, st), {text: localTime(&g.Since)}, {g.Reason, st}, {text: strings.Join(g.Names, ", ")}})
 	}
 	if len(rows) > 0 {
-		p.section("UNDELIVERED", []string{"COUNT", "SINCE", "REASON", "EXAMPLES"}, rows)
+		p.section("WAITING OR SKIPPED", []string{"COUNT", "SINCE", "REASON", "EXAMPLES"}, rows)
 	}
 	if g := l.NotRemoved; g != nil {
 		p.section("DELIVERED, BUT STILL AT THE SOURCE", []string{"COUNT", "SINCE", "EXAMPLE"},

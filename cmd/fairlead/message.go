@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -98,7 +99,11 @@ since, pending, delivered and context.`,
 			}
 			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) ([]api.Message, error) {
-					return c.listMessages(ctx, n, f, coverage)
+					messages, err := c.listMessages(ctx, n, f, coverage)
+					if err == nil && len(messages) == 0 {
+						c.suggestWiderFilter(f)
+					}
+					return messages, err
 				},
 				renderMessages)
 		},
@@ -308,6 +313,32 @@ func localTime(t *time.Time) string {
 	return t.Local().Format(time.DateTime)
 }
 
+// copyFacts links a message to its original, and to its own copies.
+func copyFacts(m *api.Message) (facts []fact) {
+	by := func(user string) string {
+		if user == "" {
+			return ""
+		}
+		return ", by " + user
+	}
+	if m.Replaces != "" {
+		facts = append(facts, fact{"replaces", m.Replaces + by(m.CreatedBy)})
+	} else if m.ResendOf != "" {
+		facts = append(facts, fact{"copy of", m.ResendOf + by(m.CreatedBy)})
+	}
+	for _, c := range m.Copies {
+		label := "resent as"
+		if c.Corrected {
+			label = "replaced by"
+		}
+		facts = append(facts, fact{label, c.ID + " (" + cmp.Or(c.Status, "no history") + ")" + by(c.By)})
+	}
+	if m.ReplacedBy != "" && len(m.Copies) == 0 {
+		facts = append(facts, fact{"replaced by", m.ReplacedBy})
+	}
+	return facts
+}
+
 func renderMessage(p *page, m *api.Message) {
 	since := ""
 	if !m.Since.IsZero() {
@@ -330,12 +361,7 @@ func renderMessage(p *page, m *api.Message) {
 	if m.SenderReceipt != "" {
 		facts = append(facts, fact{"sender's receipt", m.SenderReceipt})
 	}
-	if m.Replaces != "" {
-		facts = append(facts, fact{"replaces", m.Replaces})
-	}
-	if m.ReplacedBy != "" {
-		facts = append(facts, fact{"replaced by", m.ReplacedBy})
-	}
+	facts = append(facts, copyFacts(m)...)
 	p.facts(append(facts, []fact{
 		{"key", m.Key}, {"size", formatBytes(m.Size)}, {"sha256", checksumsOf(m.Parts)}, {"node", m.Node},
 		{"received", localTime(m.Received)}, {"settled", localTime(m.Settled)},

@@ -23,3 +23,18 @@ func (c *cli) warnAboutNames(found *api.MessageList) {
 		c.warnf("warning: %s", sanitize(warning))
 	}
 }
+
+// suggestWiderFilter names the flag that would find more than an empty table.
+func (c *cli) suggestWiderFilter(f api.MessageFilter) {
+	matcher, err := f.Matcher()
+	switch {
+	case err != nil, c.output == "json", c.output == "yaml":
+	case f.State == api.MessageDelivered:
+		c.warnf("the state delivered lasts only until a message is removed from its source; --outcome delivered lists all delivered messages")
+	case matcher.Filter.History:
+	case f.State != "":
+		c.warnf("no matching message is %s; use --history instead of --state to list messages in every state", f.State)
+	default:
+		c.warnf("no unfinished message matches; --history includes the finished ones")
+	}
+}

@@ -30,6 +30,19 @@ func (e *Exchange) Describe(location, key string) (m apitypes.Message, ok bool) 
 	return m, ok
 }
 
+// AtSource is an item that is not a message yet.
+type AtSource struct{ Location, Name, Reason string }
+
+// AtSource returns the items that a location skips or has yet to pick up, as far as its adapter names them.
+func (e *Exchange) AtSource(location string) (all []AtSource) {
+	e.update(location, func(m *intake.Machine) {
+		for name, reason := range m.NotPickedUp() {
+			all = append(all, AtSource{location, name, reason})
+		}
+	})
+	return all
+}
+
 // Stored returns the messages in the store of each location. Those in flight or suspended may be among them.
 func (e *Exchange) Stored() (all []stored.Location) {
 	for name, r := range e.receivers.all() {

@@ -133,7 +133,7 @@ func (n *Node) openBackend(context.Context) error {
 			return n.adaptersOf(l.Host).SuspendedAt(l.Adapter, l.Endpoint, key)
 		},
 		Totals: n.traffic, LastReceived: n.traffic.LastReceived, QueueUsers: n.queues.Users, QueueReaders: n.queues.Readers,
-		InFlight: n.groups.Describe, HideCredentials: n.settings.HideCredentials, Replicas: n.replicas.Stores, ReplicaStats: n.replicas.Stats,
+		InFlight: n.groups.Describe, AtSource: n.groups.AtSource, HideCredentials: n.settings.HideCredentials, Replicas: n.replicas.Stores, ReplicaStats: n.replicas.Stats,
 		Journal: n.journal, CommitRecords: n.peers.Journal, CatchUp: func(ctx context.Context) error { return n.peers.Journal(ctx) },
 		Lifetime: n.ctx, Log: n.log,
 	})

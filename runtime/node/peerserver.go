@@ -137,6 +137,12 @@ type waitsServer struct {
 	n *Node
 }
 
+// AtSource implements peerpb.MessageWaitsServer.
+func (s *waitsServer) AtSource(_ context.Context, r *peerpb.AtSourceRequest) (*peerpb.AtSourceReply, error) {
+	data, err := json.Marshal(s.n.backend.AtSourcesHere(r))
+	return &peerpb.AtSourceReply{Json: data}, err
+}
+
 // Waits implements peerpb.MessageWaitsServer.
 func (s *waitsServer) Waits(_ context.Context, r *peerpb.WaitsRequest) (*peerpb.WaitsReply, error) {
 	data, err := json.Marshal(s.n.backend.WaitsHere(r.GetMessages()))

@@ -23,6 +23,8 @@ type Facts struct {
 	Counts *apitypes.StepCounts `json:"counts,omitempty"`
 	// Copy is the ID of the message that a resend creates.
 	Copy string `json:"copy,omitempty"`
+	// Actor is the user who has resent or corrected the message.
+	Actor string `json:"actor,omitempty"`
 }
 
 // Decision is what a step has decided about a message. Its values are [apitypes.Outcomes].
@@ -64,7 +66,7 @@ const (
 )
 
 func (f *Facts) isEmpty() bool {
-	return f.Parts == nil && f.Receipt == nil && f.Decision == nil && f.Counts == nil && f.Copy == "" && f.VersionOf == ""
+	return f.Parts == nil && f.Receipt == nil && f.Decision == nil && f.Counts == nil && f.Copy+f.VersionOf+f.Actor == ""
 }
 
 // encode returns nil if there are no facts. If they are too large, it omits the variable-length fields.

@@ -4,6 +4,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -68,11 +69,11 @@ func (r *Record) MarkUnexamined() {
 	r.Steps = append(r.Steps, Entry{At: r.Last, Message: r.Message, Location: r.Location, Kind: Unexamined})
 }
 
-// Covers reports whether a record from [Restored] is in the query's period, and passes its Match.
+// Covers reports whether a record from [Restored] matches everything but the query's text.
 func (q Query) Covers(r *Record) bool {
 	inPeriod := !r.First.Before(q.Since) && (q.Until.IsZero() || r.First.Before(q.Until))
 	atLocation := q.Location == "" || q.Location == r.Location || slices.Contains(q.FormerNames, r.Location)
-	return inPeriod && atLocation && (q.Match == nil || q.Match(r))
+	return inPeriod && atLocation && strings.HasPrefix(r.Message, q.IDPrefix) && (q.Match == nil || q.Match(r))
 }
 
 // TextMatcher returns a function that reports whether a record has the query's Text or Search.

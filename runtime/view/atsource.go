@@ -40,6 +40,6 @@ func describeWaiting(locations []api.LocationStatus, selects func(location strin
 	if more := len(counts) - maxNamedSources; more > 0 {
 		counts = append(counts[:maxNamedSources], "more at "+alerts.Count(more, "other location"))
 	}
-	return []string{fmt.Sprintf("the search does not cover items that are waiting at their source: %s; see `fairlead location show %s`",
+	return []string{fmt.Sprintf("items that are waiting at their source have no properties to search yet: %s; see `fairlead location show %s`",
 		strings.Join(counts, ", "), names[0])}
 }

@@ -91,7 +91,7 @@ func formerSources(state *pb.State, u ledger.Undecided) ([]api.FormerSource, map
 			continue
 		}
 		if left := u.Of(record); left != (ledger.Tally{}) {
-			f := api.FormerSource{Location: location, Source: state.GetRecords()[record].GetSource(), Undelivered: left.Intended + left.Suspended}
+			f := api.FormerSource{Location: location, Source: state.GetRecords()[record].GetSource(), Undelivered: left.Intended + left.Suspended, Suspended: left.Suspended}
 			list = append(list, f)
 			folders[f] = state.GetRecords()[record].GetFolder()
 		}

@@ -54,7 +54,9 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 		summarize(&s.found[i])
 	}
 	list := &api.MessageList{Messages: s.found, Truncated: s.more, Coverage: s.coverage, Warnings: s.warnings}
-	if len(s.found) == 0 {
+	atSources := v.nameItemsAtSources(ctx, filter)
+	list.Warnings = append(list.Warnings, atSources...)
+	if len(s.found)+len(atSources) == 0 {
 		list.Warnings = slices.Concat(s.warnings, v.explainNames(ctx, filter), explainUnlisted(ctx, filter, unlisted), v.explainWaiting(ctx, filter))
 	}
 	return list, nil
@@ -344,6 +346,9 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	v.noteReplacement(ctx, &one[0])
 	linkOriginal(&one[0])
 	linkCorrection(&one[0], item.Fate)
+	if len(records) > 0 {
+		x.linkCopies(ctx, &one[0], &records[0])
+	}
 	return &one[0], nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
+	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/internal/stored"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -75,6 +76,8 @@ type Config struct {
 	Replaces func(config.SendPort) bool
 	// InFlight returns the name, size, properties and waits of an item that this node is delivering.
 	InFlight func(location, key string) (api.Message, bool)
+	// AtSource, if not nil, returns the items that a location on this node skips or has yet to pick up.
+	AtSource func(location string) []exchange.AtSource
 	// Stored, if not nil, lists the messages in this node's stores.
 	Stored *stored.Lister
 	// HideCredentials, if not nil, returns message properties in the form that may be shown.

@@ -82,6 +82,9 @@ func (r *request) totals() totals {
 		t.Suspended += l.Suspended
 		count(r.health.Location(&s.ReceiveLocations[i]))
 	}
+	for _, former := range s.FormerSources { // the list of suspended messages has them
+		t.Suspended += former.Suspended
+	}
 	for i := range s.SendPorts {
 		count(r.health.Port(&s.SendPorts[i]))
 	}

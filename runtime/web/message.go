@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -27,6 +28,8 @@ type messageView struct {
 	// CanReplace is set only for users with the right to deploy, and NotReplaceable tells them why not.
 	CanReplace     bool
 	NotReplaceable string
+	// Erasure is the request that erases the message, if the user may do that now.
+	Erasure string
 	// Parent is the ID of a part's item, which takes the commands in its place.
 	Parent string
 	// Targets are the ports to which the user may send the message.
@@ -66,6 +69,7 @@ func messagePage(r *request) (string, any, error) {
 	if v.Parent == "" && isOperator {
 		r.offerCommands(v)
 	}
+	v.Erasure = r.erasureOf(m)
 	v.Inputs = inputsOf(m, v.CanRead)
 	mayHaveOutputs := v.hasCopy || r.deployment().ReceiveLocations[m.Location].Track == config.TrackContent
 	v.Deliveries = deliveriesOf(m, isOperator && mayHaveOutputs)
@@ -99,6 +103,17 @@ func (r *request) offerCommands(v *messageView) {
 			v.Unavailable = "This message cannot be resent: " + stored.ResendRefusal
 		}
 	}
+}
+
+func (r *request) erasureOf(m *api.Message) string {
+	_, supported := r.backend.(api.Eraser)
+	allowed := supported && r.status.Cluster.Quorum && r.mayDeploy(appname.Of(m.Location))
+	ended := isFinished(*m) || m.State == apitypes.MessageNotSent || m.State == apitypes.MessageUnknown
+	if !allowed || !ended || m.Context[apitypes.ErasedProperty] != "" {
+		return ""
+	}
+	data, _ := json.Marshal(apitypes.EraseRequest{Filter: api.MessageFilter{ID: m.ID}, IDs: []string{m.ID}}) // its types cannot fail
+	return string(data)
 }
 
 func (r *request) offerReplace(v *messageView) {

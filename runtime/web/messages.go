@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -112,6 +113,16 @@ func quoted(text string) string {
 	return string(data)
 }
 
+// hasFilter reports whether a query selects anything other than an application and a page.
+func hasFilter(q url.Values) bool {
+	for name := range q {
+		if name != "application" && name != "page" {
+			return true
+		}
+	}
+	return false
+}
+
 func messagesPage(r *request) (string, any, error) {
 	q := r.query
 	s := search{
@@ -120,6 +131,8 @@ func messagesPage(r *request) (string, any, error) {
 		History: slices.ContainsFunc(q["history"], func(v string) bool { return v != "" }), historyGiven: q.Has("history"),
 		WithHistory: r.link("history", "1", "page", ""), States: api.MessageStates, Notice: q.Get("notice"), Notices: api.NoticeKinds,
 	}
+	showsNewest := !hasFilter(q)
+	s.History = s.History || showsNewest
 	if s.Since == "" && s.Until == "" {
 		s.Period = q.Get("period")
 		s.History = s.History || s.Period != "" && !s.historyGiven
@@ -130,7 +143,7 @@ func messagesPage(r *request) (string, any, error) {
 	}
 	f.Limit = 0
 	s.Export = api.MessageExportURL(f)
-	if f.History {
+	if f.History && !showsNewest {
 		data, _ := json.Marshal(f) // cannot fail for parsed times
 		s.Resend = string(data)
 	}
@@ -146,7 +159,9 @@ func messagesPage(r *request) (string, any, error) {
 	}
 	s.Truncated = list.Truncated
 	s.Warnings = list.Warnings
-	s.Coverage = list.Coverage
+	if !showsNewest { // only a search claims to be complete
+		s.Coverage = list.Coverage
+	}
 	s.Messages, s.Pager = paginate(r, list.Messages, shownMessages)
 	mayOperate := func(m api.Message) bool { return r.mayOperate(r.health.HostOf("location", m.Location), m.Location) }
 	finished := only(only(list.Messages, isFinished), mayOperate)

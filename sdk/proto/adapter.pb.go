@@ -7566,8 +7566,8 @@ type LeftOut_Group struct {
 	Unwanted bool `protobuf:"varint,5,opt,name=unwanted,proto3" json:"unwanted,omitempty"`
 	// Identifies the reason; see docs/reference/reasons.md. Optional.
 	Code string `protobuf:"bytes,6,opt,name=code,proto3" json:"code,omitempty"`
-	// With the code "unmatched": the names of all entries, so that the runtime can find the new ones.
-	// Empty if they are too many.
+	// The names of all entries, so that operators can search them, and the runtime can find the new ones
+	// with the code "unmatched". Empty if they are too many.
 	AllNames      []string `protobuf:"bytes,7,rep,name=all_names,json=allNames,proto3" json:"all_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -11,6 +11,8 @@ type FormerSource struct {
 	// Undelivered is the number of items waiting until the source is deployed again or they are
 	// discarded.
 	Undelivered int `json:"undelivered"`
+	// Suspended is the number of those items that are suspended.
+	Suspended int `json:"suspended,omitempty"`
 }
 
 // LocationStatus describes a receive location.

@@ -82,6 +82,10 @@ type Message struct {
 	// message that the item became when it was received again.
 	Replaces   string `json:"replaces,omitempty"`
 	ReplacedBy string `json:"replaced_by,omitempty"`
+	// Copies has the latest 20 resent copies and the correction, and CreatedBy is the user who has created this
+	// message as such a copy. Both are returned only for a single message.
+	Copies    []Copy `json:"copies,omitempty"`
+	CreatedBy string `json:"created_by,omitempty"`
 	// Overtaken means that the message is suspended, and a newer version of its record or a later batch has
 	// gone ahead of it. Resuming it may overwrite newer data. Later batches do not contain an overtaken
 	// batch's messages, so discarding that batch loses them.
@@ -149,4 +153,14 @@ type ResendReply struct {
 	// Warning says if the copy can overwrite a newer version. A conditional request gets none,
 	// because its preview has the warning.
 	Warning string `json:"warning,omitempty"`
+}
+
+// Copy is a message that was created by resending or correcting another.
+type Copy struct {
+	ID        string `json:"id"`
+	Corrected bool   `json:"corrected,omitempty"`
+	// By is the user who has created it; empty if that is not recorded.
+	By string `json:"by,omitempty"`
+	// Status is its outcome, or its state until it has one; empty if it has no history.
+	Status string `json:"status,omitempty"`
 }

@@ -56,7 +56,9 @@ func (f *Finder) ReplaceMessage(ctx context.Context, id string, r apitypes.Repla
 	}
 	if !r.DryRun {
 		result.ID = request.GetMessage()
-		f.cfg.Copies.Note(tracking.Entry{Message: m.ID, Location: m.Location, Key: m.Key, Kind: tracking.Discarded, Node: f.cfg.Node, Text: "corrected by " + request.GetBy()})
+		step := tracking.Entry{Message: m.ID, Location: m.Location, Key: m.Key, Kind: tracking.Discarded, Node: f.cfg.Node, Text: "corrected by " + request.GetBy()}
+		step.Actor = api.Caller(ctx)
+		f.cfg.Copies.Note(step)
 	}
 	result.Summary = summarize(result)
 	return result, nil

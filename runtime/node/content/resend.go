@@ -59,6 +59,7 @@ func (f *Finder) ResendMessage(ctx context.Context, id string, r api.ResendReque
 	}
 	step := tracking.Entry{Message: m.ID, Location: m.Location, Key: m.Key, Kind: tracking.Resent, Node: f.cfg.Node, Text: text}
 	step.Copy = request.GetMessage()
+	step.Actor = api.Caller(ctx)
 	f.cfg.Copies.Note(step)
 	result := &api.ResendReply{ID: request.GetMessage(), Original: m.ID, Summary: fmt.Sprintf("Message %s of location %s was resent %s", m.ID, m.Location, text)}
 	subject := &pb.Subject{Kind: "location", Name: m.Location, Message: m.ID, Copy: result.ID}

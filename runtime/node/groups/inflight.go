@@ -19,6 +19,14 @@ func (gs *Groups) Describe(location, key string) (m api.Message, ok bool) {
 	return m, ok
 }
 
+// AtSource returns the items that a location on this node skips or has yet to pick up.
+func (gs *Groups) AtSource(location string) (all []exchange.AtSource) {
+	for _, e := range gs.exchanges() {
+		all = append(all, e.AtSource(location)...)
+	}
+	return all
+}
+
 // Stored returns the messages in the stores of the locations that run on this node.
 func (gs *Groups) Stored() (all []stored.Location) {
 	for _, e := range gs.exchanges() {

@@ -9,11 +9,12 @@
 package peerpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -22,6 +23,112 @@ const (
 	// Verify that runtime/protoimpl is sufficiently up-to-date.
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
+
+type AtSourceRequest struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Locations []string               `protobuf:"bytes,1,rep,name=locations,proto3" json:"locations,omitempty"`
+	// As in HistoryRequest.
+	Text          string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Search        string `protobuf:"bytes,3,opt,name=search,proto3" json:"search,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AtSourceRequest) Reset() {
+	*x = AtSourceRequest{}
+	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AtSourceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AtSourceRequest) ProtoMessage() {}
+
+func (x *AtSourceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AtSourceRequest.ProtoReflect.Descriptor instead.
+func (*AtSourceRequest) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_waits_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *AtSourceRequest) GetLocations() []string {
+	if x != nil {
+		return x.Locations
+	}
+	return nil
+}
+
+func (x *AtSourceRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *AtSourceRequest) GetSearch() string {
+	if x != nil {
+		return x.Search
+	}
+	return ""
+}
+
+type AtSourceReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A list of exchange.AtSource, as JSON.
+	Json          []byte `protobuf:"bytes,1,opt,name=json,proto3" json:"json,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AtSourceReply) Reset() {
+	*x = AtSourceReply{}
+	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AtSourceReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AtSourceReply) ProtoMessage() {}
+
+func (x *AtSourceReply) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AtSourceReply.ProtoReflect.Descriptor instead.
+func (*AtSourceReply) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_waits_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *AtSourceReply) GetJson() []byte {
+	if x != nil {
+		return x.Json
+	}
+	return nil
+}
 
 type WaitsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -32,7 +139,7 @@ type WaitsRequest struct {
 
 func (x *WaitsRequest) Reset() {
 	*x = WaitsRequest{}
-	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[0]
+	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -44,7 +151,7 @@ func (x *WaitsRequest) String() string {
 func (*WaitsRequest) ProtoMessage() {}
 
 func (x *WaitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[0]
+	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -57,7 +164,7 @@ func (x *WaitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitsRequest.ProtoReflect.Descriptor instead.
 func (*WaitsRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_waits_proto_rawDescGZIP(), []int{0}
+	return file_runtime_transport_peerpb_waits_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *WaitsRequest) GetMessages() []*MessageRef {
@@ -77,7 +184,7 @@ type WaitsReply struct {
 
 func (x *WaitsReply) Reset() {
 	*x = WaitsReply{}
-	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[1]
+	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -89,7 +196,7 @@ func (x *WaitsReply) String() string {
 func (*WaitsReply) ProtoMessage() {}
 
 func (x *WaitsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[1]
+	mi := &file_runtime_transport_peerpb_waits_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -102,7 +209,7 @@ func (x *WaitsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitsReply.ProtoReflect.Descriptor instead.
 func (*WaitsReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_waits_proto_rawDescGZIP(), []int{1}
+	return file_runtime_transport_peerpb_waits_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *WaitsReply) GetJson() []byte {
@@ -116,14 +223,21 @@ var File_runtime_transport_peerpb_waits_proto protoreflect.FileDescriptor
 
 const file_runtime_transport_peerpb_waits_proto_rawDesc = "" +
 	"\n" +
-	"$runtime/transport/peerpb/waits.proto\x12\x10fairlead.peer.v1\x1a#runtime/transport/peerpb/peer.proto\"H\n" +
+	"$runtime/transport/peerpb/waits.proto\x12\x10fairlead.peer.v1\x1a#runtime/transport/peerpb/peer.proto\"[\n" +
+	"\x0fAtSourceRequest\x12\x1c\n" +
+	"\tlocations\x18\x01 \x03(\tR\tlocations\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x16\n" +
+	"\x06search\x18\x03 \x01(\tR\x06search\"#\n" +
+	"\rAtSourceReply\x12\x12\n" +
+	"\x04json\x18\x01 \x01(\fR\x04json\"H\n" +
 	"\fWaitsRequest\x128\n" +
 	"\bmessages\x18\x01 \x03(\v2\x1c.fairlead.peer.v1.MessageRefR\bmessages\" \n" +
 	"\n" +
 	"WaitsReply\x12\x12\n" +
-	"\x04json\x18\x01 \x01(\fR\x04json2U\n" +
+	"\x04json\x18\x01 \x01(\fR\x04json2\xa5\x01\n" +
 	"\fMessageWaits\x12E\n" +
-	"\x05Waits\x12\x1e.fairlead.peer.v1.WaitsRequest\x1a\x1c.fairlead.peer.v1.WaitsReplyB:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
+	"\x05Waits\x12\x1e.fairlead.peer.v1.WaitsRequest\x1a\x1c.fairlead.peer.v1.WaitsReply\x12N\n" +
+	"\bAtSource\x12!.fairlead.peer.v1.AtSourceRequest\x1a\x1f.fairlead.peer.v1.AtSourceReplyB:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
 
 var (
 	file_runtime_transport_peerpb_waits_proto_rawDescOnce sync.Once
@@ -137,18 +251,22 @@ func file_runtime_transport_peerpb_waits_proto_rawDescGZIP() []byte {
 	return file_runtime_transport_peerpb_waits_proto_rawDescData
 }
 
-var file_runtime_transport_peerpb_waits_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_runtime_transport_peerpb_waits_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_runtime_transport_peerpb_waits_proto_goTypes = []any{
-	(*WaitsRequest)(nil), // 0: fairlead.peer.v1.WaitsRequest
-	(*WaitsReply)(nil),   // 1: fairlead.peer.v1.WaitsReply
-	(*MessageRef)(nil),   // 2: fairlead.peer.v1.MessageRef
+	(*AtSourceRequest)(nil), // 0: fairlead.peer.v1.AtSourceRequest
+	(*AtSourceReply)(nil),   // 1: fairlead.peer.v1.AtSourceReply
+	(*WaitsRequest)(nil),    // 2: fairlead.peer.v1.WaitsRequest
+	(*WaitsReply)(nil),      // 3: fairlead.peer.v1.WaitsReply
+	(*MessageRef)(nil),      // 4: fairlead.peer.v1.MessageRef
 }
 var file_runtime_transport_peerpb_waits_proto_depIdxs = []int32{
-	2, // 0: fairlead.peer.v1.WaitsRequest.messages:type_name -> fairlead.peer.v1.MessageRef
-	0, // 1: fairlead.peer.v1.MessageWaits.Waits:input_type -> fairlead.peer.v1.WaitsRequest
-	1, // 2: fairlead.peer.v1.MessageWaits.Waits:output_type -> fairlead.peer.v1.WaitsReply
-	2, // [2:3] is the sub-list for method output_type
-	1, // [1:2] is the sub-list for method input_type
+	4, // 0: fairlead.peer.v1.WaitsRequest.messages:type_name -> fairlead.peer.v1.MessageRef
+	2, // 1: fairlead.peer.v1.MessageWaits.Waits:input_type -> fairlead.peer.v1.WaitsRequest
+	0, // 2: fairlead.peer.v1.MessageWaits.AtSource:input_type -> fairlead.peer.v1.AtSourceRequest
+	3, // 3: fairlead.peer.v1.MessageWaits.Waits:output_type -> fairlead.peer.v1.WaitsReply
+	1, // 4: fairlead.peer.v1.MessageWaits.AtSource:output_type -> fairlead.peer.v1.AtSourceReply
+	3, // [3:5] is the sub-list for method output_type
+	1, // [1:3] is the sub-list for method input_type
 	1, // [1:1] is the sub-list for extension type_name
 	1, // [1:1] is the sub-list for extension extendee
 	0, // [0:1] is the sub-list for field type_name
@@ -166,7 +284,7 @@ func file_runtime_transport_peerpb_waits_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_transport_peerpb_waits_proto_rawDesc), len(file_runtime_transport_peerpb_waits_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

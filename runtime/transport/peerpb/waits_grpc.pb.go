@@ -10,6 +10,7 @@ package peerpb
 
 import (
 	context "context"
+
 	grpc "google.golang.org/grpc"
 	codes "google.golang.org/grpc/codes"
 	status "google.golang.org/grpc/status"
@@ -21,7 +22,8 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	MessageWaits_Waits_FullMethodName = "/fairlead.peer.v1.MessageWaits/Waits"
+	MessageWaits_Waits_FullMethodName    = "/fairlead.peer.v1.MessageWaits/Waits"
+	MessageWaits_AtSource_FullMethodName = "/fairlead.peer.v1.MessageWaits/AtSource"
 )
 
 // MessageWaitsClient is the client API for MessageWaits service.
@@ -32,6 +34,9 @@ const (
 type MessageWaitsClient interface {
 	// Waits returns why messages that this node is delivering are queued at their ports.
 	Waits(ctx context.Context, in *WaitsRequest, opts ...grpc.CallOption) (*WaitsReply, error)
+	// AtSource returns the first items with a matching name that this node's locations skip or have yet to pick
+	// up. Release 0.8.0 does not serve it.
+	AtSource(ctx context.Context, in *AtSourceRequest, opts ...grpc.CallOption) (*AtSourceReply, error)
 }
 
 type messageWaitsClient struct {
@@ -52,6 +57,16 @@ func (c *messageWaitsClient) Waits(ctx context.Context, in *WaitsRequest, opts .
 	return out, nil
 }
 
+func (c *messageWaitsClient) AtSource(ctx context.Context, in *AtSourceRequest, opts ...grpc.CallOption) (*AtSourceReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AtSourceReply)
+	err := c.cc.Invoke(ctx, MessageWaits_AtSource_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // MessageWaitsServer is the server API for MessageWaits service.
 // All implementations must embed UnimplementedMessageWaitsServer
 // for forward compatibility.
@@ -60,6 +75,9 @@ func (c *messageWaitsClient) Waits(ctx context.Context, in *WaitsRequest, opts .
 type MessageWaitsServer interface {
 	// Waits returns why messages that this node is delivering are queued at their ports.
 	Waits(context.Context, *WaitsRequest) (*WaitsReply, error)
+	// AtSource returns the first items with a matching name that this node's locations skip or have yet to pick
+	// up. Release 0.8.0 does not serve it.
+	AtSource(context.Context, *AtSourceRequest) (*AtSourceReply, error)
 	mustEmbedUnimplementedMessageWaitsServer()
 }
 
@@ -72,6 +90,9 @@ type UnimplementedMessageWaitsServer struct{}
 
 func (UnimplementedMessageWaitsServer) Waits(context.Context, *WaitsRequest) (*WaitsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Waits not implemented")
+}
+func (UnimplementedMessageWaitsServer) AtSource(context.Context, *AtSourceRequest) (*AtSourceReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method AtSource not implemented")
 }
 func (UnimplementedMessageWaitsServer) mustEmbedUnimplementedMessageWaitsServer() {}
 func (UnimplementedMessageWaitsServer) testEmbeddedByValue()                      {}
@@ -112,6 +133,24 @@ func _MessageWaits_Waits_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _MessageWaits_AtSource_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AtSourceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessageWaitsServer).AtSource(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: MessageWaits_AtSource_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessageWaitsServer).AtSource(ctx, req.(*AtSourceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // MessageWaits_ServiceDesc is the grpc.ServiceDesc for MessageWaits service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -122,6 +161,10 @@ var MessageWaits_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Waits",
 			Handler:    _MessageWaits_Waits_Handler,
+		},
+		{
+			MethodName: "AtSource",
+			Handler:    _MessageWaits_AtSource_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

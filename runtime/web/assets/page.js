@@ -43,11 +43,18 @@ function summarize(reply) {
   if (errors.length > 0) return [errors.join("\n"), true];
   if (reply?.summary && reply.warning) return [`${reply.summary}. ${reply.warning}`, true];
   if (reply?.summary) return [reply.summary, reply.passed === false];
+  if (reply?.unconfirmed && "erased" in reply) return summarizeErasure(reply);
   const skipped = reply?.skipped ?? [];
   let result = reply?.done > 1 ? `Done for ${reply.done} messages.` : "Done.";
   if (skipped.length > 0) result = `Done for ${reply.done}, skipped ${skipped.length}: ${skipped[0].reason}.`;
   if (reply?.done && reply.warnings) return [`${result} Warning: ${reply.warnings.join(". Also, ")}.`, true];
   return [result, skipped.length > 0 && reply.done === 0];
+}
+
+function summarizeErasure({ erased, unfinished, unconfirmed }) {
+  const problems = unconfirmed.map(({ node, reason }) => `Node ${node} ${reason}, and erases its data when it is back.`);
+  if (unfinished > 0) problems.push("An unfinished message was skipped. Resume or discard it, and erase again.");
+  return [[`Erased ${erased === 1 ? "1 message" : `${erased} messages`}.`, ...problems].join(" "), problems.length > 0];
 }
 
 async function download(response, name) {

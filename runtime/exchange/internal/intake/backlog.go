@@ -2,6 +2,7 @@ package intake
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"time"
 
@@ -163,10 +164,33 @@ func (l *backlog) summary() (all []apitypes.Left) {
 	for _, g := range l.reported {
 		left := describeGroup(g)
 		left.Late = l.isGroupLate(g)
-		all = append(all, l.unmatched.split(left, g.GetAllNames())...)
+		all = append(all, l.unmatched.split(left, unmatchedNames(g))...)
 	}
 	slices.SortFunc(all, func(a, b apitypes.Left) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Reason, b.Reason)) })
 	return all
+}
+
+// NotPickedUp yields the name and the reason of each item that is at its source, and is no message.
+func (m *Machine) NotPickedUp() iter.Seq2[string, string] {
+	return func(yield func(name, reason string) bool) {
+		for key, i := range m.Backlog.items {
+			isMessage := m.flights.has(key) || m.Fates.Of(key) != nil || m.cfg.Store.Has(key)
+			if !isMessage && !yield(i.name, cmp.Or(i.why.Text, "waiting for its turn")) {
+				return
+			}
+		}
+		for _, g := range m.Backlog.reported {
+			names := g.GetAllNames()
+			if len(names) == 0 {
+				names = g.GetNames()
+			}
+			for _, name := range names {
+				if !yield(name, g.GetReason()) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // WaitingSince returns since when and why an item waits, or the zero time.

@@ -49,7 +49,7 @@ func (b *baseline) add(g *adapterpb.LeftOut_Group) {
 	if b.inherited || !g.GetUnwanted() || !mayBeUnmatched {
 		return
 	}
-	names := g.GetAllNames()
+	names := unmatchedNames(g)
 	if len(names) == 0 || len(b.hashes)+len(names) > maxBaseline {
 		b.incomplete = true
 		return

@@ -35,7 +35,7 @@ func (u *unmatched) update(report *adapterpb.LeftOut, now time.Time) {
 		if first {
 			u.baseline.add(g)
 		}
-		for _, name := range g.GetAllNames() {
+		for _, name := range unmatchedNames(g) {
 			at, known := u.arrived[name]
 			if !known && (!first || u.baseline.isNew(name)) {
 				at = now
@@ -88,4 +88,12 @@ func (u *unmatched) waiting() (all []Waiting) {
 		all = append(all, Waiting{unmatchedKey + name, u.arrived[name]})
 	}
 	return all
+}
+
+// unmatchedNames returns all names in a group of unmatched entries, or nil.
+func unmatchedNames(g *adapterpb.LeftOut_Group) []string {
+	if g.GetCode() != reasons.Unmatched {
+		return nil
+	}
+	return g.GetAllNames()
 }

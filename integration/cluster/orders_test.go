@@ -21,7 +21,7 @@ receive_locations:
   orders:
     host: intake
     adapter: file
-    endpoint: {directory: DIR/in, stable_for: 0s}
+    endpoint: {directory: DIR/in, stable_for: 0s, pattern: "*.json"}
     schedule: {every: 100ms}
     track: content
     steps:
@@ -173,4 +173,32 @@ func TestItemThatWasInterruptedInAStepIsOneMessage(t *testing.T) {
 	if paths := filesWith("zebra", f.cluster.Nodes[0]); len(paths) > 0 {
 		t.Errorf("the order is still in %v", paths)
 	}
+}
+
+func TestSearchNamesAFileThatItsLocationSkips(t *testing.T) {
+	t.Parallel()
+	f := startOrderFlow(t)
+	for n := range 10 {
+		if err := os.WriteFile(filepath.Join(f.dir, "in", fmt.Sprintf("PO_471%d.txt", n)), nil, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	await.Until(t, "the search names the last file", func() bool {
+		out, _ := f.try("message", "list", "--search", "4719")
+		return strings.Contains(out, "PO_4719.txt is still at the source of location orders")
+	})
+	f.put("a.json", `{"customer": "zebra", "total": 1}`, api.MessageSettled)
+	f.expect(true, "message list", "--history")
+	f.expect(true, "message list --state delivered", "--outcome delivered")
+}
+
+func TestOriginalShowsWhatBecameOfItsResentCopy(t *testing.T) {
+	t.Parallel()
+	f := startOrderFlow(t)
+	original := f.put("a.json", `{"customer": "zebra", "total": 1}`, api.MessageSettled)
+	f.cluster.MustDeploy(t, strings.NewReplacer("DIR", f.dir, "LOOPS", "1", ".total", ".missing").Replace(reachDeployment), "intake")
+	f.expect(true, "message resend --yes "+original.ID)
+	resent := f.only(api.MessageFilter{State: api.MessageSuspended}, api.MessageSuspended)
+	f.expect(true, "message show "+original.ID, resent.ID+" (suspended), by ")
+	f.expect(true, "message show "+resent.ID, original.ID+", by ")
 }
