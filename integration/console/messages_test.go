@@ -79,6 +79,21 @@ func TestMessagesInTheConsole(t *testing.T) {
 	linksBatches(u, n)
 	correctsInPlace(u, n, owner)
 	withholdsContentFromViewers(u, n)
+	erasesAMessage(u, n)
+}
+
+func erasesAMessage(u user, n *node) {
+	id := n.awaitSentTo("shop.erp").ID
+	u.doesNotSee("Erase content") // still a viewer's page
+	u.signIn(n, "admin")
+	u.Open(n.url + "/messages")
+	u.sees("order-4711.json")
+	u.Open(n.url + "/messages/" + id)
+	u.click("Erase content")
+	u.sees("Erased ")
+	if out, err := n.Try("message", "content", id); err == nil || !strings.Contains(out, "was erased") {
+		u.t.Errorf("after the erasure: got %q, %v", out, err)
+	}
 }
 
 // awaitMessage returns the first message of a search for which ok is true.
@@ -178,6 +193,7 @@ func correctsInPlace(u user, n, owner *node) {
 	u.sees("would be sent to shop.accounting")
 	u.Run(`document.querySelector("dialog .primary").click()`)
 	u.sees("Replaces")
+	u.sees("Created by")
 	corrected := n.awaitSentTo("shop.accounting")
 	const want = "{\r\n  \"customer\": \"Müller\",\r\n  \"total\": 19.90\r\n}\r\n"
 	if got, err := os.ReadFile(filepath.Join(owner.folder("accounting"), corrected.ID)); string(got) != want {

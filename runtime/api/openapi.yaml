@@ -4626,6 +4626,19 @@ components:
       type: object
       required: [done, skipped]
       description: CommandReply is the result of a MessageCommand.
+    Copy:
+      properties:
+        id: {type: string}
+        corrected: {type: boolean}
+        by:
+          type: string
+          description: '`by` is the user who has created it; empty if that is not recorded.'
+        status:
+          type: string
+          description: '`status` is its outcome, or its state until it has one; empty if it has no history.'
+      type: object
+      required: [id]
+      description: Copy is a message that was created by resending or correcting another.
     Counter:
       properties:
         name: {type: string}
@@ -5370,6 +5383,9 @@ components:
         undelivered:
           type: integer
           description: '`undelivered` is the number of items waiting until the source is deployed again or they are discarded.'
+        suspended:
+          type: integer
+          description: '`suspended` is the number of those items that are suspended.'
       type: object
       required: [location, source, undelivered]
       description: FormerSource is a source that no deployed location reads anymore, but that still has items which have not reached every port.
@@ -5932,6 +5948,13 @@ components:
         replaced_by:
           type: string
           description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction, which is returned only for a single message. In the state not-sent, `replaced_by` is the message that the item became when it was received again.'
+        copies:
+          items: {$ref: '#/components/schemas/Copy'}
+          type: array
+          description: '`copies` has the latest 20 resent copies and the correction, and `created_by` is the user who has created this message as such a copy. Both are returned only for a single message.'
+        created_by:
+          type: string
+          description: '`copies` has the latest 20 resent copies and the correction, and `created_by` is the user who has created this message as such a copy. Both are returned only for a single message.'
         overtaken:
           type: boolean
           description: '`overtaken` means that the message is suspended, and a newer version of its record or a later batch has gone ahead of it. Resuming it may overwrite newer data. Later batches do not contain an overtaken batch''s messages, so discarding that batch loses them.'

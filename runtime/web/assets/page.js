@@ -52,7 +52,7 @@ function summarize(reply) {
 }
 
 function summarizeErasure({ erased, unfinished, unconfirmed }) {
-  const problems = unconfirmed.map(({ node, reason }) => `Node ${node} ${reason}, and erases its data when it is back.`);
+  const problems = unconfirmed.map(({ node, reason }) => `The erasure is incomplete: node ${node} ${reason}.`);
   if (unfinished > 0) problems.push("An unfinished message was skipped. Resume or discard it, and erase again.");
   return [[`Erased ${erased === 1 ? "1 message" : `${erased} messages`}.`, ...problems].join(" "), problems.length > 0];
 }
