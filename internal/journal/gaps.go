@@ -47,6 +47,9 @@ func (g Gap) Overlaps(since, until time.Time) bool {
 	return (g.To.IsZero() || since.Before(g.To)) && (until.IsZero() || g.From.Before(until))
 }
 
+// Contains reports whether a time is strictly between the two bounds.
+func (g Gap) Contains(t time.Time) bool { return t.After(g.From) && t.Before(g.To) }
+
 // Gaps returns the gaps that overlap a period, earliest first. It cannot know what follows [Reader.Through].
 func (r *Reader) Gaps(since, until time.Time) []Gap {
 	spans := r.Spans()
@@ -70,10 +73,27 @@ func (r *Reader) Gaps(since, until time.Time) []Gap {
 		gaps = append(gaps, g)
 	}
 	for _, e := range r.summary.Exemptions {
-		gaps = append(gaps, Gap{Cause: causeOf[e.Reason], Location: e.Location, From: time.UnixMilli(e.FromMs), To: time.UnixMilli(e.ToMs)})
+		if e.Reason != journalpb.Exemption_CLOCK_SKEW {
+			gaps = append(gaps, gapOf(e))
+		}
 	}
 	slices.SortStableFunc(gaps, func(a, b Gap) int { return a.From.Compare(b.From) })
 	return slices.DeleteFunc(gaps, func(g Gap) bool { return !g.Overlaps(since, until) })
+}
+
+func gapOf(e *journalpb.Exemption) Gap {
+	return Gap{Cause: causeOf[e.Reason], Location: e.Location, From: time.UnixMilli(e.FromMs), To: time.UnixMilli(e.ToMs)}
+}
+
+// Skews returns the periods in which the nodes' clocks differed, earliest first. They lack no records,
+// but a record from such a period may have any of its times.
+func (r *Reader) Skews() (periods []Gap) {
+	for _, e := range r.summary.Exemptions {
+		if e.Reason == journalpb.Exemption_CLOCK_SKEW {
+			periods = append(periods, gapOf(e))
+		}
+	}
+	return periods
 }
 
 // ReceiptsSince returns how far back a journal has receipts, or zero if it is empty. After an upgrade,

@@ -100,7 +100,7 @@ func deliveryRow(d *apitypes.Delivery) []string {
 	return []string{
 		csvTime(&d.At), d.Port.Status(), d.Port.Port, m.Location, m.Name, m.ID, csvTime(m.Received), received,
 		r.Address, r.Name, size, r.Body().SHA256, strings.Join(attachments, " "), r.Answer, r.Evidence, repeat, r.Node, deployment,
-		d.Port.Batch, d.Port.BatchMessage, withLastError(deliveryDetail(d), d), m.SenderReceipt,
+		d.Port.Batch, d.Port.BatchMessage, withLastError(withActor(deliveryDetail(d), d.By), d), m.SenderReceipt,
 	}
 }
 
@@ -118,6 +118,17 @@ func deliveryDetail(d *apitypes.Delivery) string {
 		return "correction of message " + m.Replaces
 	}
 	return ""
+}
+
+// withActor adds the operator who has decided the outcome.
+func withActor(detail, by string) string {
+	if strings.HasSuffix(detail, by) {
+		return detail
+	}
+	if node := strings.LastIndex(by, " on "); node > 0 && strings.HasSuffix(detail, "by "+by[:node]) {
+		return detail + by[node:] // the history's step names the operator without the node
+	}
+	return strings.TrimPrefix(detail+"; by "+by, "; ")
 }
 
 // withLastError adds the last error of a port that has not confirmed the message. It may be the only

@@ -72,3 +72,17 @@ func TestDeliveryExportSaysWhatItCovers(t *testing.T) {
 		t.Error("an export that lost its beginning looks complete")
 	}
 }
+
+func TestDetailNamesTheActorOnce(t *testing.T) {
+	for detail, want := range map[string]string{
+		"":                      "by ada on a",
+		"by ada":                "by ada on a",
+		"corrected by ada on a": "corrected by ada on a",
+		"step 1 failed":         "step 1 failed; by ada on a",
+	} {
+		d := &apitypes.Delivery{Message: &apitypes.Message{Reason: detail}, By: "ada on a"}
+		if got := deliveryRow(d)[slices.Index(deliveryColumns, "detail")]; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -5584,6 +5584,9 @@ components:
         as_failed:
           type: boolean
           description: '`as_failed` means that the port got the message as a failed_to port.'
+        by:
+          type: string
+          description: '`by` identifies the operator who discarded, redirected or corrected the message, as in an event.'
       type: object
       required: [message, location]
       description: JournalDelivery is what became of a message at one port. It has the names of that time.

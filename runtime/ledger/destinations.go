@@ -196,6 +196,27 @@ func (ports Ports) CurrentName(name string) string {
 	return ""
 }
 
+// LastName is like CurrentName, but also follows a rename to a port that has been removed since.
+func (ports Ports) LastName(name string) string {
+	was := ports.byName[name]
+	if was == nil {
+		return ""
+	}
+	var later []uint64
+	for other, p := range ports.byName {
+		if p.Deployment > was.Deployment && appname.Of(other) == appname.Of(name) {
+			later = append(later, p.Deployment)
+		}
+	}
+	slices.Sort(later)
+	for _, ports.deployment = range slices.Backward(slices.Compact(later)) {
+		if last := ports.CurrentName(name); last != "" {
+			return last
+		}
+	}
+	return ""
+}
+
 // namesOf returns, for each wanted destination, the sorted names of the ports whose first
 // destination it was, and of those whose latest it is.
 func (ports Ports) namesOf(wanted map[uint64]bool) (first, latest map[uint64][]string) {

@@ -27,6 +27,8 @@ type Entry struct {
 type DecidedItem struct {
 	Location, Key string
 	Was, Now      *pb.Fate
+	// By is the command's caller, unless the cluster [HasBasicJournal].
+	By string
 }
 
 // releasesWithoutJournal lists what those nodes report as their version. An embedded node has a version
@@ -82,7 +84,23 @@ func (m *Machine) beginEntry(c *pb.Command) {
 }
 
 func (m *Machine) noteDecided(record, key string, was, now *pb.Fate) {
-	m.entry.Decided = append(m.entry.Decided, DecidedItem{Location: m.locationOf(record), Key: key, Was: was, Now: now})
+	item := DecidedItem{Location: m.locationOf(record), Key: key, Was: was, Now: now}
+	if m.by != "" && !HasBasicJournal(m.s) {
+		item.By = m.by
+	}
+	m.entry.Decided = append(m.entry.Decided, item)
+}
+
+// HasBasicJournal reports whether a node runs release 0.8.0 or earlier, whose journal has no actors in rows,
+// values of settings or clock skews. Other nodes then omit those too, so that all serve the same records,
+// also after they replay an old log.
+func HasBasicJournal(state *pb.State) bool {
+	for _, s := range state.GetSessions() {
+		if !s.Expired && (s.Version == "0.8.0-dev" || slices.Contains(releasesWithoutJournal, s.Version)) {
+			return true
+		}
+	}
+	return false
 }
 
 // CompareClusters orders the IDs of clusters so that a recovered or restored one follows its predecessor.

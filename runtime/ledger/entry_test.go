@@ -103,3 +103,21 @@ func TestFirstEntryAfterARestoreHasItsEvent(t *testing.T) {
 		}
 	}
 }
+
+func TestDecisionHasItsActorOnceEveryNodeStoresIt(t *testing.T) {
+	for version, want := range map[string]string{"0.8.0-dev": "", "0.9.0-dev": "ada on a"} {
+		_, next := founded(t)
+		join := register("z", "z1")
+		join.GetRegister().Session.Version = version
+		discard := orderOf(pb.OrderItems_DISCARD, "k", "m1", "")
+		discard.By = "ada on a"
+		for _, c := range []*pb.Command{join, fates("g", "a1", 1, suspended("k", "bad"))} {
+			if _, err := next(c); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if e, err := next(discard); err != nil || len(e.Decided) != 1 || e.Decided[0].By != want {
+			t.Errorf("with a node of %s: got %+v, %v", version, e.Decided, err)
+		}
+	}
+}

@@ -46,5 +46,10 @@ func TestRemovedPortHasTheNameOfThePortThatContinuesIt(t *testing.T) {
 		if got := ports.CurrentName(name); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
+		for _, ports := range []Ports{ports, {deployment: 10, byName: ports.byName}} { // which has removed all ports
+			if got := ports.LastName(name); got != want {
+				t.Errorf("%s: the last name at deployment %d is %q, want %q", name, ports.deployment, got, want)
+			}
+		}
 	}
 }

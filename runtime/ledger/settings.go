@@ -17,8 +17,8 @@ const VersionOfSettings = 4
 // node files.
 const VersionOfSettingValues = 5
 
-// setSettings replaces the values that override the node files. The event lists only keys,
-// because a value may be a password.
+// setSettings replaces the values that override the node files. The event has only the values
+// for display, because the others may be passwords.
 func (m *Machine) setSettings(o *pb.SetSettings) error {
 	old := m.s.GetSettings()
 	switch {
@@ -31,9 +31,14 @@ func (m *Machine) setSettings(o *pb.SetSettings) error {
 	}
 	var changes []string
 	for _, key := range sortedKeys(o.GetValues()) {
-		if o.GetValues()[key] != old.GetValues()[key] {
-			changes = append(changes, "set "+key)
+		if o.GetValues()[key] == old.GetValues()[key] {
+			continue
 		}
+		change := "set " + key
+		if value, ok := o.GetShown()[key]; ok && !HasBasicJournal(m.s) {
+			change += "=" + value
+		}
+		changes = append(changes, TruncateNote(change))
 	}
 	for _, key := range sortedKeys(old.GetValues()) {
 		if _, stillSet := o.GetValues()[key]; !stillSet {

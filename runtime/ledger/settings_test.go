@@ -185,3 +185,14 @@ func TestSetSettingsRequiresVersionAndRevision(t *testing.T) {
 		t.Errorf("after a change of the profile: %v", s)
 	}
 }
+
+func TestSettingsEventHasOnlyTheShownValuesThatChanged(t *testing.T) {
+	l := newLeases(t, VersionOfSettingValues)
+	l.must(setSettings(0, map[string]string{"notify.from": `"a@example.com"`}))
+	c := setSettings(1, map[string]string{"notify.from": `"a@example.com"`, "notify.password": `"s3cret"`, "journal.max_age": `"1h"`})
+	c.GetSetSettings().Shown = map[string]string{"notify.from": "a@example.com", "notify.password": "(hidden)", "journal.max_age": "1h"}
+	l.must(c)
+	if events := l.m.State().GetEvents(); events[len(events)-1].GetText() != "set journal.max_age=1h, set notify.password=(hidden)" {
+		t.Errorf("the event is %v", events[len(events)-1])
+	}
+}

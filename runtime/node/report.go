@@ -19,6 +19,7 @@ func (n *Node) report() view.Report {
 	}
 	s.NotifyFailures = n.alertLog.ApplicationFailures()
 	s.MailsApplications = n.alertLog.MailsApplications()
+	s.Clock = time.Now()
 	s.GossipAddress = n.membership.Address()
 	s.ClusterID = n.ledger.ClusterID()
 	s.Duplicates = n.duplicates.Running()

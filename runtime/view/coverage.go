@@ -77,7 +77,13 @@ func (v *View) coverageOf(f *api.MessageFilter, page *clusterPage) *apitypes.Cov
 	if slices.Contains([]string{api.MessageSuspended, api.MessageHeld, api.MessageInDoubt}, f.State) {
 		return &apitypes.Coverage{Complete: true} // the ledger has all of these
 	}
-	return coverageIn(period{f.Since, f.Until}, page, v.historyFacts(f))
+	asked := period{f.Since, f.Until}
+	c := coverageIn(asked, page, v.historyFacts(f))
+	if v.cfg.Journal != nil {
+		c.Gaps = append(c.Gaps, skewsAtBounds(v.cfg.Journal.Reader().Skews(), asked)...)
+		c.Complete = len(c.Gaps) == 0
+	}
+	return c
 }
 
 func coverageIn(asked period, page *clusterPage, facts historyFacts) *apitypes.Coverage {

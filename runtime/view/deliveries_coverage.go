@@ -36,9 +36,11 @@ func (v *View) DeliveryCoverage(ctx context.Context, f apitypes.DeliveryFilter) 
 	if lag != "" {
 		c.Gaps = append(c.Gaps, lag)
 	}
+	c.Gaps = append(c.Gaps, v.clockGaps(ctx, reader, period{f.Since, f.Until})...)
 	facts := v.historyFacts(&filter)
 	if len(facts.unknown) > 0 && v.hasDeliveries(ctx, f) { // the journal outlasts the ledger's memory of names
 		facts.unknown = nil
+		c.Notes = append(c.Notes, "the cluster has forgotten this name, so rows under earlier or later names are not included")
 	}
 	gaps := gapsFor(reader.Gaps(f.Since, f.Until), facts)
 	var page clusterPage
@@ -67,7 +69,7 @@ func (v *View) hasDeliveries(ctx context.Context, f apitypes.DeliveryFilter) boo
 // that is zero. If the cluster cannot confirm that, lag says how far the reader reaches.
 func (v *View) currentJournal(ctx context.Context, until time.Time) (r *journal.Reader, lag string) {
 	r = v.cfg.Journal.Reader()
-	certain := r.Through().Add(-journal.Slack)
+	certain := certainUntil(r)
 	if !until.IsZero() && until.Before(certain) {
 		return r, ""
 	}

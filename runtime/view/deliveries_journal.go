@@ -249,6 +249,7 @@ func (r journalRow) withDetails(m *api.Message) (all []*apitypes.Delivery) {
 			m.Parts = r.Message.Parts
 		}
 		for _, d := range outcome.Deliveries(m, r.At) {
+			d.By = r.By
 			all = append(all, &d)
 		}
 		return all

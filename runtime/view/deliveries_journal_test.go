@@ -191,6 +191,54 @@ func TestDiscardedBatchHasItsMembersAndItsChecksum(t *testing.T) {
 	}))
 }
 
+func TestDecisionNamesItsActorWithoutTheHistory(t *testing.T) {
+	const actor = "ada on a"
+	v := newJournalView(t)
+	fate := func(id string, state pb.Fate_State, port string, waived ...string) *pb.Fate {
+		f := &pb.Fate{MessageId: id, State: state, Recall: true, IntendedAtMs: v.start.UnixMilli(), Pending: strings.Fields(port)}
+		if port != "" {
+			f.SetDetails(&pb.FateDetails{Waived: waived, Progress: []*pb.Progress{{Port: "erp", State: pb.Progress_UNSENT}}})
+		}
+		return f
+	}
+	decide := func(key string, was, now *pb.Fate) {
+		item := ledger.DecidedItem{Location: "in", Key: key, Was: was, Now: now, By: actor}
+		v.commit(time.Hour, outcome.CommandRows(item, v.start.Add(time.Hour))...)
+	}
+	for id, port := range map[string]string{"unrouted": "", "refused": "erp", "remembered": "erp"} {
+		decide(id, fate(id, pb.Fate_SUSPENDED, port), fate(id, pb.Fate_DISCARDED, port))
+	}
+	end := &tracking.Decision{End: apitypes.OutcomeDiscarded, Ports: map[string]string{"erp": apitypes.OutcomeDiscarded}}
+	for _, e := range []tracking.Entry{{Kind: tracking.Received}, {Kind: tracking.Routed, Port: "erp"}, {Kind: tracking.Settled, Facts: tracking.Facts{Decision: end}}} {
+		e.At, e.Message, e.Location = v.start, "remembered", "in" // only the owner's history is left
+		v.cfg.History.Note(e)
+	}
+	decide("k", fate("redirected", pb.Fate_SUSPENDED, "erp"), fate("redirected", pb.Fate_INTENDED, "spare", "erp"))
+	v.deliver(2*time.Hour, v.about("redirected", "in"), "spare", "", false)
+
+	for id, want := range map[string]string{
+		"unrouted": "discarded ()", "refused": "discarded (erp: discarded)", "remembered": "discarded (erp: discarded)",
+		"redirected": "partly delivered (erp: replaced, spare: delivered)",
+	} {
+		v.wantMessage(id, want)
+		m, err := v.Message(t.Context(), id)
+		check(t, err)
+		if steps := slices.DeleteFunc(m.History, func(s apitypes.Step) bool { return s.Text != "by "+actor }); len(steps) != 1 {
+			t.Errorf("%s: these steps name the actor: %+v", id, steps)
+		}
+	}
+	named := 0
+	check(t, v.ExportDeliveries(t.Context(), apitypes.DeliveryFilter{}, func(d *apitypes.Delivery) error {
+		if d.By == actor && d.Receipt == nil {
+			named++
+		}
+		return nil
+	}))
+	if named != 4 {
+		t.Errorf("%d rows name the actor, want 4", named)
+	}
+}
+
 func TestHistoryOfANodeThatReturnsWithAnEmptyDiskHasAGap(t *testing.T) {
 	now := time.Now()
 	page := &clusterPage{nodes: map[string]*nodeCoverage{
@@ -256,7 +304,7 @@ func TestCoverageOfDeliveries(t *testing.T) {
 		want(apitypes.DeliveryFilter{}, 0, 3*time.Hour, false, "location other.quiet delivered messages with track: none")
 		want(apitypes.DeliveryFilter{Application: "default"}, 90*time.Minute, 3*time.Hour, true, "")
 		v.deliver(time.Minute, v.about("m", "in"), "retired", "", false)
-		want(apitypes.DeliveryFilter{Port: "retired"}, 0, time.Hour, true, "")
+		want(apitypes.DeliveryFilter{Port: "retired"}, 0, time.Hour, true, "has forgotten this name")
 		want(apitypes.DeliveryFilter{Port: "retried"}, 0, time.Hour, false, "check its spelling")
 		v.cfg.CatchUp = func(context.Context) error { return errors.New("no leader") }
 		want(apitypes.DeliveryFilter{}, 3*time.Hour, 4*time.Hour, true, "")

@@ -17,6 +17,7 @@ func (v *View) EventCoverage(ctx context.Context, f apitypes.EventFilter) *apity
 	if lag != "" {
 		c.Gaps = append(c.Gaps, lag)
 	}
+	c.Gaps = append(c.Gaps, v.clockGaps(ctx, reader, period{f.Since, f.Until})...)
 	for _, g := range reader.Gaps(f.Since, f.Until) {
 		if g.Location != "" { // it concerns only deliveries
 			continue

@@ -20,6 +20,8 @@ func (v *View) ReadJournal(ctx context.Context, after string, keep func(*apitype
 		switch {
 		case s.GetDelivery() != nil:
 			r.Delivery = feedDelivery(s.Record)
+		case s.GetExemption().GetReason() == journalpb.Exemption_CLOCK_SKEW: // the feed does not depend on times
+			return false
 		case s.GetExemption() != nil:
 			r.Gap = feedGap(s.GetExemption())
 		default:
@@ -43,7 +45,7 @@ func feedDelivery(row *journalpb.Record) *apitypes.JournalDelivery {
 		Message: stored.GetMessage(), Name: stored.GetName(), Location: stored.GetLocation(),
 		Port: stored.GetPort(), Outcome: outcome.OfRow(stored), Receipt: d.Receipt, AsFailed: stored.GetAsFailed(),
 		JoinedBatch: stored.GetJoinedBatch(), CarriedBatch: stored.GetCarriedBatch(),
-		PartOf: stored.GetPartOf(), ResendOf: stored.GetResendOf(), Replaces: stored.GetReplaces(), Result: stored.GetResult(),
+		PartOf: stored.GetPartOf(), ResendOf: stored.GetResendOf(), Replaces: stored.GetReplaces(), Result: stored.GetResult(), By: stored.GetBy(),
 	}
 	if ms := stored.GetReceivedMs(); ms != 0 {
 		out.Received = time.UnixMilli(ms).UTC()

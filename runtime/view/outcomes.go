@@ -47,7 +47,7 @@ func (x *items) addOutcomes(ctx context.Context, messages []api.Message, records
 	x.addSenderReceipts(ctx, messages, records)
 }
 
-// currentName returns the name that a removed port has now, or "".
+// currentName returns the latest name of a port that was renamed, or "".
 func (x *items) currentName(port string) string {
 	if _, deployed := x.port(port); deployed {
 		return ""
@@ -56,9 +56,9 @@ func (x *items) currentName(port string) string {
 	if !known {
 		x.v.cfg.Ledger.View(func(s *pb.State) {
 			ports := ledger.PortsOf(s)
-			name = ports.CurrentName(port)
+			name = ports.LastName(port)
 			// A port with batches may get a new store with its name, and keeps only its sender's destination.
-			if batching, ok := strings.CutSuffix(ports.CurrentName(port+batchconfig.SenderSuffix), batchconfig.SenderSuffix); ok {
+			if batching, ok := strings.CutSuffix(ports.LastName(port+batchconfig.SenderSuffix), batchconfig.SenderSuffix); ok {
 				name = cmp.Or(name, batching)
 			}
 		})

@@ -20,6 +20,10 @@ import (
 // Report is a node's own status, which the other nodes request.
 type Report struct {
 	LeaseMS int64
+	// Clock is the node's time. Release 0.8.0 does not report it.
+	Clock time.Time `json:",omitzero"`
+	// requested and received are this node's times before and after it fetched the report.
+	requested, received time.Time
 	// Unfit is the reason why the node cannot own groups even though it is connected.
 	Unfit string
 	// Transition is "starting" in the node's first seconds, or "shutting down". A fault clears it.
@@ -116,7 +120,14 @@ func (v *View) Reports(ctx context.Context) map[string]Report {
 
 // reports is like Reports, but also returns the errors of the omitted nodes.
 func (v *View) reports(ctx context.Context) (all map[string]Report, failed map[string]error) {
-	all = map[string]Report{v.cfg.Node: v.cfg.Report()}
+	all, failed = v.peerReports(ctx)
+	all[v.cfg.Node] = v.cfg.Report()
+	return all, failed
+}
+
+// peerReports is like reports, but omits this node.
+func (v *View) peerReports(ctx context.Context) (all map[string]Report, failed map[string]error) {
+	all = map[string]Report{}
 	failed = map[string]error{}
 	var mu sync.Mutex
 	v.forEachPeer(func(node string) {
@@ -150,7 +161,9 @@ func (v *View) fetchReport(ctx context.Context, name string) (r Report, err erro
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
+	r.requested = time.Now()
 	reply, err := client.Status(ctx, &peerpb.StatusRequest{})
+	r.received = time.Now()
 	if err != nil {
 		return r, err
 	}

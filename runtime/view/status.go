@@ -70,6 +70,11 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 	facts := v.alertFacts(ctx, undecided)
 	facts.Recorded = v.recordedAlerts()
 	facts.Recording = recording
+	clocks := v.clocksIn(reports)
+	facts.WrongClocks, facts.ClockSkew = clocks.outliers(), clocks.skew()
+	if recording && s.Cluster.Quorum {
+		v.recordSkew(ctx, clocks)
+	}
 	if v.cfg.UpgradeBlocker != nil {
 		facts.UpgradeBlocker = v.cfg.UpgradeBlocker()
 	}

@@ -32,6 +32,9 @@ type Facts struct {
 	ShortOriginals, ShortOutputs []ShortHistory
 	// Journals has the problems of the journal, by node.
 	Journals map[string]JournalFacts
+	// WrongClocks names the nodes whose clocks differ from the most others. ClockSkew is the largest difference.
+	WrongClocks []string
+	ClockSkew   time.Duration
 	// DueCertificates has the certificates that must be replaced, by node.
 	DueCertificates map[string][]nodecerts.Expiry
 	// ExpiredCertificate is set if this node has no quorum and its certificate has expired.
@@ -139,6 +142,7 @@ func (l *list) collect() {
 	l.duplicateClusters()
 	l.clones()
 	l.expiringCertificates()
+	l.clocks()
 	if b := l.facts.UpgradeBlocker; b != nil {
 		l.add(l.clusterSubject(), alert{
 			typ: typeUpgradeBlocked, id: "upgrade", applications: everyone, title: "the upgrade is blocked", cause: b.Cause, action: b.Action,

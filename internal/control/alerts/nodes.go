@@ -3,6 +3,7 @@ package alerts
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -104,6 +105,22 @@ func (l *list) absentNodes() {
 			command: "fairlead node remove " + name,
 		})
 	}
+}
+
+// clocks adds one alert, whose key stays the same when it cannot tell which node is wrong.
+func (l *list) clocks() {
+	nodes, skew := l.facts.WrongClocks, l.facts.ClockSkew.Round(time.Second).String()
+	if len(nodes) == 0 {
+		return
+	}
+	title := "the clock of node " + nodes[0] + " differs from the others by " + skew
+	if len(nodes) > 1 {
+		title = "the clocks of nodes " + strings.Join(nodes, " and ") + " are out of sync by up to " + skew
+	}
+	l.add(l.clusterSubject(), alert{
+		typ: typeClockSkew, id: "clocks", title: title, cause: "receipts and events can get the wrong time",
+		action: "synchronize every node's clock with NTP",
+	})
 }
 
 // setup adds the alerts about a node that cannot do any work as it is configured.

@@ -128,6 +128,7 @@ var (
 	typeResponseLost      = define("response-lost", Warning, Type{Expires: true, mutedBy: nothing, Messages: WithNotice})
 
 	// Something must be fixed before it causes an outage.
+	typeClockSkew            = define("clock-skew", Warning, Type{})
 	typeEndpointWarning      = define("endpoint-warning", Warning, Type{Label: "adapter warning", needsRunning: true})
 	typePartnerCertificate   = define("partner-certificate", Warning, Type{Label: "certificate expiring", needsRunning: true})
 	typeStepWarning          = define("step-warning", Warning, Type{needsRunning: true})

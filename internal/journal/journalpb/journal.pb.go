@@ -9,12 +9,14 @@
 package journalpb
 
 import (
-	ledgerpb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+
+	ledgerpb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 const (
@@ -32,6 +34,8 @@ const (
 	Exemption_UNTRACKED          Exemption_Reason = 2
 	// A node was running a release without a journal.
 	Exemption_EARLIER_RELEASE Exemption_Reason = 3
+	// The nodes' clocks differed. No record is missing, but those of the period may have any of its times.
+	Exemption_CLOCK_SKEW Exemption_Reason = 4
 )
 
 // Enum value maps for Exemption_Reason.
@@ -41,12 +45,14 @@ var (
 		1: "AT_LEAST_ONCE",
 		2: "UNTRACKED",
 		3: "EARLIER_RELEASE",
+		4: "CLOCK_SKEW",
 	}
 	Exemption_Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED": 0,
 		"AT_LEAST_ONCE":      1,
 		"UNTRACKED":          2,
 		"EARLIER_RELEASE":    3,
+		"CLOCK_SKEW":         4,
 	}
 )
 
@@ -234,7 +240,9 @@ type Delivery struct {
 	// The message has a sender, to whom its listener may have given a receipt.
 	HasSender bool `protobuf:"varint,20,opt,name=has_sender,json=hasSender,proto3" json:"has_sender,omitempty"`
 	// The other ports that the message had at the time. It has ended once each has a row.
-	OtherPorts    []string `protobuf:"bytes,21,rep,name=other_ports,json=otherPorts,proto3" json:"other_ports,omitempty"`
+	OtherPorts []string `protobuf:"bytes,21,rep,name=other_ports,json=otherPorts,proto3" json:"other_ports,omitempty"`
+	// The operator whose command has decided this, as in an event.
+	By            string `protobuf:"bytes,22,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -414,6 +422,13 @@ func (x *Delivery) GetOtherPorts() []string {
 		return x.OtherPorts
 	}
 	return nil
+}
+
+func (x *Delivery) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
 }
 
 // Receipt has the fields of apitypes.DeliveryReceipt.
@@ -1082,7 +1097,7 @@ const file_internal_journal_journalpb_journal_proto_rawDesc = "" +
 	"\x05event\x18\x03 \x01(\v2\x19.fairlead.ledger.v1.EventH\x00R\x05event\x12>\n" +
 	"\texemption\x18\x04 \x01(\v2\x1e.fairlead.journal.v1.ExemptionH\x00R\texemption\x12=\n" +
 	"\tsuspended\x18\x05 \x01(\v2\x1d.fairlead.journal.v1.DeliveryH\x00R\tsuspendedB\x06\n" +
-	"\x04kind\"\x86\x05\n" +
+	"\x04kind\"\x96\x05\n" +
 	"\bDelivery\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x12\n" +
@@ -1108,7 +1123,8 @@ const file_internal_journal_journalpb_journal_proto_rawDesc = "" +
 	"\n" +
 	"has_sender\x18\x14 \x01(\bR\thasSender\x12\x1f\n" +
 	"\vother_ports\x18\x15 \x03(\tR\n" +
-	"otherPorts\"\xaf\x02\n" +
+	"otherPorts\x12\x0e\n" +
+	"\x02by\x18\x16 \x01(\tR\x02by\"\xaf\x02\n" +
 	"\aReceipt\x12\x1e\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\x04R\n" +
@@ -1123,17 +1139,19 @@ const file_internal_journal_journalpb_journal_proto_rawDesc = "" +
 	"\bconfirms\x18\t \x01(\bR\bconfirms\"6\n" +
 	"\bChecksum\x12\x12\n" +
 	"\x04size\x18\x01 \x01(\x03R\x04size\x12\x16\n" +
-	"\x06sha256\x18\x02 \x01(\fR\x06sha256\"\xed\x01\n" +
+	"\x06sha256\x18\x02 \x01(\fR\x06sha256\"\xfd\x01\n" +
 	"\tExemption\x12=\n" +
 	"\x06reason\x18\x01 \x01(\x0e2%.fairlead.journal.v1.Exemption.ReasonR\x06reason\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x17\n" +
 	"\afrom_ms\x18\x03 \x01(\x03R\x06fromMs\x12\x13\n" +
-	"\x05to_ms\x18\x04 \x01(\x03R\x04toMs\"W\n" +
+	"\x05to_ms\x18\x04 \x01(\x03R\x04toMs\"g\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rAT_LEAST_ONCE\x10\x01\x12\r\n" +
 	"\tUNTRACKED\x10\x02\x12\x13\n" +
-	"\x0fEARLIER_RELEASE\x10\x03\"\x82\x01\n" +
+	"\x0fEARLIER_RELEASE\x10\x03\x12\x0e\n" +
+	"\n" +
+	"CLOCK_SKEW\x10\x04\"\x82\x01\n" +
 	"\x04Span\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +

@@ -29,4 +29,6 @@ type Delivery struct {
 	Port PortOutcome
 	// Receipt is one of the port's receipts, or nil.
 	Receipt *DeliveryReceipt
+	// By identifies the operator who discarded, redirected or corrected the message.
+	By string
 }

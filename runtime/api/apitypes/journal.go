@@ -58,6 +58,8 @@ type JournalDelivery struct {
 	Result   string `json:"result,omitempty"`
 	// AsFailed means that the port got the message as a failed_to port.
 	AsFailed bool `json:"as_failed,omitempty"`
+	// By identifies the operator who discarded, redirected or corrected the message, as in an event.
+	By string `json:"by,omitempty"`
 }
 
 // JournalGap is a period of which the journal may lack records.

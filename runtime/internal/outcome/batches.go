@@ -85,6 +85,7 @@ func JoinBatch(member *apitypes.Delivery, batch string, deciding *journalpb.Reco
 	carried := DeliveryOf(deciding)
 	own := member.Receipt.Parts
 	member.At = carried.At
+	member.By = carried.By
 	setCarrier(&member.Port, batch, c)
 	member.Receipt = carried.Receipt
 	if member.Receipt != nil {

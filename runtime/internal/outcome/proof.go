@@ -19,6 +19,9 @@ const fromJournal = "according to the journal"
 // NeedsProof reports whether the journal may know more than a message's steps.
 func NeedsProof(steps []tracking.Entry) bool {
 	m := Of(steps, nil)
+	if givenUp := m.end == discarded || m.end == replaced; givenUp && !m.kinds[tracking.Discarded] {
+		return true // the operator's step was in another node's history
+	}
 	if m.parts > 0 {
 		return !m.coversAllParts()
 	}
@@ -215,6 +218,7 @@ func (s *stepList) addReceived(about *journalpb.Delivery, own bool) {
 func (s *stepList) addRow(row *journalpb.Record) {
 	d := row.GetDelivery()
 	port := d.GetPort()
+	s.addCommand(row)
 	if result := d.GetResult(); result != "" && !s.has(func(e *tracking.Entry) bool { return e.Kind == tracking.Responded && e.Port == port }) {
 		decision := &tracking.Decision{Result: result}
 		s.add(row, tracking.Entry{Kind: tracking.Responded, Port: port, Text: "the response is message " + result, Facts: tracking.Facts{Decision: decision}})
@@ -231,6 +235,19 @@ func (s *stepList) addRow(row *journalpb.Record) {
 		decision := &tracking.Decision{Ports: map[string]string{port: d.GetOutcome()}}
 		text := cmp.Or(detailOf(d), d.GetOutcome()+" "+fromJournal)
 		s.add(row, tracking.Entry{Kind: tracking.Dropped, Port: port, Text: text, Facts: tracking.Facts{Decision: decision}})
+	}
+}
+
+// addCommand adds the step that names the operator. It decides nothing, because the row's own step does.
+func (s *stepList) addCommand(row *journalpb.Record) {
+	d := row.GetDelivery()
+	e := tracking.Entry{Kind: tracking.Discarded, Text: "by " + d.GetBy(), Facts: tracking.Facts{Decision: &tracking.Decision{}}}
+	if d.GetEnd() == "" {
+		e.Kind, e.Port = tracking.Resumed, d.GetRedirectedTo()
+	}
+	isSame := func(other tracking.Entry) bool { return other.Kind == e.Kind && other.Port == e.Port }
+	if d.GetBy() != "" && !slices.ContainsFunc(slices.Concat(s.record.Steps, s.added), isSame) {
+		s.add(row, e)
 	}
 }
 
@@ -269,7 +286,7 @@ func MessageOf(d *journalpb.Delivery) *apitypes.Message {
 func DeliveryOf(row *journalpb.Record) *apitypes.Delivery {
 	d := row.GetDelivery()
 	out := &apitypes.Delivery{
-		At: time.Unix(0, row.GetAtNs()).UTC(), Message: MessageOf(d),
+		At: time.Unix(0, row.GetAtNs()).UTC(), Message: MessageOf(d), By: d.GetBy(),
 		Port: apitypes.PortOutcome{Port: d.GetPort(), Outcome: d.GetOutcome(), Detail: detailOf(d)},
 	}
 	if d.GetReceipt() != nil {

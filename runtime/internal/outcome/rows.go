@@ -81,7 +81,7 @@ func EndRows(about *journalpb.Delivery, f *pb.Fate, d *tracking.Decision, at tim
 	eachNested(f, about.GetMessage(), d.End, func(n nested) {
 		inner := &journalpb.Delivery{
 			Message: n.id, Location: about.GetLocation(), Name: about.GetName(), Node: about.GetNode(),
-			ReceivedMs: about.GetReceivedMs(), PartOf: n.partOf, Parts: int64(n.parts),
+			ReceivedMs: about.GetReceivedMs(), PartOf: n.partOf, Parts: int64(n.parts), By: about.GetBy(),
 		}
 		if n.end.End != delivered {
 			rows = append(rows, DecisionRows(inner, n.end, at)...)
@@ -93,6 +93,7 @@ func EndRows(about *journalpb.Delivery, f *pb.Fate, d *tracking.Decision, at tim
 // CommandRows returns the rows of an operator's decision about an item.
 func CommandRows(item ledger.DecidedItem, at time.Time) []*journalpb.Record {
 	about := About(item.Location, item.Key, item.Was)
+	about.By = item.By
 	end := OfFate(item.Now)
 	if end == nil || end.End == delivered {
 		return redirectRows(about, item, at)

@@ -10,11 +10,12 @@
 package ledgerpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1468,7 +1469,9 @@ type SetSettings struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Values map[string]string      `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The revision that the change is based on. Rejected unless it is the current one.
-	Revision      uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The values for the event, with secrets hidden. Absent if release 0.8.0 or earlier proposed the command.
+	Shown         map[string]string `protobuf:"bytes,3,rep,name=shown,proto3" json:"shown,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1515,6 +1518,13 @@ func (x *SetSettings) GetRevision() uint64 {
 		return x.Revision
 	}
 	return 0
+}
+
+func (x *SetSettings) GetShown() map[string]string {
+	if x != nil {
+		return x.Shown
+	}
+	return nil
 }
 
 // Placement is one group's next owner. If incarnation is empty, the group is left unowned.
@@ -11398,7 +11408,7 @@ type DeliverySeeds_Override struct {
 
 func (x *DeliverySeeds_Override) Reset() {
 	*x = DeliverySeeds_Override{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[182]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11410,7 +11420,7 @@ func (x *DeliverySeeds_Override) String() string {
 func (*DeliverySeeds_Override) ProtoMessage() {}
 
 func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[182]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11523,11 +11533,16 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\brevision\x18\x03 \x01(\x04R\brevision\x1a9\n" +
 	"\vValuesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa9\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa5\x02\n" +
 	"\vSetSettings\x12C\n" +
 	"\x06values\x18\x01 \x03(\v2+.fairlead.ledger.v1.SetSettings.ValuesEntryR\x06values\x12\x1a\n" +
-	"\brevision\x18\x02 \x01(\x04R\brevision\x1a9\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12@\n" +
+	"\x05shown\x18\x03 \x03(\v2*.fairlead.ledger.v1.SetSettings.ShownEntryR\x05shown\x1a9\n" +
 	"\vValuesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a8\n" +
+	"\n" +
+	"ShownEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x99\x01\n" +
 	"\tPlacement\x12\x14\n" +
@@ -12601,7 +12616,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 185)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 186)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
@@ -12738,63 +12753,64 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*EditCounter)(nil),            // 132: fairlead.ledger.v1.EditCounter
 	nil,                            // 133: fairlead.ledger.v1.Settings.ValuesEntry
 	nil,                            // 134: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                            // 135: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                            // 136: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                            // 137: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                            // 138: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                            // 139: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                            // 140: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                            // 141: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                            // 142: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                            // 143: fairlead.ledger.v1.Deploy.CountersEntry
-	nil,                            // 144: fairlead.ledger.v1.Layout.LocationHostsEntry
-	nil,                            // 145: fairlead.ledger.v1.Layout.PortHostsEntry
-	nil,                            // 146: fairlead.ledger.v1.Layout.HostGroupsEntry
-	nil,                            // 147: fairlead.ledger.v1.Telling.RevisionsEntry
-	nil,                            // 148: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                            // 149: fairlead.ledger.v1.Reply.SummaryEntry
-	nil,                            // 150: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                            // 151: fairlead.ledger.v1.Backup.VotersEntry
-	nil,                            // 152: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                            // 153: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                            // 154: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                            // 155: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                            // 156: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                            // 157: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                            // 158: fairlead.ledger.v1.State.SessionsEntry
-	nil,                            // 159: fairlead.ledger.v1.State.GroupsEntry
-	nil,                            // 160: fairlead.ledger.v1.State.LocationsEntry
-	nil,                            // 161: fairlead.ledger.v1.State.NodesEntry
-	nil,                            // 162: fairlead.ledger.v1.State.HostsEntry
-	nil,                            // 163: fairlead.ledger.v1.State.HoldersEntry
-	nil,                            // 164: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                            // 165: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                            // 166: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                            // 167: fairlead.ledger.v1.State.HeldEntry
-	nil,                            // 168: fairlead.ledger.v1.State.RecordsEntry
-	nil,                            // 169: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                            // 170: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                            // 171: fairlead.ledger.v1.State.DrillsEntry
-	nil,                            // 172: fairlead.ledger.v1.State.AddressesEntry
-	nil,                            // 173: fairlead.ledger.v1.State.GrantsEntry
-	nil,                            // 174: fairlead.ledger.v1.State.CountersEntry
-	nil,                            // 175: fairlead.ledger.v1.State.TokensEntry
-	nil,                            // 176: fairlead.ledger.v1.State.PortsEntry
-	nil,                            // 177: fairlead.ledger.v1.State.NoticesEntry
-	nil,                            // 178: fairlead.ledger.v1.State.LocksEntry
-	nil,                            // 179: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                            // 180: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                            // 181: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                            // 182: fairlead.ledger.v1.Session.DependenciesEntry
-	nil,                            // 183: fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	nil,                            // 184: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                            // 185: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                            // 186: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                            // 187: fairlead.ledger.v1.Location.FatesEntry
-	nil,                            // 188: fairlead.ledger.v1.FateDetails.ContextEntry
-	(*DeliverySeeds_Override)(nil), // 189: fairlead.ledger.v1.DeliverySeeds.Override
-	nil,                            // 190: fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	nil,                            // 191: fairlead.ledger.v1.Counter.NextEntry
+	nil,                            // 135: fairlead.ledger.v1.SetSettings.ShownEntry
+	nil,                            // 136: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                            // 137: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                            // 138: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                            // 139: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                            // 140: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                            // 141: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                            // 142: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                            // 143: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                            // 144: fairlead.ledger.v1.Deploy.CountersEntry
+	nil,                            // 145: fairlead.ledger.v1.Layout.LocationHostsEntry
+	nil,                            // 146: fairlead.ledger.v1.Layout.PortHostsEntry
+	nil,                            // 147: fairlead.ledger.v1.Layout.HostGroupsEntry
+	nil,                            // 148: fairlead.ledger.v1.Telling.RevisionsEntry
+	nil,                            // 149: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                            // 150: fairlead.ledger.v1.Reply.SummaryEntry
+	nil,                            // 151: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                            // 152: fairlead.ledger.v1.Backup.VotersEntry
+	nil,                            // 153: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 154: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 155: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 156: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 157: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 158: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 159: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 160: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 161: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 162: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 163: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 164: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 165: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 166: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 167: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 168: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 169: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 170: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 171: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 172: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 173: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 174: fairlead.ledger.v1.State.GrantsEntry
+	nil,                            // 175: fairlead.ledger.v1.State.CountersEntry
+	nil,                            // 176: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 177: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 178: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 179: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 180: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 181: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 182: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 183: fairlead.ledger.v1.Session.DependenciesEntry
+	nil,                            // 184: fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	nil,                            // 185: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 186: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 187: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 188: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 189: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 190: fairlead.ledger.v1.DeliverySeeds.Override
+	nil,                            // 191: fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	nil,                            // 192: fairlead.ledger.v1.Counter.NextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	8,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -12841,197 +12857,198 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	14,  // 41: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
 	133, // 42: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
 	134, // 43: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
-	14,  // 44: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
-	14,  // 45: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
-	1,   // 46: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	25,  // 47: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	135, // 48: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	136, // 49: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	137, // 50: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	138, // 51: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	139, // 52: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	140, // 53: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	141, // 54: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	142, // 55: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	30,  // 56: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
-	30,  // 57: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
-	143, // 58: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
-	144, // 59: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
-	145, // 60: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
-	146, // 61: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
-	31,  // 62: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
-	37,  // 63: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
-	35,  // 64: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
-	36,  // 65: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
-	40,  // 66: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
-	39,  // 67: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	147, // 68: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
-	148, // 69: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	44,  // 70: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	48,  // 71: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	61,  // 72: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	63,  // 73: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	68,  // 74: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	69,  // 75: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	60,  // 76: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	56,  // 77: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	59,  // 78: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	47,  // 79: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	58,  // 80: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
-	55,  // 81: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
-	46,  // 82: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	65,  // 83: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
-	67,  // 84: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	0,   // 85: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
-	130, // 86: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
-	45,  // 87: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
-	51,  // 88: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
-	52,  // 89: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	49,  // 90: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	123, // 91: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 92: fairlead.ledger.v1.Intend.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	50,  // 93: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
-	149, // 94: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
-	54,  // 95: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	119, // 96: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	53,  // 97: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	2,   // 98: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	51,  // 99: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	57,  // 100: fairlead.ledger.v1.Progress.result:type_name -> fairlead.ledger.v1.Result
-	119, // 101: fairlead.ledger.v1.Result.fate:type_name -> fairlead.ledger.v1.Fate
-	119, // 102: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	52,  // 103: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	50,  // 104: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
-	150, // 105: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	66,  // 106: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	64,  // 107: fairlead.ledger.v1.Suspend.code:type_name -> fairlead.ledger.v1.ReasonCode
-	3,   // 108: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	71,  // 109: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	80,  // 110: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	151, // 111: fairlead.ledger.v1.Backup.voters:type_name -> fairlead.ledger.v1.Backup.VotersEntry
-	152, // 112: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	153, // 113: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	154, // 114: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	155, // 115: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	107, // 116: fairlead.ledger.v1.Note.subject:type_name -> fairlead.ledger.v1.Subject
-	86,  // 117: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	156, // 118: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	157, // 119: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	158, // 120: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	159, // 121: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	160, // 122: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	117, // 123: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	161, // 124: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	162, // 125: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	106, // 126: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	106, // 127: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	163, // 128: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	19,  // 129: fairlead.ledger.v1.State.removals:type_name -> fairlead.ledger.v1.Removal
-	164, // 130: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	165, // 131: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	166, // 132: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	167, // 133: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	168, // 134: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	99,  // 135: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	169, // 136: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	170, // 137: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	171, // 138: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	172, // 139: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	89,  // 140: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	77,  // 141: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
-	173, // 142: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	110, // 143: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
-	174, // 144: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
-	131, // 145: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
-	175, // 146: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	12,  // 147: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	101, // 148: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
-	176, // 149: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	177, // 150: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	178, // 151: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	179, // 152: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	96,  // 153: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	59,  // 154: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	180, // 155: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	36,  // 156: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	47,  // 157: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	46,  // 158: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 159: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	107, // 160: fairlead.ledger.v1.Event.subject:type_name -> fairlead.ledger.v1.Subject
-	112, // 161: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	181, // 162: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	182, // 163: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	109, // 164: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
-	112, // 165: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
-	183, // 166: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	110, // 167: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
-	116, // 168: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	184, // 169: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	185, // 170: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	186, // 171: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	187, // 172: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 173: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	188, // 174: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	66,  // 175: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	56,  // 176: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	62,  // 177: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	51,  // 178: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	124, // 179: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	52,  // 180: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	53,  // 181: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	49,  // 182: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	123, // 183: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 184: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	129, // 185: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
-	121, // 186: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
-	64,  // 187: fairlead.ledger.v1.FateDetails.code:type_name -> fairlead.ledger.v1.ReasonCode
-	71,  // 188: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
-	119, // 189: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
-	189, // 190: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	190, // 191: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	128, // 192: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
-	191, // 193: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
-	129, // 194: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
-	6,   // 195: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
-	26,  // 196: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	26,  // 197: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	33,  // 198: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	31,  // 199: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	31,  // 200: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	128, // 201: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
-	41,  // 202: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	90,  // 203: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	90,  // 204: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	90,  // 205: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	91,  // 206: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	108, // 207: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	113, // 208: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	118, // 209: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	102, // 210: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	103, // 211: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	74,  // 212: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	100, // 213: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	97,  // 214: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	40,  // 215: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	105, // 216: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	115, // 217: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	88,  // 218: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	127, // 219: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
-	86,  // 220: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	32,  // 221: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	95,  // 222: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	93,  // 223: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	94,  // 224: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	98,  // 225: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	126, // 226: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	26,  // 227: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	119, // 228: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	126, // 229: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	230, // [230:230] is the sub-list for method output_type
-	230, // [230:230] is the sub-list for method input_type
-	230, // [230:230] is the sub-list for extension type_name
-	230, // [230:230] is the sub-list for extension extendee
-	0,   // [0:230] is the sub-list for field type_name
+	135, // 44: fairlead.ledger.v1.SetSettings.shown:type_name -> fairlead.ledger.v1.SetSettings.ShownEntry
+	14,  // 45: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
+	14,  // 46: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
+	1,   // 47: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	25,  // 48: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
+	136, // 49: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	137, // 50: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	138, // 51: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	139, // 52: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	140, // 53: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	141, // 54: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	142, // 55: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	143, // 56: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	30,  // 57: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
+	30,  // 58: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
+	144, // 59: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
+	145, // 60: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
+	146, // 61: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
+	147, // 62: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
+	31,  // 63: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
+	37,  // 64: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
+	35,  // 65: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
+	36,  // 66: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
+	40,  // 67: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
+	39,  // 68: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
+	148, // 69: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
+	149, // 70: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	44,  // 71: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	48,  // 72: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	61,  // 73: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	63,  // 74: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	68,  // 75: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	69,  // 76: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	60,  // 77: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	56,  // 78: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	59,  // 79: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	47,  // 80: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
+	58,  // 81: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	55,  // 82: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
+	46,  // 83: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	65,  // 84: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
+	67,  // 85: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	0,   // 86: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
+	130, // 87: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
+	45,  // 88: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
+	51,  // 89: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
+	52,  // 90: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	49,  // 91: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
+	123, // 92: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 93: fairlead.ledger.v1.Intend.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	50,  // 94: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
+	150, // 95: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
+	54,  // 96: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	119, // 97: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	53,  // 98: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	2,   // 99: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	51,  // 100: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	57,  // 101: fairlead.ledger.v1.Progress.result:type_name -> fairlead.ledger.v1.Result
+	119, // 102: fairlead.ledger.v1.Result.fate:type_name -> fairlead.ledger.v1.Fate
+	119, // 103: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	52,  // 104: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	50,  // 105: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
+	151, // 106: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	66,  // 107: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	64,  // 108: fairlead.ledger.v1.Suspend.code:type_name -> fairlead.ledger.v1.ReasonCode
+	3,   // 109: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	71,  // 110: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	80,  // 111: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	152, // 112: fairlead.ledger.v1.Backup.voters:type_name -> fairlead.ledger.v1.Backup.VotersEntry
+	153, // 113: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	154, // 114: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	155, // 115: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	156, // 116: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	107, // 117: fairlead.ledger.v1.Note.subject:type_name -> fairlead.ledger.v1.Subject
+	86,  // 118: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	157, // 119: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	158, // 120: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	159, // 121: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	160, // 122: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	161, // 123: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	117, // 124: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	162, // 125: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	163, // 126: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	106, // 127: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	106, // 128: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	164, // 129: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	19,  // 130: fairlead.ledger.v1.State.removals:type_name -> fairlead.ledger.v1.Removal
+	165, // 131: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	166, // 132: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	167, // 133: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	168, // 134: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	169, // 135: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	99,  // 136: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	170, // 137: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	171, // 138: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	172, // 139: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	173, // 140: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	89,  // 141: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	77,  // 142: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
+	174, // 143: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	110, // 144: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
+	175, // 145: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
+	131, // 146: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
+	176, // 147: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	12,  // 148: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	101, // 149: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
+	177, // 150: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	178, // 151: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	179, // 152: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	180, // 153: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	96,  // 154: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	59,  // 155: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	181, // 156: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	36,  // 157: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	47,  // 158: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	46,  // 159: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 160: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	107, // 161: fairlead.ledger.v1.Event.subject:type_name -> fairlead.ledger.v1.Subject
+	112, // 162: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	182, // 163: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	183, // 164: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	109, // 165: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
+	112, // 166: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
+	184, // 167: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	110, // 168: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
+	116, // 169: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	185, // 170: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	186, // 171: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	187, // 172: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	188, // 173: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 174: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	189, // 175: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	66,  // 176: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	56,  // 177: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	62,  // 178: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	51,  // 179: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	124, // 180: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	52,  // 181: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	53,  // 182: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	49,  // 183: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	123, // 184: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 185: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	129, // 186: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
+	121, // 187: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
+	64,  // 188: fairlead.ledger.v1.FateDetails.code:type_name -> fairlead.ledger.v1.ReasonCode
+	71,  // 189: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
+	119, // 190: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
+	190, // 191: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	191, // 192: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	128, // 193: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
+	192, // 194: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
+	129, // 195: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
+	6,   // 196: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
+	26,  // 197: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	26,  // 198: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	33,  // 199: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	31,  // 200: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	31,  // 201: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	128, // 202: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
+	41,  // 203: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	90,  // 204: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	90,  // 205: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	90,  // 206: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	91,  // 207: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	108, // 208: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	113, // 209: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	118, // 210: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	102, // 211: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	103, // 212: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	74,  // 213: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	100, // 214: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	97,  // 215: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	40,  // 216: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	105, // 217: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	115, // 218: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	88,  // 219: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	127, // 220: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
+	86,  // 221: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	32,  // 222: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	95,  // 223: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	93,  // 224: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	94,  // 225: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	98,  // 226: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	126, // 227: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	26,  // 228: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	119, // 229: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	126, // 230: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	231, // [231:231] is the sub-list for method output_type
+	231, // [231:231] is the sub-list for method input_type
+	231, // [231:231] is the sub-list for extension type_name
+	231, // [231:231] is the sub-list for extension extendee
+	0,   // [0:231] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -13106,7 +13123,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   185,
+			NumMessages:   186,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

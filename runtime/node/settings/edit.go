@@ -36,7 +36,7 @@ func (s *Settings) EditSettings(ctx context.Context, e api.SettingsEdit) (*api.C
 			return nil, err
 		}
 		err = s.peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_SetSettings{
-			SetSettings: &pb.SetSettings{Values: after, Revision: before.revision},
+			SetSettings: &pb.SetSettings{Values: after, Shown: after.Display(), Revision: before.revision},
 		}})
 		if errors.Is(err, ledger.ErrStale) {
 			s.await(ctx, func() bool { return s.stored().revision != before.revision })
