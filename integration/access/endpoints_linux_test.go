@@ -218,6 +218,9 @@ func (p *partners) plantHTTP(e tree, name, property, reference string) (planted 
 		e[property] = "/" + name + "/" + reference
 		return true
 	case "tls", "client_ca", "client_ca_file":
+		if e["listen"] == nil { // a client's tls is only a word
+			break
+		}
 		e["listen"], e["tls"] = p.listenTLS, tree{"certificate": valid, "key": valid}
 	case "signature":
 		if e["listen"] != nil {
