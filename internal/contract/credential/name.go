@@ -38,6 +38,19 @@ func IsName(name string) bool {
 	return words.occursIn(fold(make([]byte, 0, typicalName), name))
 }
 
+// EndsLikeName is a strict [IsName] for refusals. A word must end the name or one of its parts, so it accepts
+// client_secret and token.value, but not secretary.
+func EndsLikeName(name string) bool {
+	parts := strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune("-_.[]", r) })
+	return slices.ContainsFunc(append(parts, name), func(part string) bool {
+		folded := bytes.TrimRight(fold(nil, part), "0123456789")
+		return slices.ContainsFunc(words[:], func(some []string) bool { return endsInAny(folded, some) })
+	})
+}
+
+// HasSecret reports whether a setting refers to a secret of the cluster. Only validation sees references.
+func HasSecret(value string) bool { return strings.Contains(value, "${secret:") }
+
 // IsParameter reports whether the name of a header or a query parameter suggests a credential.
 // Each level of a nested name counts, as in user[pass] or user.pass.
 func IsParameter(name string) bool {

@@ -64,7 +64,7 @@ func (p paging) cursorOf(field *inspect.Field) string {
 func splitCredentials(members map[string]any) (rest map[string]any, secrets []string) {
 	rest = map[string]any{}
 	for name, member := range members {
-		if text, ok := member.(string); ok && credential.IsName(name) {
+		if text, ok := member.(string); ok && (credential.IsName(name) || credential.HasSecret(text)) {
 			secrets = append(secrets, text)
 			continue
 		}

@@ -1,33 +1,62 @@
 package send
 
 import (
+	"errors"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 func (p properties) cleartextProblem(t target) error {
-	if !p.sendsCredentials() {
+	sent := p.sentCredential()
+	if sent == "" {
 		return nil
 	}
-	return p.CleartextProblem("url", t.origin(), p.TLS)
+	property := "url"
+	if strings.Contains(p.URL, "${") { // validation ignores the problems of a property with a reference
+		property = "tls"
+	}
+	err := p.CleartextProblem(property, t.origin(), p.TLS)
+	if problem, ok := errors.AsType[*sdk.PropertyError](err); ok {
+		problem.Problem += " (the credential is " + sent + ")"
+	}
+	return err
 }
 
-// sendsCredentials also recognizes an API key in a header or in the query.
-func (p properties) sendsCredentials() bool {
-	for name := range p.Headers {
-		isSignature := !credential.IsName(name)
-		if credential.IsWithheldHeader(name) && !isSignature {
-			return true
+// sentCredential names the first credential in the port's requests, or returns "".
+func (p properties) sentCredential() string {
+	if p.Auth != authNone {
+		return "in auth"
+	}
+	if p.bodyHasCredential {
+		return "in the body"
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Headers)) {
+		isLogin := credential.IsWithheldHeader(name) && credential.IsName(name) // unlike a signature
+		if isLogin || credential.HasSecret(string(p.Headers[name])) {
+			return "the header " + name
 		}
 	}
 	_, query, _ := strings.Cut(p.URL, "?")
 	for pair := range strings.SplitSeq(query, "&") {
-		name, value, _ := strings.Cut(pair, "=")
-		isData := value == "" || strings.Contains(value, "{{") // such as a page token
-		if credential.IsName(name) && !isData {
-			return true
+		if name, value, _ := strings.Cut(pair, "="); isCredential(name, value) {
+			return "the parameter " + name
 		}
 	}
-	return p.Auth != authNone
+	if p.Form != nil {
+		for _, name := range slices.Sorted(maps.Keys(p.Form.Fields)) {
+			if isCredential(name, string(p.Form.Fields[name])) {
+				return "the form field " + name
+			}
+		}
+	}
+	return ""
+}
+
+func isCredential(name, value string) bool {
+	isData := value == "" || strings.Contains(value, "{{") // such as a page token
+	return credential.HasSecret(value) || credential.EndsLikeName(name) && !isData
 }

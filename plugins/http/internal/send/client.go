@@ -31,6 +31,7 @@ type ClientConfig struct {
 
 func (c ClientConfig) properties() properties {
 	p := properties{URL: c.URL, Method: http.MethodGet, Headers: map[string]headerTemplate{}, Timeout: c.Timeout, IdempotencyHeader: noKeyHeader, Connection: c.Connection}
+	p.bodyHasCredential = len(c.Secrets) > 0
 	for name, value := range c.Headers {
 		p.Headers[name] = headerTemplate(value)
 	}

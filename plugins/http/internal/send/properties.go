@@ -50,6 +50,9 @@ type properties struct {
 	RetryFaults bool        `json:"retry_faults" jsonschema:"default=false" jsonschema_description:"With soap: retry a Server or Receiver fault that has a detail, instead of treating it as a refusal. Set it if the service reports temporary errors in this way."`
 
 	Connection
+
+	// bodyHasCredential is set for a client whose caller supplies the body.
+	bodyHasCredential bool
 }
 
 // Connection holds the authentication and connection properties of send ports and polling locations.
