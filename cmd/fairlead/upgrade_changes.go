@@ -73,7 +73,7 @@ var defaultChanges = []defaultChange{
 	},
 	{
 		since: "0.9", subject: "Unencrypted logins", isStep: true,
-		text:    "The endpoint stops unless it uses TLS. To keep the login unencrypted, deploy tls: none right after the upgrade.",
+		text:    "The endpoint stops unless it uses TLS, which the preview cannot tell for an address in a reference. To keep the login unencrypted, deploy tls: none right after the upgrade.",
 		affects: previewedEndpoint.sendsCleartextLogin,
 	},
 	{

@@ -19,6 +19,7 @@ func TestPreviewNamesOnlyTheEndpointsThatANewDefaultStops(t *testing.T) {
 	}{
 		{port("http", properties{"url": "http://erp/orders", "auth": "basic"}), "Unencrypted logins"},
 		{port("http", properties{"url": "http://erp/orders", "headers": properties{"X-Api-Key": "k"}}), "Unencrypted logins"},
+		{port("http", properties{"url": "${secret:url}", "auth": "bearer"}), "Unencrypted logins"},
 		{port("http", properties{"url": "https://erp/orders", "auth": "basic"}), ""},
 		{port("http", properties{"url": "http://127.0.0.1:8080/orders", "auth": "basic"}), ""},
 		{port("http", properties{"url": "http://erp/orders"}), ""},

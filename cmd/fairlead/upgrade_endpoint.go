@@ -51,8 +51,12 @@ func (e previewedEndpoint) deletesEmails() bool {
 	return e.uses("imap") && e.text("after_delivery") == "delete" && !e.sets("copy_to")
 }
 
-// exposes reports whether a property has a URL with one of the schemes that leaves the machine.
+// exposes reports whether a property has a URL with one of the schemes that leaves the machine, or a
+// reference that may be one.
 func (e previewedEndpoint) exposes(property string, schemes ...string) bool {
+	if strings.HasPrefix(e.text(property), "${") {
+		return true
+	}
 	return slices.ContainsFunc(strings.Split(e.text(property), ","), func(address string) bool {
 		scheme, rest, _ := strings.Cut(strings.TrimSpace(address), "://")
 		host, _, _ := strings.Cut(rest, "/")

@@ -214,7 +214,7 @@ func renderUpgradePreview(p *page, u *upgradePreview) {
 		if len(a.Errors) == 0 {
 			p.linef(good, "  Its file is valid.")
 		} else {
-			p.linef(bad, "  The new release refuses its file. Correct it before you upgrade:")
+			p.linef(bad, "  The new release refuses its file. Correct it now, or right after the upgrade if the remedy is a new setting:")
 		}
 		for _, f := range a.Errors {
 			p.linef(bad, "    %s", f)

@@ -92,7 +92,7 @@ func (d PartOptions) blockLosses(all []*leaf) {
 			continue
 		}
 		l.blocked = fmt.Errorf("%s skips this attachment, so the email is not deleted; change %[1]s and resume this message, "+
-			"or discard it; to always delete such attachments, list them in discard_parts", l.dropped)
+			"or discard it; to delete such attachments from now on, also list them in discard_parts", l.dropped)
 		l.dropped = ""
 		if l.name == "" { // named last, so that it renames no delivered part
 			l.name = uniqueName(l, map[string]bool{})
