@@ -75,24 +75,6 @@ func (t *table) examineVersion(ctx context.Context, x *sdk.Examination) error {
 	return nil
 }
 
-// checkKeyOrder refuses a cursor or an ordered outbox whose key does not show the order of its rows.
-func (t *table) checkKeyOrder(items []sdk.Item) error {
-	needsOrder := len(t.p.Cursor) > 0 || t.p.Outbox != "" && t.env.Ordered
-	if !needsOrder || len(items) == 0 {
-		return nil
-	}
-	const random = 4
-	first := items[0].Handle.(key)[0].Text
-	if id, err := uuid.Parse(first); err != nil || id.Version() != random || !strings.Contains(first, "-") {
-		return nil //nolint:nilerr // the key is not a random UUID
-	}
-	if len(t.p.Cursor) > 0 {
-		return fmt.Errorf("cursor column %s holds random UUIDs, so new rows would be skipped; start cursor with an increasing column, or use key and after", t.p.Key[0])
-	}
-	return fmt.Errorf("cannot deliver outbox %s in order, because column %s holds random UUIDs; start key with an increasing column, "+
-		"as in key: [created_at, %[2]s], or set ordered: false on the location if its events are independent", t.p.Outbox, t.p.Key[0])
-}
-
 // orderNotice explains why rows are not picked up in the order of their insertion, if that matters.
 // A sample overrides uuidColumn, because some UUIDs increase.
 func (t *table) orderNotice(uuidColumn bool, sample []sdk.Item) string {

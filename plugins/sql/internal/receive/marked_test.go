@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/sqltest"
@@ -136,16 +138,78 @@ func TestOrderedOutboxAndCursorNeedAnIncreasingKey(t *testing.T) {
 		list(t, src)
 		src.env.Ordered = true
 		_, err := src.List(t.Context())
-		wantError(t, err, "key: [created_at, id]")
+		wantError(t, err, "key: [seq]")
 		_, err = drive(t, db.Properties(with(byID, props{"query": "SELECT * FROM outbox"}))).List(t.Context())
 		wantError(t, err, "start cursor with an increasing column")
-
-		src = open(t, db, props{"outbox": "outbox", "key": []string{"created_at", "id"}}).(*marked)
-		src.env.Ordered = true
-		if items := list(t, src); !strings.Contains(items[0].Key, "id=ff") {
-			t.Errorf("the first row is %s", items[0].Key)
-		}
 	})
+}
+
+func TestRandomIDNeverOrdersTheEventsOfAnAggregate(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		column, literal, sequence := "binary(16)", "x'%s'", "AUTO_INCREMENT"
+		if db.Driver == database.Postgres {
+			column, literal, sequence = "uuid", "'%s'", "GENERATED ALWAYS AS IDENTITY"
+		}
+		db.Run(t, "CREATE TABLE outbox (id "+column+" PRIMARY KEY, created_at int, aggregatetype text, aggregateid text, type text, payload text)")
+		insert := func(start, aggregate string, at int) {
+			id := fmt.Sprintf(literal, start+"2b8c1e7c0040008000000000000001")
+			db.Run(t, fmt.Sprintf("INSERT INTO outbox (id, created_at, aggregateid, type, payload) VALUES (%s, %d, '%s', '%s', '')", id, at, aggregate, start))
+		}
+		ordered := func(key ...string) *marked {
+			src := open(t, db, props{"outbox": "outbox", "key": key}).(*marked)
+			src.env.Ordered = true
+			return src
+		}
+		insert("ff", "a", 1)
+		_, err := ordered("id").List(t.Context())
+		wantError(t, err, "column id holds random IDs")
+		insert("ee", "b", 1)
+		insert("dd", "a", 2)
+		byTime := ordered("created_at", "id")
+		list(t, byTime)
+		insert("cc", "a", 1)
+		_, err = byTime.List(t.Context())
+		wantError(t, err, "only a random ID decides")
+
+		db.Run(t, "ALTER TABLE outbox ADD seq bigint "+sequence+" UNIQUE")
+		insert("bb", "a", 3)
+		insert("aa", "a", 3)
+		src := ordered("seq")
+		var got string
+		for _, it := range list(t, src) {
+			got += it.Context[columnProperty+"type"]
+			if _, err := src.Open(t.Context(), it); err != nil {
+				t.Fatal(err)
+			}
+			if err := src.Settle(t.Context(), it); err != nil {
+				t.Fatal(err)
+			}
+		}
+		wantColumn(t, db, "SELECT count(*) FROM outbox", "0")
+		if !strings.HasSuffix(got, "bbaa") {
+			t.Errorf("the order is %s", got)
+		}
+	}, database.Postgres, database.MySQL)
+}
+
+func TestTimeBasedIDsAreNotRandom(t *testing.T) {
+	for _, c := range []struct {
+		a, b string
+		want bool
+	}{
+		{"019b6a527c0040008000000000000001", "019c6a527c0040008000000000000002", false}, // ULIDs that resemble version 4
+		{"11f06a527c0040008000000000000001", "11f16a527c0040008000000000000001", false}, // MySQL's swapped UUIDs
+		{"0a9b6a527c0010000000000000000001", "e39b6a527c0020000000000000000002", true},
+	} {
+		raw := func(text string) database.Value {
+			id := uuid.MustParse(text)
+			return database.Value{Kind: database.Binary, Text: string(id[:])}
+		}
+		asText := areRandom(database.Value{Kind: database.Text, Text: c.a}, database.Value{Kind: database.Text, Text: c.b})
+		if asBytes := areRandom(raw(c.a), raw(c.b)); asBytes != c.want || asText != c.want {
+			t.Errorf("%+v: got %t for bytes and %t for text", c, asBytes, asText)
+		}
+	}
 }
 
 func TestQueryCannotWriteThroughAFunction(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -62,6 +63,20 @@ func onlyUpdates(s *database.Statement) bool {
 		}
 	}
 	return true
+}
+
+// insertsFromMatch reports whether a statement is an INSERT ... SELECT ... FROM ... WHERE that needs the rows
+// that a message selects. Any word that can serve to skip existing rows makes an empty result normal.
+func insertsFromMatch(s *database.Statement) bool {
+	words := outerWords(s)
+	lacks := func(word string) bool { return !slices.Contains(words, word) }
+	if slices.ContainsFunc([]string{"INSERT", "SELECT", "FROM", "WHERE"}, lacks) || !countable(words) || len(s.Names) == 0 {
+		return false
+	}
+	text := " " + strings.Join(s.Words, " ") + " "
+	has := func(phrase string) bool { return strings.Contains(text, " "+phrase+" ") }
+	isAntiJoin := has("JOIN") && has("IS NULL")
+	return !isAntiJoin && !slices.ContainsFunc([]string{"NOT EXISTS", "NOT IN", "EXCEPT", "COUNT", "ON CONFLICT", "ON DUPLICATE", "IGNORE"}, has)
 }
 
 // looksLikeBatch finds the obvious second statements in T-SQL, for validation without a server.

@@ -68,6 +68,31 @@ func TestUpdateOfNoRowFailsUnlessAllowed(t *testing.T) {
 	})
 }
 
+func TestInsertFromNoRowFailsUnlessItSkipsDuplicates(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createTables(t, db)
+		const insert = "INSERT INTO payments SELECT p.id + 100, p.amount FROM payments p "
+		p, m := startPort(t, db, "out", settings{"statement": insert + "WHERE p.id = :id"}), message(`{"id": 1}`)
+		p.fails(m, sdk.IsPermanent, "matched no row")
+		startPort(t, db, "lenient", settings{"statement": insert + "WHERE p.id = :id", "if_no_rows": "ignore"}).send(m)
+		db.Run(t, "INSERT INTO payments VALUES (1, 5)")
+		p.send(m)
+
+		onConflict := "ON CONFLICT DO NOTHING"
+		if db.Driver == database.MySQL {
+			onConflict = "ON DUPLICATE KEY UPDATE amount = 5"
+		}
+		for _, guarded := range []string{
+			"WHERE p.id = :id AND NOT EXISTS (SELECT 1 FROM payments WHERE id = 101)",
+			"WHERE p.id = :id AND 101 NOT IN (SELECT id FROM payments)",
+			"LEFT JOIN payments q ON q.id = 101 WHERE p.id = :id AND q.id IS NULL",
+			"WHERE p.id = :id " + onConflict,
+		} {
+			startPort(t, db, "guarded", settings{"statement": insert + guarded, "id_table": noIDTable}).send(m)
+		}
+	})
+}
+
 func TestUpdateThroughATriggerCounts(t *testing.T) {
 	db := sqltest.New(t, database.SQLite)
 	createTables(t, db)

@@ -23,7 +23,7 @@ type Properties struct {
 	Optional   []string          `json:"optional,omitempty" jsonschema_description:"Parameters that are NULL if their field or property is missing. If any other is missing, the message is suspended."`
 	Rows       string            `json:"rows,omitempty" jsonschema_description:"JSON path of an array, such as $ or $.lines. The statement runs once for each element, all in one transaction, and the parameters' paths start at the element."`
 	MaxRowSize int64             `json:"max_row_size" jsonschema:"minimum=1024,maximum=1073741824,default=16777216" jsonschema_description:"Maximum size in bytes of one element of rows, or of a body that parameters use."`
-	IfNoRows   string            `json:"if_no_rows,omitempty" jsonschema:"enum=ignore,enum=fail" jsonschema_description:"What to do if the statement matches no row: ignore (the message counts as delivered) or fail (the whole message is rolled back and suspended). Default: fail for an UPDATE with parameters and for an empty lookup, otherwise ignore."`
+	IfNoRows   string            `json:"if_no_rows,omitempty" jsonschema:"enum=ignore,enum=fail" jsonschema_description:"What to do if the statement matches no row: ignore (the message counts as delivered) or fail (the whole message is rolled back and suspended). Default: fail for an UPDATE or a plain INSERT ... SELECT with parameters and for an empty lookup, otherwise ignore."`
 
 	IDTable string          `json:"id_table" jsonschema:"minLength=1,default=fairlead_sent" jsonschema_description:"Table that records message IDs, so that each message is written exactly once. It may include a schema. With none, a message in doubt can be written twice."`
 	Format  database.Format `json:"format" jsonschema:"enum=json,enum=xml,enum=csv,enum=sets,default=json" jsonschema_description:"Format of the statement's result when it is used as a response."`
@@ -69,7 +69,7 @@ func (p Properties) compile() (*plan, error) {
 	c.ifNoRows = p.IfNoRows
 	c.returning = slices.Contains(words, "RETURNING") || isQuery(words)
 	isBatch := p.Driver == database.SQLServer && looksLikeBatch(words)
-	c.needsRows = p.IfNoRows == "fail" || p.IfNoRows == "" && !isBatch && onlyUpdates(statement)
+	c.needsRows = p.IfNoRows == "fail" || p.IfNoRows == "" && !isBatch && (onlyUpdates(statement) || insertsFromMatch(statement))
 	if c.needsRows && (isBatch || !countable(words) && !isQuery(words)) {
 		errs = append(errs, sdk.PropertyErrorf("if_no_rows", "requires a single SELECT, INSERT, UPDATE, DELETE or MERGE; make a procedure raise an error instead"))
 	}
