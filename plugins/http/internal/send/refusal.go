@@ -2,6 +2,7 @@ package send
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 
 	"github.com/fairlead-io/fairlead/plugins/http/internal/inspect"
@@ -9,10 +10,14 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-var (
-	errUnsuccessful = errors.New(`the response reports a failure; correct the cause and resume the message, or set expect: {json: {success: "*"}} to accept such responses`)
-	errGraphQL      = errors.New(`the response has GraphQL errors; check what was applied before you resume the message, or set expect: {json: {data: "*"}} to accept partial results`)
-)
+var successFlags = []string{"success", "Success", "ok"}
+
+var errGraphQL = errors.New(`the response has GraphQL errors; check what was applied before you resume the message, or set expect: {json: {data: "*"}} to accept partial results`)
+
+// reportedFailure names the field that a rule in expect can require instead.
+func reportedFailure(field string) error {
+	return fmt.Errorf(`the response reports a failure; correct the cause and resume the message, or set expect: {json: {%s: "*"}} to accept such responses`, field)
+}
 
 // detectsRefusals reports whether the port looks for the common forms of an error in a 2xx response. It
 // does not if expect describes the body, or if a waiting sender gets the response and judges it.
@@ -29,7 +34,11 @@ func refusalIn(resp *response) error {
 		visitors = append(visitors, f.Add)
 		return f
 	}
-	success, reason, firstError, message := field("success"), field("error"), field("errors[0]"), field("errors[0].message")
+	flags := map[string]*inspect.Field{}
+	for _, name := range successFlags {
+		flags[name] = field(name)
+	}
+	rpcVersion, reason, firstError, message := field("jsonrpc"), field("error"), field("errors[0]"), field("errors[0].message")
 	isGraphQL := true
 	visitors = append(visitors, func(_ *jsonscan.Scanner, t *jsonscan.Token) error {
 		if t.Kind == jsonscan.Key && t.Depth == 1 {
@@ -40,9 +49,14 @@ func refusalIn(resp *response) error {
 	})
 	_ = inspect.ScanJSON(resp.reader(), visitors...) // the body may be another format, or only the start
 	jobIsPending := resp.status == http.StatusAccepted && reason.Text() == "" && !firstError.Found
+	for _, name := range successFlags {
+		if flags[name].Text() == "false" && !jobIsPending {
+			return reportedFailure(name)
+		}
+	}
 	switch {
-	case success.Text() == "false" && !jobIsPending:
-		return errUnsuccessful
+	case rpcVersion.Text() == "2.0" && (reason.Text() != "" || reason.TooLong):
+		return reportedFailure("jsonrpc")
 	case isGraphQL && message.Found:
 		return errGraphQL
 	}
