@@ -65,6 +65,9 @@ func (f *fetcher) page(ctx context.Context, token string) (*page, error) {
 	if isGone(err) && f.p.Paging.By == byCursor && f.p.Paging.Next != "" && linkStart.MatchString(token) {
 		return nil, fmt.Errorf("%w; the cursor in paging.next looks like a URL, so set paging.by to next_url and remove paging.parameter", err)
 	}
+	if isRefused(err) && f.p.Paging.By == "" && token != "" {
+		return nil, fmt.Errorf("cannot follow the link to the next page: %w; if the link lacks a parameter of url, set paging to page by cursor, offset or page, or set paging: {by: none} to read only the first page", err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +94,7 @@ func (f *fetcher) parse(r *response, token string) (*page, error) {
 	case paging.By == byLink:
 		p.next = nextLink(r.Header)
 	case paging.By == "" && f.p.Body == nil: // a link does not say whether to repeat a POST
-		p.next = announcedLink(r, p)
+		p.next = f.announcedLink(r)
 	}
 	if err := f.checkUnreadPages(r, p); err != nil {
 		return nil, err

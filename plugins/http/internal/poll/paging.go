@@ -128,7 +128,20 @@ func (p paging) urlOf(first *url.URL, token string) (*url.URL, error) {
 	u.RawQuery = replaceValues(u.RawQuery, func(name, value string) (string, bool) {
 		return escapeQuery(first.Query().Get(name)), value == fromURL
 	})
+	if !p.marksLastPage() { // a delta query can start with a parameter such as token=latest
+		addCredentials(u, first)
+	}
 	return u, nil
+}
+
+// addCredentials copies the credentials in the first page's query that a link lacks.
+func addCredentials(link, first *url.URL) {
+	present := link.Query()
+	for pair := range strings.SplitSeq(first.RawQuery, "&") {
+		if name, _ := decodePair(pair); credential.IsParameter(name) && !present.Has(name) {
+			link.RawQuery = strings.TrimPrefix(link.RawQuery+"&"+pair, "&")
+		}
+	}
 }
 
 // queryOf returns the parameters that select a page.

@@ -1,28 +1,15 @@
 package poll
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
-
-	"github.com/fairlead-io/fairlead/plugins/http/internal/inspect"
-	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
+	"strings"
 )
 
 // This file finds the pages that a server announces, and paging settings that would leave them unread.
-
-// linkHints are the paths at which common APIs may give the URL of the next page.
-var linkHints = []string{
-	"next", "next_page", "next_page_url", "nextLink", "nextRecordsUrl",
-	odataNext, "d.__next", "links.next", "_links.next.href", "paging.next", "meta.next",
-}
-
-// pagingHints are the paths at which common APIs announce another page in any way.
-var pagingHints = slices.Concat(linkHints, []string{"next_cursor", "nextCursor", "next_page_token", "nextPageToken", "meta.next_cursor", "has_more", "hasMore"})
-
-// totalHints are the paths at which common APIs give the number of records on all pages.
-var totalHints = []string{"total", "total_count", "totalCount", "totalSize", "totalResults", "totalElements", `["@odata.count"]`, "meta.total", "meta.total_count"}
 
 // smallestFullPage is the smallest default page size of common APIs.
 const smallestFullPage = 10
@@ -45,17 +32,12 @@ func (p *properties) cursorMayTie() bool {
 var pageLink = regexp.MustCompile(`^(?:https?://|/|[\w./-]*\?)`)
 
 // announcedLink returns the URL that a response gives for its next page, or "".
-func announcedLink(r *response, p *page) string {
+func (f *fetcher) announcedLink(r *response) string {
 	if link := nextLink(r.Header); link != "" {
 		return link
 	}
-	fields := p.hints(linkHints)
-	for _, path := range linkHints {
-		if text := fields[path].Text(); pageLink.MatchString(text) {
-			return text
-		}
-	}
-	return ""
+	isLink := func(h hint) bool { return pageLink.MatchString(h.text) }
+	return hintsOf(r.Header, r.body, f.p.Records).find(linkName, isLink).text
 }
 
 func unreadPages(sign, remedy string) error {
@@ -77,44 +59,50 @@ func (f *fetcher) checkUnreadPages(r *response, p *page) error {
 	case hasLink:
 		return unreadPages("a Link header", "set paging: {by: link}")
 	case len(p.records) > 0:
-		if hint := f.pagingHint(p); hint != "" {
-			return unreadPages(hint, "set paging to match the API")
-		}
+		return f.checkHints(hintsOf(r.Header, r.body, f.p.Records), p)
 	}
 	return nil
 }
 
 // checkWholeDocument fails if a document is only the first page of a list.
 func (f *fetcher) checkWholeDocument(r *response) error {
-	if f.p.Paging.By == byNone || announcedLink(r, &page{body: r.body}) == "" {
+	if f.p.Paging.By == byNone || f.announcedLink(r) == "" {
 		return nil
 	}
 	return unreadPages("a link to its next page", "set records and key")
 }
 
-// pagingHint describes a page's sign of further pages, or returns "".
-func (f *fetcher) pagingHint(p *page) string {
-	array := pathOf(f.p.Records)
-	if len(array) == 0 {
-		return ""
+// checkHints fails if the hints of a page with records announce another page.
+func (f *fetcher) checkHints(all hints, p *page) error {
+	const remedy = "set paging to match the API"
+	more := all.find(moreName, is("true"))
+	if more.path == "" && all.find(moreName, is("false")).path != "" { // a cursor is then for later polls
+		return nil
 	}
-	connection := inspect.NewField(slices.Concat(array[:len(array)-1], pathOf("pageInfo.hasNextPage"))) // GraphQL
-	fields := p.hints(pagingHints, connection.Add)
-	if connection.Text() == "true" {
-		return "pageInfo.hasNextPage"
+	next := all.find(nextName, func(h hint) bool { return !slices.Contains([]string{"", "false", "0", "-1"}, h.text) })
+	airtable := all.find(offsetName, func(h hint) bool { return strings.HasPrefix(h.text, "itr") })
+	if sign := cmp.Or(more.path, next.path, airtable.path); sign != "" {
+		return unreadPages(sign, remedy)
 	}
-	if fields["has_more"].Text() == "false" || fields["hasMore"].Text() == "false" { // a cursor is then for later polls
-		return ""
+	if f.p.Paging.By != "" || p.token != "" { // a total may count records that the request filters out
+		return nil
 	}
-	for _, path := range pagingHints {
-		if !slices.Contains([]string{"", "false", "0", "-1", "{}"}, fields[path].Text()) {
-			return path
-		}
+	for name, values := range f.first.Query() {
+		all.add(name, fold(name), values[0])
 	}
-	if f.p.Paging.By != "" || p.token != "" { // a total may also be an amount, or count records that the request filters out
-		return ""
+	current, last := all.find(pageName, above(0)), all.find(lastPageName, above(0))
+	read := len(p.records)
+	total := all.find(totalName, above(read))
+	switch {
+	case last.number() > max(current.number(), 1):
+		return unreadPages(last.path+": "+last.text, remedy)
+	case last.path != "", total.path == "":
+	case all.find(sizeName, is(strconv.Itoa(read))).path != "":
+		return unreadPages(describeTotal(total, read), remedy)
+	case read >= smallestFullPage || total.path != "total": // the total may be an amount
+		f.warnIncomplete("the response has " + describeTotal(total, read) + ", so the server may have further pages; " + remedy + ", or set paging: {by: none} if it has none")
 	}
-	return totalAbove(p, len(p.records))
+	return nil
 }
 
 // warnOfResultLimit checks the last page of a walk from a time. Search APIs stop after a fixed number of
@@ -124,29 +112,11 @@ func (w *walk) warnOfResultLimit(last *page) {
 	if !w.p.Since.isSet() || !onlyFullPages {
 		return
 	}
-	if hint := totalAbove(last, w.read); hint != "" {
-		w.warnIncomplete("the server returned only " + hint + "; sort the records oldest first and set paging.resume, or shorten since.overlap")
+	if total := hintsOf(nil, last.body, w.p.Records).find(totalName, above(w.read)); total.path != "" {
+		w.warnIncomplete("the server returned only " + describeTotal(total, w.read) + "; sort the records oldest first and set paging.resume, or shorten since.overlap")
 	}
 }
 
-// totalAbove describes a page's total if that exceeds the number of records read, or returns "".
-func totalAbove(p *page, read int) string {
-	fields := p.hints(totalHints)
-	for _, path := range totalHints {
-		if total, _ := strconv.Atoi(fields[path].Text()); total > read {
-			return fmt.Sprintf("%d records and %s: %d", read, path, total)
-		}
-	}
-	return ""
-}
-
-// hints returns the values at paths in the body, which it also passes to the visitors.
-func (p *page) hints(paths []string, visitors ...func(*jsonscan.Scanner, *jsonscan.Token) error) map[string]*inspect.Field {
-	fields := map[string]*inspect.Field{}
-	for _, path := range paths {
-		fields[path] = inspect.NewField(pathOf(path))
-		visitors = append(visitors, fields[path].Add)
-	}
-	_ = inspect.ScanJSON(p.body.reader(), visitors...) // an unreadable hint must not fail the poll
-	return fields
+func describeTotal(total hint, read int) string {
+	return fmt.Sprintf("%d records and %s: %s", read, total.path, total.text)
 }

@@ -35,7 +35,7 @@ func TestAnnouncedLinksAreFollowed(t *testing.T) {
 	a := &api{size: 2}
 	a.grow(5)
 	start(t, unpaged(serve(t, a.ServeHTTP))).delivers(ids(1, 5)...)
-	for _, hint := range []string{`"@odata.nextLink":"/b"`, `"links":{"next":"b?page=2"}`} {
+	for _, hint := range []string{`"@odata.nextLink":"/b"`, `"links":{"next":"b?page=2"}`, `"link":[{"relation":"self","url":"/a"},{"relation":"next","url":"/b"}]`, `"_links":{"next":{"href":"/b"}}`} {
 		start(t, unpaged(serve(t, func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/b" {
 				io.WriteString(w, `{"data":[{"id":2}],"total":2,"next":null}`)
@@ -54,7 +54,7 @@ func TestPageThatCannotBeFollowedFailsThePoll(t *testing.T) {
 		})
 	}
 	for hint, want := range map[string]string{
-		`"has_more":true`: "has_more", `"next_cursor":"/w=="`: "next_cursor", `"total":2`: "total", `"nextLink":"` + other + `"`: "was not followed",
+		`"has_more":true`: "has_more", `"next_cursor":"/w=="`: "next_cursor", `"total":2,"per_page":1`: "total", `"nextLink":"` + other + `"`: "was not followed",
 	} {
 		settings := unpaged(serveWith(hint))
 		start(t, settings).fails(want)
@@ -73,6 +73,78 @@ func TestPageThatCannotBeFollowedFailsThePoll(t *testing.T) {
 	if got := start(t, object{"url": url, "paging": object{"by": "none"}}).deliver(); len(got) != 1 {
 		t.Errorf("got %q, want the document", got)
 	}
+}
+
+func TestAnnouncedPagesAreReadWithTheRemedy(t *testing.T) {
+	byNumber := object{"by": "page", "parameter": "at"}
+	for _, c := range []struct {
+		sign, field string
+		paging      object
+	}{
+		{"total_pages", `"page":1,"total_pages":2`, byNumber},
+		{"X-Wp-Totalpages", `"a":0`, byNumber},
+		{"meta.pagination.total", `"meta":{"pagination":{"pageSize":1,"total":2}}`, byNumber},
+		{"response_metadata.next_cursor", `"response_metadata":{"next_cursor":"c"}`, object{"by": "cursor", "next": "response_metadata.next_cursor", "parameter": "at"}},
+		{"offset", `"offset":"itr1/rec1"`, object{"by": "cursor", "next": "offset", "parameter": "at"}},
+	} {
+		settings := unpaged(serve(t, func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasPrefix(c.sign, "X-") {
+				w.Header().Set(c.sign, "2")
+			}
+			switch r.URL.Query().Get("at") {
+			case "", "1":
+				io.WriteString(w, `{"data":[{"id":1}],`+c.field+"}")
+			case "3":
+				io.WriteString(w, `{"data":[]}`)
+			default:
+				io.WriteString(w, `{"data":[{"id":2}]}`)
+			}
+		}))
+		start(t, settings).fails(c.sign)
+		settings["paging"] = c.paging
+		start(t, settings).delivers(ids(1, 2)...)
+	}
+}
+
+func TestBusinessFieldsAnnounceNoPage(t *testing.T) {
+	serveWith := func(records int, fields string) *location {
+		return start(t, unpaged(serve(t, func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, `{%s,"data":[%s]}`, fields, strings.Join(ids(1, records), ","))
+		})))
+	}
+	for _, fields := range []string{
+		`"total":129`, `"total":129,"limit":50`, `"page":1,"total_pages":1,"total_count":9`, `"page":3,"last_page":3`, `"offset":"+02:00"`,
+		`"next_billing_date":"2027-02-01"`, `"payments":{"has_more":true,"next":"/b"}`, `"response_metadata":{"next_cursor":""}`,
+	} {
+		l := serveWith(2, fields)
+		if l.delivers(ids(1, 2)...); l.alerts() != "" {
+			t.Errorf("%s: got the alerts %q", fields, l.alerts())
+		}
+	}
+	l := serveWith(smallestFullPage, `"total":129`)
+	l.delivers(ids(1, smallestFullPage)...)
+	l.warns("may have further pages")
+}
+
+func TestLinkKeepsTheCredentialsOfTheURL(t *testing.T) {
+	url := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		switch q := r.URL.Query(); {
+		case q.Get("api_key")+q.Get("k") != "a+b":
+			w.WriteHeader(http.StatusUnauthorized)
+		case q.Get("page") == "", q.Get("page") == "1":
+			io.WriteString(w, `{"data":[{"id":1}],"next":"?page=2"}`)
+		case q.Get("page") == "2" && !q.Has("start"):
+			io.WriteString(w, `{"data":[{"id":2}]}`)
+		default:
+			io.WriteString(w, `{"data":[]}`)
+		}
+	})
+	start(t, unpaged(url+"?start=0&api_key=a%2Bb")).delivers(ids(1, 2)...)
+
+	settings := unpaged(url + "?k=a%2Bb")
+	start(t, settings).fails("link to the next page")
+	settings["paging"] = object{"by": "page", "parameter": "page"}
+	start(t, settings).delivers(ids(1, 2)...)
 }
 
 func TestNewestFirstCursorRaisesAnAlert(t *testing.T) {
