@@ -32,13 +32,13 @@ func TestWorkbenchSavesToTheApplicationsFiles(t *testing.T) {
 	const portStep = "[aria-label='Send port erp, step 1']"
 	u.Await(`document.querySelector("` + portStep + `").value.includes("# agreed with accounting")`)
 	u.fill(portStep, "step: transform # agreed with accounting\nfiles: [erp.jq, rates.csv]\nwith: {program_file: erp.jq, tables: {r: rates.csv}}\n")
-	u.fill("[data-file]", "$tables.r.DE.rate + $tables.r.DE.rate\n")
-	u.sees("treats both as text")
+	u.fill("[data-file]", "$tables.r.DE.rate == 19\n")
+	u.sees("never equals 19")
 	u.inspect("workbench-warning")
 	u.click("Save to files")
 	u.sees("Saved erp.jq, ports.yaml.")
 	expect("app.yaml", app)
-	expect("erp.jq", "$tables.r.DE.rate + $tables.r.DE.rate\r\n")
+	expect("erp.jq", "$tables.r.DE.rate == 19\r\n")
 	ports = strings.NewReplacer("erp.jq]", "erp.jq, rates.csv]", "erp.jq}", "erp.jq, tables: {r: rates.csv}}").Replace(ports)
 	expect("ports.yaml", ports)
 

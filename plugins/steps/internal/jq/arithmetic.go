@@ -5,10 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"math/big"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -92,25 +90,30 @@ func (p *Program) calculate(op gojq.Operator, o operation, l, r any) any {
 	case errors.Is(err, errTooManyDigits):
 		return err
 	}
-	p.reviewArithmetic(op, l, r)
 	left, isLeftText := l.(string)
 	right, isRightText := r.(string)
-	if op == gojq.OpAdd && isLeftText && isRightText {
+	switch {
+	case (op == gojq.OpAdd || op == gojq.OpDiv) && spellsNumber(l) && spellsNumber(r): // jq would join or split the text
+		return p.refuse(errCannotCalculate(op, l, r, typeAsNumber+orJoin))
+	case op == gojq.OpAdd && isLeftText && isRightText:
 		return left + right
-	}
-	if op == gojq.OpMul && (isLeftText && isNumber(r) || isRightText && isNumber(l)) { // jq would repeat the text
-		return p.refuse(fmt.Errorf(`%w, or repeat it with ([range(COUNT) as $_ | TEXT] | join(""))`, errCannotCalculate(op, l, r)))
+	case op == gojq.OpMul && (isLeftText && isNumber(r) || isRightText && isNumber(l)): // jq would repeat the text
+		remedy := `to repeat text, as in padding, write ([range(COUNT) as $_ | TEXT] | join(""))`
+		if spellsNumber(left + right) {
+			remedy = "for a number, " + typeAsNumber + "; " + remedy
+		}
+		return p.refuse(errCannotCalculate(op, l, r, remedy))
 	}
 	result, err := o.other(nil, l, r)
 	if err != nil {
-		return errCannotCalculate(op, l, r)
+		return errCannotCalculate(op, l, r, conversionFor(l, r))
 	}
 	p.order.setMerged(result, l, r)
 	return result
 }
 
-func errCannotCalculate(op gojq.Operator, l, r any) error {
-	return fmt.Errorf("cannot calculate %s %s %s; %s", gojq.Preview(l), op, gojq.Preview(r), conversionFor(l, r))
+func errCannotCalculate(op gojq.Operator, l, r any, remedy string) error {
+	return fmt.Errorf("cannot calculate %s %s %s; %s", gojq.Preview(l), op, gojq.Preview(r), remedy)
 }
 
 // conversionFor returns the advice for values that are not all numbers.
@@ -120,7 +123,7 @@ func conversionFor(values ...any) string {
 		case nil:
 			return "check the field's name, skip such items with select(.amount != null), or give a default, as in (.amount // 0)"
 		case string:
-			return "convert text with tonumber, as in (.amount | tonumber)"
+			return typeAsNumber
 		}
 	}
 	return "check which fields the program selects"
@@ -147,20 +150,17 @@ func (p *Program) toNumber(v any, _ []any) any {
 // total adds numbers. It returns null if there are none, or if gojq must add values of another kind.
 func (p *Program) total(v any, _ []any) any {
 	terms, _ := v.([]any)
-	if object, ok := v.(map[string]any); ok {
-		for _, key := range slices.Sorted(maps.Keys(object)) {
-			terms = append(terms, object[key])
-		}
-	}
 	sum := decimal.Zero
 	found := false
-	for i, term := range terms {
+	for _, term := range terms {
 		if term == nil {
 			continue
 		}
 		n, err := toDecimal(term)
 		if errors.Is(err, errNotDecimal) {
-			p.reviewSum(terms[i:])
+			if err := checkSum(terms); err != nil {
+				return p.refuse(err)
+			}
 			return nil
 		} else if err != nil {
 			return err

@@ -21,18 +21,11 @@ var comparisons = map[gojq.Operator]func(order int) bool{
 // comparison orders values as jq does, but with all digits of their numbers. It keeps its first error.
 type comparison struct {
 	// bySize means that the order matters, and not only equality. A number then needs another number.
-	bySize bool
-	review func(l, r any, order int, bySize bool) // may be nil
-	refuse func(error) error                      // required with bySize
-	err    error
-}
-
-func (p *Program) newComparison(bySize bool) comparison {
-	c := comparison{bySize: bySize, refuse: p.refuse}
-	if p.options.Review {
-		c.review = p.reviewComparison
-	}
-	return c
+	bySize       bool
+	findsExtreme bool
+	// program is nil in a grouping, which has no checks.
+	program *Program
+	err     error
 }
 
 func (c *comparison) result(v any) any {
@@ -54,19 +47,36 @@ func (c *comparison) compare(l, r any) int {
 		}
 	}
 	order := gojq.Compare(l, r)
-	switch isLeftNumber, isRightNumber := isNumber(l), isNumber(r); {
-	case isLeftNumber && isRightNumber:
-		if order == 0 && l != r { // floating point can only make different numbers look equal
-			return compareDigits(l, r)
+	if order == 0 && isNumber(l) && l != r { // floating point can only make different numbers look equal
+		return compareDigits(l, r)
+	}
+	if order != 0 && c.program != nil && c.err == nil {
+		if err := c.check(l, r); err != nil {
+			c.err = c.program.refuse(err)
 		}
-	case c.bySize && isLeftNumber != isRightNumber:
-		if c.err == nil {
-			c.err = c.refuse(fmt.Errorf("cannot compare the size of %s and %s; %s", gojq.Preview(l), gojq.Preview(r), conversionFor(l, r)))
-		}
-	case c.review != nil:
-		c.review(l, r, order, c.bySize)
 	}
 	return order
+}
+
+// check returns an error if two values differ for a reason that the program cannot have meant.
+func (c *comparison) check(l, r any) error {
+	left, isLeftText := l.(string)
+	right, isRightText := r.(string)
+	switch {
+	case c.bySize && isNumber(l) != isNumber(r):
+		remedy := conversionFor(l, r)
+		if c.findsExtreme && !isLeftText && !isRightText { // a default could become the result
+			remedy = "check the field's name, or skip such items with map(values) or map(select(.amount != null))"
+		}
+		return fmt.Errorf("cannot compare the size of %s and %s; %s", gojq.Preview(l), gojq.Preview(r), remedy)
+	case c.bySize:
+		return checkOrder(left, right)
+	case isLeftText:
+		return c.program.checkEquality(left, r)
+	case isRightText:
+		return c.program.checkEquality(right, l)
+	}
+	return nil
 }
 
 func compareDigits(l, r any) int {
@@ -118,7 +128,7 @@ func valuesOf(items []keyed) []any {
 
 func (p *Program) sorted(v any, args []any) any {
 	p.reviewKeys(args[0])
-	c := p.newComparison(true)
+	c := comparison{program: p, bySize: true}
 	return c.result(valuesOf(c.sort(v, args[0])))
 }
 
@@ -140,7 +150,7 @@ func (p *Program) grouped(v any, args []any) any {
 // extreme returns the first smallest item, or the last largest one.
 func (p *Program) extreme(v any, args []any) any {
 	p.reviewKeys(args[0])
-	c := p.newComparison(true)
+	c := comparison{program: p, bySize: true, findsExtreme: true}
 	isBetter := comparisons[gojq.OpGe]
 	if args[1] == "min" {
 		isBetter = comparisons[gojq.OpLt]

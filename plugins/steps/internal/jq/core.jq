@@ -1,11 +1,9 @@
 # The operations that create or iterate over objects, with their key order. prepare.go rewrites
 # jq's syntax to calls of these functions. This file is not rewritten, so its syntax is gojq's own.
 
-def _each: if _iterates_as_written then .[keys_unsorted[]] else .[] end;
-def _iterate: _check_value_order | _each;
+def _each: if type == "object" then .[keys_unsorted[]] else .[] end;
 
 def _sum(left; right): right as $r | left as $l | $l + $r | _order_merged($l; $r);
-def _product(left; right): right as $r | left as $l | $l * $r | _order_merged($l; $r);
 def _members($first; $next): _sum($first; $next);
 
 def setpath(p; v): v as $v | p as $p | _draft | _draft_set($p; $v) | _draft_share([]);
@@ -22,12 +20,9 @@ def _update(targets; f):
     ] as $deleted
   | $d | _draft_share([]) | _delete($deleted);
 
-def _tojson_as_written:
-  if type == "object" then
-    [keys_unsorted[] as $k | ($k | tojson) + ":" + (.[$k] | _tojson_as_written)] | "{" + join(",") + "}"
-  elif type == "array" then "[" + (map(_tojson_as_written) | join(",")) + "]"
-  else tojson end;
-def _tostring_as_written: if type != "string" then _tojson_as_written end;
+def _gojq_tojson: tojson;
+def tojson: _tojson_as_written // _gojq_tojson;
+def tostring: if type != "string" then tojson end;
 
 def _gojq_add: add;
 def _gojq_join(separator): join(separator);
@@ -37,7 +32,7 @@ def _gojq_fromjson: fromjson;
 def _values: if type == "object" then [_each] end;
 
 def add: _values | . as $terms | _gojq_add | _order_added($terms);
-def join($separator): _check_value_order | _values | _gojq_join($separator);
+def join($separator): _values | _gojq_join($separator);
 def flatten: _values | _gojq_flatten;
 def flatten($depth): _values | _gojq_flatten($depth);
 def fromjson: . as $text | _gojq_fromjson | _order_parsed($text);

@@ -17,14 +17,16 @@ var rfc3339 = regexp.MustCompile(`^([-\d]+)[Tt ]([:\d]+)(?:\.(\d{1,6})\d*)?([Zz]
 // calendar has the date functions of one program.
 type calendar struct {
 	zones zones
+	// offsets has the zones of the times that the current record has parsed. The key is the time of day
+	// in UTC, which adding days does not change.
+	offsets map[int64]*time.Location
 	// refuse fails the record, even if the program catches the error.
 	refuse func(error) error
 }
 
-func dateFunctions(refuse func(error) error) []gojq.CompilerOption {
-	c := calendar{zones{}, refuse}
+func (c calendar) functions() []gojq.CompilerOption {
 	return []gojq.CompilerOption{
-		gojq.WithFunction("_fromdate", 0, 0, fromDate),
+		gojq.WithFunction("_fromdate", 0, 0, c.fromDate),
 		gojq.WithFunction("_mktime", 0, 0, mktime),
 		gojq.WithFunction("_gmtime", 0, 0, c.gmtime),
 		gojq.WithFunction("_strptime", 1, 2, c.strptime),
@@ -32,25 +34,10 @@ func dateFunctions(refuse func(error) error) []gojq.CompilerOption {
 	}
 }
 
-// gojq words the errors for invalid arguments, because users' tests contain them.
-var (
-	mktimeError   = errorOf("mktime")
-	gmtimeError   = errorOf("gmtime")
-	strftimeError = errorOf("strftime($a)")
-)
-
-func errorOf(call string) func(v, argument any) error {
-	run := compileSnippet(call + ` | error("the time is out of range")`)
-	return func(v, argument any) error {
-		_, err := run(v, argument, nil)
-		return err
-	}
-}
-
 func mktime(v any, _ []any) any {
 	t, ok := timeOf(v)
 	if !ok || isNumber(v) {
-		return mktimeError(v, nil)
+		return fmt.Errorf("mktime: %s is not a broken-down time; parse text with strptime first", gojq.Preview(v))
 	}
 	return secondsOf(t)
 }
@@ -58,7 +45,7 @@ func mktime(v any, _ []any) any {
 func (c calendar) gmtime(v any, _ []any) any {
 	t, ok := timeOf(v)
 	if !ok || !isNumber(v) {
-		return gmtimeError(v, nil)
+		return fmt.Errorf("gmtime: %s is not a time in seconds; parse text with fromdate first", gojq.Preview(v))
 	}
 	if err := c.checkRange(v); err != nil {
 		return err
@@ -75,7 +62,7 @@ func (c calendar) checkRange(v any) error {
 	return nil
 }
 
-func fromDate(v any, _ []any) any {
+func (c calendar) fromDate(v any, _ []any) any {
 	text, _ := v.(string)
 	parts := rfc3339.FindStringSubmatch(text)
 	if parts == nil {
@@ -85,6 +72,7 @@ func fromDate(v any, _ []any) any {
 	if err != nil {
 		return fmt.Errorf("fromdate: %w", err)
 	}
+	c.rememberZone(t)
 	fraction, _ := time.ParseDuration("0." + parts[3] + "s") // it has only digits
 	return secondsOf(t.Add(fraction))
 }
@@ -137,6 +125,7 @@ func (c calendar) strptime(v any, args []any) any {
 	if err != nil {
 		return fmt.Errorf("strptime: %w", err)
 	}
+	c.rememberZone(t)
 	return brokenDown(t)
 }
 
@@ -161,23 +150,41 @@ func (c calendar) parse(text, format string, optionalZone []any) (time.Time, err
 func (c calendar) strftime(v any, args []any) any {
 	t, isTime := timeOf(v)
 	format, isFormat := args[0].(string)
-	hasZone := len(args) > 1
 	if err := c.checkRange(v); err != nil {
 		return err
 	}
 	switch {
-	case !hasZone && isTime && isFormat:
-		return timefmt.Format(t, format)
-	case !hasZone:
-		return strftimeError(v, args[0])
 	case !isTime:
 		return fmt.Errorf("strftime: %s is not a time in seconds; parse text with fromdate or strptime first", gojq.Preview(v))
 	case !isFormat:
 		return fmt.Errorf("strftime: the format %s is not a string", gojq.Preview(args[0]))
+	case len(args) == 1:
+		return c.formatInUTC(t, format)
 	}
 	zone, err := c.zones.load(args[1])
 	if err != nil {
 		return fmt.Errorf("strftime: %w", err)
 	}
 	return timefmt.Format(t.In(zone), format)
+}
+
+func (c calendar) rememberZone(t time.Time) {
+	if t.Day() != t.UTC().Day() {
+		c.offsets[timeOfDay(t)] = t.Location()
+	}
+}
+
+func timeOfDay(t time.Time) int64 { return int64(t.Sub(t.Truncate(24 * time.Hour)).Seconds()) }
+
+var clockDirective = regexp.MustCompile(`%[-_0^#:]*[HIklMTRrXcszZ+]`)
+
+// formatInUTC refuses to write a date without its time if the input had another date.
+func (c calendar) formatInUTC(t time.Time, format string) any {
+	text := timefmt.Format(t, format)
+	if zone := c.offsets[timeOfDay(t)]; zone != nil && !clockDirective.MatchString(format) {
+		if local := timefmt.Format(t.In(zone), format); local != text {
+			return c.refuse(fmt.Errorf(`the date is %s in the input's time zone, but %s in UTC; name the zone, as in strftime(%q; "Europe/Paris"), or "UTC"`, local, text, format))
+		}
+	}
+	return text
 }

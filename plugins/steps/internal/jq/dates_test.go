@@ -32,3 +32,24 @@ func TestNoMillisecondChanges(t *testing.T) {
 		| (fromdate | ., gmtime, . + 1 - 1), (strptime($format) | ., mktime) | strftime($format) | select(. != $text)]`
 	check(t, source, `["2027-01-05T10:00:59.", "1969-12-31T23:59:01.", "9999-12-31T23:59:58."]`, "[]")
 }
+
+func TestDateDoesNotChangeWithoutAZone(t *testing.T) {
+	const refused = "error: name the zone"
+	for source, want := range map[string]string{
+		`fromdate | strftime("%F")`:                                refused,
+		`fromdate + 86400 * 30 | strftime("%F")`:                   refused,
+		`strptime("%FT%T%z") | strftime("%d.%m.%Y")`:               refused,
+		`.[:10] | strptime("%F"; "Europe/Paris") | strftime("%F")`: refused,
+		`"1969-03-01T20:00:00-05:00" | fromdate | strftime("%F")`:  refused,
+		`fromdate | strftime("%F %R"), strftime("%Y"), todate`:     `"2027-02-28 23:00" "2027" "2027-02-28T23:00:00Z"`,
+		`"2027-03-01T12:00:00+01:00" | fromdate | strftime("%F")`:  `"2027-03-01"`,
+	} {
+		check(t, source, `"2027-03-01T00:00:00+01:00"`, want)
+	}
+
+	p, _ := Compile(`fromdate | strftime("%F")`, Options{})
+	resultsOf(p, `"2027-03-01T00:00:00+01:00"`)
+	if got := resultsOf(p, `"2027-02-28T23:00:00Z"`); got != `"2027-02-28"` {
+		t.Errorf("the next record got %s", got)
+	}
+}

@@ -12,7 +12,7 @@ import (
 )
 
 func (p *Program) functions() []gojq.CompilerOption {
-	return append(slices.Concat(p.decimalFunctions(), dateFunctions(p.refuse), p.strictFunctions()),
+	return append(slices.Concat(p.decimalFunctions(), p.calendar.functions(), p.strictFunctions()),
 		gojq.WithFunction("_received_at", 0, 0, p.receivedAt),
 		gojq.WithFunction("_number", 1, 1, exactLiteral),
 		gojq.WithFunction("_lookup", 2, 2, p.lookup),
@@ -20,8 +20,7 @@ func (p *Program) functions() []gojq.CompilerOption {
 		gojq.WithFunction("keys_unsorted", 0, 0, p.keysUnsorted),
 
 		// For core.jq and prepare.go.
-		gojq.WithFunction("_iterates_as_written", 0, 0, p.iteratesAsWritten),
-		gojq.WithFunction("_check_value_order", 0, 0, p.checkValueOrder),
+		gojq.WithFunction("_tojson_as_written", 0, 0, p.toJSON),
 		gojq.WithFunction("_order_literal", 1, 1, p.orderLiteral),
 		gojq.WithFunction("_order_merged", 2, 2, p.orderMerged),
 		gojq.WithFunction("_order_added", 1, 1, p.orderAdded),
@@ -32,10 +31,7 @@ func (p *Program) functions() []gojq.CompilerOption {
 		gojq.WithFunction("_delete", 1, 1, p.deletePaths),
 
 		// For missing.go.
-		gojq.WithFunction("_box", 0, 0, box),
-		gojq.WithFunction("_unbox", 0, 0, unbox),
-		gojq.WithFunction("_report_missing", 1, 1, p.reportMissing),
-		gojq.WithFunction("_report_repeated", 0, 0, p.reportRepeated),
+		gojq.WithFunction("_refuse", 1, 1, p.refuseWith),
 
 		// For locate.go.
 		gojq.WithFunction("_enter", 0, 0, p.enter),
@@ -145,4 +141,21 @@ func (p *Program) deletePaths(v any, args []any) any {
 		return err
 	}
 	return result
+}
+
+func (p *Program) keysUnsorted(v any, _ []any) any {
+	keys := []any{}
+	switch v := v.(type) {
+	case map[string]any:
+		for _, key := range p.order.keys(v) {
+			keys = append(keys, key)
+		}
+	case []any:
+		for i := range v {
+			keys = append(keys, i)
+		}
+	default:
+		return fmt.Errorf("%s has no keys", gojq.Preview(v))
+	}
+	return keys
 }

@@ -62,6 +62,8 @@ func TestOrderMatchesJq(t *testing.T) {
 	tooltest.Require(t, "jq")
 	programs := append([]string{
 		`.to | keys_unsorted, [.[]], map(.), join("-"), add, flatten`, `.to | (to_entries | map(.key)), [.[]?]`,
+		`{sku, qty, n: 1} | [.[]], keys, join("-")`, `.to | tojson, tostring, @json, @text, "\(.)", @json "\([.])"`,
+		`"1-2" | capture("(?<z>.)(-)(?<a>.)(?<m>x)?") | ., [.[]]`, `.to | to_entries | from_entries | [.[]]`,
 		`keys_unsorted, [paths], [.. | scalars], [tostream], fromstream(tostream), [.lines[][]]`,
 		`{("z", "y"): (1, 2), a: (3, 4)}`, `({z: 1}, {y: 1}) + ({b: 1}, {a: 1})`, `.a = (1, 2)`, `.qty += (1, 2)`,
 	}, edits...)
@@ -77,34 +79,6 @@ func TestOrderMatchesJq(t *testing.T) {
 	}
 }
 
-func TestValuesFollowTheListedNames(t *testing.T) {
-	for source, want := range map[string]string{
-		`keys_unsorted, [.[]]`:      `["z","a"] [1,2]`,
-		`[.[]], [to_entries[].key]`: `[1,2] ["z","a"]`,
-
-		`keys, [.[]]`:                       `["a","z"] [2,1]`,
-		`map(.), tojson`:                    `[2,1] "{\"a\":2,\"z\":1}"`,
-		`to_entries | from_entries | [.[]]`: `[2,1]`,
-		`[.[keys[]]], [.[keys_unsorted[]]]`: `[2,1] [1,2]`,
-
-		`keys_unsorted as $k | $k, [.[]], ([.a, .z] | sort)`: `["z","a"] [1,2] [1,2]`,
-		`keys_unsorted, ([.[]] | unique)`:                    `["z","a"] [1,2]`,
-		`keys_unsorted as $k | ($k | sort), [.[]]`:           "error: ambiguous",
-		`def s: sort; (keys_unsorted | s), [.[]]`:            "error: ambiguous",
-		`def k: keys_unsorted; (k | sort), [.[]]`:            "error: ambiguous",
-
-		`keys, keys_unsorted, [.[]?]`:       "error: ambiguous",
-		`(keys_unsorted | sort), join(",")`: "error: ambiguous",
-
-		`(keys_unsorted | sort_by(ascii_downcase)), [.[]]`:         "error: ambiguous",
-		`(to_entries | sort_by(.key) | map(.key)), [.[]]`:          "error: ambiguous",
-		`[.] | sort_by(.z)[] | keys_unsorted, [.[]]`:               `["z","a"] [1,2]`,
-		`with_entries(select(.value)) | [to_entries[].key], [.[]]`: `["z","a"] [1,2]`,
-	} {
-		check(t, source, `{"z":1,"a":2}`, want)
-	}
-}
-
 func TestRoundTripsKeepOrder(t *testing.T) {
 	const input = `{"z":1.50,"a":[{"y":"\"","b":{}},[],null]}`
 	for _, source := range []string{
@@ -112,7 +86,7 @@ func TestRoundTripsKeepOrder(t *testing.T) {
 	} {
 		check(t, source, input, input)
 	}
-	check(t, `map(tojson) | unique | map(fromjson) | length`, `[{"z":1,"a":2},{"a":2,"z":1}]`, "1")
+	check(t, `walk(if type == "object" then order_keys(keys) end) | tojson`, `{"z":{"y":1,"b":2},"a":3}`, `"{\"a\":3,\"z\":{\"b\":2,\"y\":1}}"`)
 }
 
 func TestDiscardedObjectsAreForgotten(t *testing.T) {

@@ -94,6 +94,14 @@ func (p *Program) readObject(s *jsonscan.Scanner) (any, error) {
 // Append appends a result as JSON on one line.
 func (p *Program) Append(b []byte, v any) ([]byte, error) { return p.appendValue(b, v, 0) }
 
+// toJSON returns null for a value that only gojq can write, such as NaN.
+func (p *Program) toJSON(v any, _ []any) any {
+	if text, err := p.Append(nil, v); err == nil {
+		return string(text)
+	}
+	return nil
+}
+
 func (p *Program) appendValue(b []byte, v any, depth int) (_ []byte, err error) {
 	if depth > jsonscan.MaxDepth {
 		return nil, fmt.Errorf("the result exceeds the limit of %d levels of nesting", jsonscan.MaxDepth)

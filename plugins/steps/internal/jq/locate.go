@@ -71,6 +71,7 @@ func (p *Program) Locate(ctx context.Context, f *Failure, record any, number int
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	p.refusal, p.stopTrace = nil, stop
+	clear(p.calendar.offsets)
 	defer func() { p.tracer = tracer{} }() // releases the record
 	results := code.RunWithContext(ctx, record, p.variables(number)...)
 	for ok := true; ok; {

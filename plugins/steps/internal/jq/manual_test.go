@@ -27,7 +27,10 @@ func TestProgramsKeepTheResultsOfJqsManual(t *testing.T) {
 		t.Fatalf("found only %d examples", len(examples))
 	}
 	// The intended differences, by program, with a part of the result.
-	intended := map[string]string{"sort": "cannot compare the size of null"}
+	intended := map[string]string{
+		"sort": "cannot compare the size of null", ".[] == 1": "never equals", "$ENV.PAGER": "null", "env.PAGER": "null",
+		`try error("\($__loc__)") catch .`: "not defined", `.[] | test("a b c # spaces are ignored"; "ix")`: "unsupported regular expression flag",
+	}
 	for _, example := range examples {
 		source, input, want := example[1], example[2], example[3]
 		p, err := Compile(source, Options{Review: true})

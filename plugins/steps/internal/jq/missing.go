@@ -1,160 +1,179 @@
 package jq
 
 import (
-	"errors"
 	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/itchyny/gojq"
 )
 
-// In jq, an expression without a result silently removes the object or row that needs it. The
-// rewriting in this file reports that instead.
+// In jq, an expression without a result silently drops the object or row that needs it, and a second
+// result duplicates it. The guards in this file fail the record instead, unless the expression is a loop.
 
-// Remedies for a missing value. Null is no default in a key, a string or a calculation, and the operator //
-// takes false for a missing value.
+// Remedies for a missing value. Null is no default in a key, a string or a calculation.
 const (
-	orNull      = "to keep that data, give a default, as in ((EXPRESSION) // null), or [EXPRESSION][0] if the value can be false" + orFilter
+	orNull      = "to keep that data, write optional(EXPRESSION), which gives null" + orFilter
 	orEmptyText = `to keep that data, give a default, as in ((EXPRESSION) // "")` + orFilter
 	orDefault   = "to keep that data, give a default, as in ((EXPRESSION) // DEFAULT)" + orFilter
 	orFilter    = "; to drop it, filter with select beforehand"
+	orLoop      = "to keep that data, write optional(EXPRESSION), which gives null; to use any number of values, write [EXPRESSION][]"
 
-	iterateFirst = "to keep that data, collect the values with [EXPRESSION], or give a default, as in ((EXPRESSION) // null) if no value is false; " +
-		"for one object per value, iterate first, as in .tags[]? as $tag | {id, $tag}"
+	iterateFirst = "to keep that data, collect the values with [EXPRESSION], or write ([EXPRESSION] | if . == [] then null else .[] end); " +
+		"to drop it, iterate first, as in .tags[]? as $tag | {id, $tag}"
 )
 
-// guardValues wraps each expression that must have a result in a call of _needed.
+type guards struct {
+	yields
+
+	mayBeEmpty map[any]bool // by syntax node
+	writesRows bool
+}
+
+// guardValues wraps each expression that is used as one value in a check of its results.
 func guardValues(query *gojq.Query) {
-	exempt := nodesWithDefault(query)
-	walk(reflect.ValueOf(query), func(node any) {
-		if exempt[node] {
-			return
+	g := guards{newYields(query), map[any]bool{}, slices.ContainsFunc(find[*gojq.Term](query), isRowFormat)}
+	for _, q := range find[*gojq.Query](query) {
+		if q.Op == gojq.OpAlt {
+			g.markDefault(q.Left)
 		}
+	}
+	walk(reflect.ValueOf(query), func(node any) {
 		switch n := node.(type) {
 		case *gojq.ObjectKeyVal:
-			guardMember(n)
+			g.member(n)
 		case *gojq.Query:
-			guardOperands(n)
+			g.operands(n)
 		case *gojq.If:
-			guardSelections(orNull, n.Cond)
+			g.pick("a condition", orNull, n.Cond)
 		case *gojq.IfElif:
-			guardSelections(orNull, n.Cond)
+			g.pick("a condition", orNull, n.Cond)
+		case *gojq.Func:
+			if n.Name == "select" && len(n.Args) == 1 && g.of(n.Args[0])&(looping|searched) != 0 {
+				wrap(n.Args[0], "_true_once")
+			}
 		case *gojq.String:
-			guardSelections(orEmptyText, n.Queries...)
+			g.pick("a part of a string", orEmptyText, n.Queries...)
 		case *gojq.Array:
-			if columns := commaItems(n.Query); len(columns) > 1 {
-				guardSelections(orNull, columns...)
+			if items := commaItems(n.Query); len(items) > 1 {
+				g.items(items)
 			}
 		}
 	})
 }
 
-// nodesWithDefault returns the parts of each A in A // B. It skips an A that repeats, because B does
-// not replace one missing result of several.
-func nodesWithDefault(query *gojq.Query) map[any]bool {
-	nodes := map[any]bool{}
-	for _, q := range find[*gojq.Query](query) {
-		if q.Op == gojq.OpAlt && !repeats(q.Left) {
-			walk(reflect.ValueOf(q.Left), func(node any) { nodes[node] = true })
+// markDefault marks the parts of A in A // B that run only once, because B does not replace one
+// missing result of several.
+func (g guards) markDefault(a *gojq.Query) {
+	repeated := map[any]bool{}
+	nodes := find[any](a)
+	for _, node := range nodes {
+		for _, part := range find[any](g.repeatedPart(node)) {
+			repeated[part] = true
 		}
 	}
-	return nodes
+	for _, node := range nodes {
+		g.mayBeEmpty[node] = g.mayBeEmpty[node] || !repeated[node]
+	}
 }
 
-func guardMember(member *gojq.ObjectKeyVal) {
+func (g guards) repeatedPart(node any) any {
+	switch n := node.(type) {
+	case *gojq.Array, *gojq.Func, *gojq.Reduce, *gojq.Foreach:
+		return n
+	case *gojq.Query:
+		if n.Op == gojq.OpComma || n.Op == gojq.OpModify {
+			return n
+		} else if n.Op == gojq.OpPipe && g.of(n.Left)&looping != 0 {
+			return n.Right
+		}
+	}
+	return nil
+}
+
+func (g guards) member(member *gojq.ObjectKeyVal) {
 	subject := "a member"
 	if key, ok := constantKey(member); ok {
 		subject = fmt.Sprintf("the member %q", key)
 	}
-	remedy := orNull
-	if iterates(member.Val) {
-		remedy = iterateFirst
-	}
-	guard(member.Val, subject, remedy)
+	g.need(subject, orNull, member.Val)
 	keyParts := []*gojq.Query{member.KeyQuery}
 	if member.KeyString != nil {
 		keyParts = member.KeyString.Queries
 	}
 	for _, part := range keyParts {
-		guard(part, "a member's key", orDefault)
+		g.need("a member's key", orDefault, part)
 	}
 }
 
-func guardOperands(q *gojq.Query) {
+func (g guards) operands(q *gojq.Query) {
 	_, isUpdate := updates[q.Op]
 	_, isArithmetic := arithmetic[q.Op]
 	switch {
 	case q.Op == gojq.OpAssign:
-		guard(q.Right, "the right side of =", orNull)
+		g.need("the right side of =", orNull, q.Right)
 	case isUpdate:
-		guard(q.Right, "the right side of "+q.Op.String(), orDefault)
-	case q.Op == gojq.OpModify: // |= empty and |= select(…) are jq's ways to delete
-		guardSelections(orNull, q.Right)
+		g.need("the right side of "+q.Op.String(), orDefault, q.Right)
+	case q.Op == gojq.OpModify: // |= select(…) and |= f? are jq's ways to delete
+		catches := slices.ContainsFunc(find[*gojq.Suffix](q.Right), func(s *gojq.Suffix) bool { return s.Optional })
+		g.mayBeEmpty[q.Right] = catches || g.of(q.Right)&searched != 0
+		g.pick("the right side of |=", orNull, q.Right)
 	case isArithmetic:
-		guardSelections(orDefault, q.Left, q.Right)
-	case len(q.Patterns) > 0:
-		guardSelections(orNull, q.Left)
+		g.mayBeEmpty[q.Left] = g.mayBeEmpty[q.Left] || calledName(q.Left) == "select" // it filters the record itself
+		g.pick("an operand of "+q.Op.String(), orDefault, q.Left, q.Right)
+	case len(q.Patterns) > 0 && calledName(q.Left) != "select":
+		g.pick("the variable "+q.Patterns[0].String(), orLoop, q.Left)
 	}
 }
 
-// guardSelections guards the expressions that select one match or item. Others are left alone, because
-// these places may also filter or iterate.
-func guardSelections(remedy string, queries ...*gojq.Query) {
+func isRowFormat(t *gojq.Term) bool { return t.Format == "@csv" || t.Format == "@tsv" }
+
+// items guards an array. In a row, positions matter. Other arrays are lists, whose items select may leave out.
+func (g guards) items(items []*gojq.Query) {
+	isField := func(q *gojq.Query) bool { return g.of(q) == 0 && find[*gojq.Index](q) != nil }
+	isRow := g.writesRows || slices.ContainsFunc(items, isField)
+	for _, item := range items {
+		if y := g.of(item); y&looping == 0 && (isRow || y == unknown) {
+			g.mayBeEmpty[item] = y&omitted != 0
+			g.need("an array item", orLoop, item)
+		}
+	}
+}
+
+// pick requires exactly one result of each query, unless the author asks for another number.
+func (g guards) pick(subject, remedy string, queries ...*gojq.Query) {
 	for _, q := range queries {
-		var selector string
-		isFilter := false
-		for _, node := range outerNodes(q) {
-			f, ok := node.(*gojq.Func)
-			if ok && (isMatch(f) || takesOne(f)) {
-				selector = f.Name
-			}
-			isFilter = isFilter || ok && slices.Contains(filters, f.Name)
-		}
-		if selector != "" && !isFilter && !repeats(q) {
-			guard(q, "an expression with "+selector, remedy)
+		if y := g.of(q); y&looping == 0 {
+			g.mayBeEmpty[q] = g.mayBeEmpty[q] || y&(filtered|omitted) != 0
+			g.need(subject, remedy, q)
 		}
 	}
 }
 
-func isMatch(f *gojq.Func) bool { return f.Name == "capture" || f.Name == "match" }
-
-func takesOne(f *gojq.Func) bool {
-	return len(f.Args) == 1 && (f.Name == "first" || f.Name == "last") || len(f.Args) == 2 && f.Name == "nth"
-}
-
-// outerNodes returns the parts of a query, without the arguments from which it takes one result.
-func outerNodes(q *gojq.Query) []any {
-	inner := map[any]bool{}
-	for _, f := range find[*gojq.Func](q) {
-		if takesOne(f) {
-			walk(reflect.ValueOf(f.Args), func(node any) { inner[node] = true })
-		}
-	}
-	return slices.DeleteFunc(find[any](q), func(node any) bool { return inner[node] })
-}
-
-// refuseRepeatedMatches keeps a text with two matches from duplicating its object. A member that
-// iterates by other means, as in {id, sku: .lines[].sku}, asks for several objects.
-func refuseRepeatedMatches(query *gojq.Query) {
-	findsAll := func(f *gojq.Func) bool { return f.Name == "scan" || isGlobalMatch(f) }
-	for _, member := range find[*gojq.ObjectKeyVal](query) {
-		if hasCall(member.Val, findsAll) && !iterates(member.Val) {
-			member.Val = call("_single", member.Val)
-		}
+// need is like pick, for places where even a loop must have a result, and two matches ask for no second record.
+func (g guards) need(subject, remedy string, q *gojq.Query) {
+	switch y := g.of(q); {
+	case y == 0 || y&iterating != 0 && g.mayBeEmpty[q]:
+	case y&iterating != 0:
+		wrap(q, "_at_least_one", missingValue(subject, iterateFirst))
+	case g.mayBeEmpty[q]:
+		wrap(q, "_at_most_one", subject)
+	default:
+		wrap(q, "_exactly_one", subject, missingValue(subject, remedy))
 	}
 }
 
-func iterates(q *gojq.Query) bool {
-	return slices.ContainsFunc(find[*gojq.Suffix](q), func(s *gojq.Suffix) bool { return s.Iter })
+func missingValue(subject, remedy string) string {
+	return subject + " has no value, which drops or shifts the data around it; " + remedy
 }
 
-func guard(q *gojq.Query, subject, remedy string) {
-	if mayBeEmpty(q) {
-		original := *q
-		*q = *call("_needed", &original, stringQuery(subject+" has no value, which drops the data around it; "+remedy))
+// wrap makes a query the first argument of a function.
+func wrap(q *gojq.Query, name string, texts ...string) {
+	arguments := []*gojq.Query{new(*q)}
+	for _, text := range texts {
+		arguments = append(arguments, stringQuery(text))
 	}
+	*q = *call(name, arguments...)
 }
 
 func commaItems(q *gojq.Query) []*gojq.Query {
@@ -164,97 +183,4 @@ func commaItems(q *gojq.Query) []*gojq.Query {
 	return append(commaItems(q.Left), q.Right)
 }
 
-var (
-	filters   = []string{"select", "empty", "values", "strings"}
-	iterators = []string{"map", "map_values", "with_entries", "walk", "recurse", "paths", "range", "scan", "splits", "while"}
-	// totalFunctions have a result whenever their arguments do. Listing one only saves its guard.
-	totalFunctions = []string{"_number", "_needed", "add", "decimal", "decimal_round", "join", "length", "map", "required", "tonumber", "tostring"}
-)
-
-// repeats reports whether some part of a query may run several times for one input.
-func repeats(q *gojq.Query) (found bool) {
-	for _, node := range outerNodes(q) {
-		switch n := node.(type) {
-		case *gojq.Suffix:
-			found = found || n.Iter
-		case *gojq.Query:
-			found = found || n.Op == gojq.OpComma
-		case *gojq.Term:
-			found = found || n.Type == gojq.TermTypeRecurse
-		case *gojq.Func:
-			found = found || slices.Contains(iterators, n.Name) || isGlobalMatch(n)
-		}
-	}
-	return found
-}
-
-func isGlobalMatch(f *gojq.Func) bool {
-	return isMatch(f) && len(f.Args) == 2 && strings.Contains(f.Args[1].String(), "g")
-}
-
-// mayBeEmpty is false only for a query that certainly has a result or an error.
-func mayBeEmpty(q *gojq.Query) bool {
-	switch {
-	case q == nil:
-		return false
-	case q.Op == gojq.OpAlt:
-		return mayBeEmpty(q.Right)
-	case q.Term == nil:
-		return mayBeEmpty(q.Left) || mayBeEmpty(q.Right)
-	}
-	t := q.Term
-	for _, suffix := range t.SuffixList {
-		if suffix.Optional || !isConstantIndex(suffix.Index) {
-			return true
-		}
-	}
-	switch t.Type {
-	case gojq.TermTypeIdentity, gojq.TermTypeNull, gojq.TermTypeTrue, gojq.TermTypeFalse, gojq.TermTypeNumber, gojq.TermTypeArray:
-		return false
-	case gojq.TermTypeObject: // its members have their own guards
-		return false
-	case gojq.TermTypeIndex:
-		return !isConstantIndex(t.Index)
-	case gojq.TermTypeString:
-		return slices.ContainsFunc(t.Str.Queries, mayBeEmpty)
-	case gojq.TermTypeQuery:
-		return mayBeEmpty(t.Query)
-	case gojq.TermTypeFunc:
-		isTotal := strings.HasPrefix(t.Func.Name, "$") || slices.Contains(totalFunctions, t.Func.Name)
-		return !isTotal || slices.ContainsFunc(t.Func.Args, mayBeEmpty)
-	default:
-		return true
-	}
-}
-
-func isConstantIndex(index *gojq.Index) bool {
-	if index == nil || index.Str != nil && index.Str.Queries != nil {
-		return false
-	}
-	return !mayBeEmpty(index.Start) && !mayBeEmpty(index.End)
-}
-
-// boxed carries null or false past the operator //, which would take them for missing.
-type boxed struct{ value any }
-
-func box(v any, _ []any) any {
-	if v == nil || v == false {
-		return boxed{v}
-	}
-	return v
-}
-
-func unbox(v any, _ []any) any {
-	if b, ok := v.(boxed); ok {
-		return b.value
-	}
-	return v
-}
-
-func (p *Program) reportMissing(_ any, args []any) any {
-	return p.refuse(fmt.Errorf("%s", args[0]))
-}
-
-func (p *Program) reportRepeated(any, []any) any {
-	return p.refuse(errors.New("a member has several matches, which duplicates its object; collect them with [...], or take one with first(...)"))
-}
+func (p *Program) refuseWith(_ any, args []any) any { return p.refuse(fmt.Errorf("%s", args[0])) }

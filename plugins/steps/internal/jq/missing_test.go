@@ -53,7 +53,62 @@ func TestFiltersAndDefaultsAreNotMissingValues(t *testing.T) {
 	check(t, `{a: error("own")}`, "1", "error: own")
 }
 
-func TestSeveralMatchesDuplicateNoObject(t *testing.T) {
-	check(t, `{n: scan("[0-9]")}`, `"1 2"`, "error: several matches")
-	check(t, `scan("[0-9]") as $n | {$n}`, `"1 2"`, `{"n":"1"} {"n":"2"}`)
+const statement = `{"id":7,"none":[],"off":false,"note":"",
+	"refs":[{"type":"INV","n":1},{"type":"INV","n":2},{"type":"PO","n":3}]}`
+
+func TestPickedValueIsExactlyOne(t *testing.T) {
+	for _, pick := range []string{
+		`(.refs[] | select(.type == $t) | .n)`,
+		`(.refs[] | select(.type | startswith($t))).n`,
+		`(.refs[] as $r | select($r.type == $t) | $r.n)`,
+		`(def ref($type): .refs[] | select(.type == $type); ref($t).n)`,
+		`(def same(f): f; same(.refs[] | select(.type == $t)).n)`,
+	} {
+		for _, place := range []string{
+			`{n: PICK}`, `{(PICK | tostring): 1}`, `{"\(PICK)": 1}`, `PICK as $n | .id`, `[PICK, .id]`, `[PICK, 1] | @csv`, `"\(PICK)"`,
+			`1 + PICK`, `.id = PICK`, `.id += PICK`, `if PICK > 0 then 1 end`, `if false then 0 elif PICK then 1 end`, `{n: (PICK | tostring)}`,
+		} {
+			source := `.wanted as $t | ` + strings.ReplaceAll(place, "PICK", pick)
+			check(t, `.wanted = "X" | `+source, statement, "error: has no value")
+			check(t, `.wanted = "INV" | `+source, statement, "error: has 2 values")
+			check(t, `.wanted = "PO" | `+source, statement, evaluate(`.wanted = "PO" | `+strings.ReplaceAll(place, "PICK", "(3)"), statement))
+		}
+	}
+	const invoice = `(.refs[] | select(.type == "INV") | .n)`
+	for _, source := range []string{`{n: (PICK // null)}`, `{n: PICK} // {}`, `(PICK // empty) as $n | 1`, `[PICK // empty, .id]`, `optional(PICK)`, `. |= PICK`, `{n: required(PICK)}`} {
+		check(t, strings.ReplaceAll(source, "PICK", invoice), statement, "error: has 2 values")
+	}
+	for _, source := range []string{
+		`[(.note | tonumber?), .id]`, `[(.note | tonumber?), (.id | floor)]`, `[(.note | select(. != "")), .id]`, `(.note | tonumber?) as $n | 1`,
+		`(.refs[] | {n: (select(.type == "PO") | .n)}) // 0`,
+	} {
+		check(t, source, statement, "error: has no value")
+	}
+}
+
+func TestLoopsAndFiltersHaveAnyNumberOfValues(t *testing.T) {
+	for source, want := range map[string]string{
+		`.refs[] as $r | select($r.type == "INV") | $r.n`:                   `1 2`,
+		`(.refs[] | select(.n > 1)) as $r | $r.n`:                           `2 3`,
+		`(.refs | map(select(.type == "INV"))[]) as $r | $r.n`:              `1 2`,
+		`(select(.id == 7) | .refs[].n) as $n | $n`:                         `1 2 3`,
+		`def each(f): f as $x | $x; each(range(2), .none[])`:                `0 1`,
+		`def down: if . > 0 then ., (. - 1 | down) end; 1 | {n: down}`:      `{"n":1} {"n":0}`,
+		`required(.refs[].n) as $n | $n`:                                    `1 2 3`,
+		`"1 2" | scan("[0-9]") as $n | $n`:                                  `"1" "2"`,
+		`.refs[0] | .["n", "type"] as $v | $v`:                              `1 "INV"`,
+		`{a: {n: .refs[:2][].n}}`:                                           `{"a":{"n":1}} {"a":{"n":2}}`,
+		`[.refs[] | select(.type == "PO") + {}]`:                            `[{"type":"PO","n":3}]`,
+		`[.refs[] | select(.type == "PO") as $r | $r.n]`:                    `[3]`,
+		`[(.note | select(. != "")) as $n | 1]`:                             `[]`,
+		`[.id, .missing // empty, (.missing | values), .none[]]`:            `[7]`,
+		`[(.note | select(. != "")), (.refs[] | select(.type == "INV").n)]`: `[1,2]`,
+		`("#" + (.refs[] | select(.type == "X") | .type)) // "none"`:        `"none"`,
+		`.note |= tonumber? | has("note")`:                                  `false`,
+		`select(.refs[].type == "PO").id`:                                   `7`,
+		`(.refs[] | select(.type == "INV") | .n) |= 0 | [.refs[].n]`:        `[0,0,3]`,
+		`del(select(.refs[].type == "PO").refs) | has("refs")`:              `false`,
+	} {
+		check(t, source, statement, want)
+	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // operators maps the operators that can create objects to their functions in core.jq.
-var operators = map[gojq.Operator]string{gojq.OpAdd: "_sum", gojq.OpMul: "_product", gojq.OpAssign: "_set", gojq.OpModify: "_update"}
+var operators = map[gojq.Operator]string{gojq.OpAdd: "_sum", gojq.OpAssign: "_set", gojq.OpModify: "_update"}
 
 // updates maps operators such as += to their operations.
 var updates = map[gojq.Operator]gojq.Operator{
@@ -33,7 +33,9 @@ func (p *Program) prepare(query *gojq.Query) {
 	walk(reflect.ValueOf(query), func(node any) {
 		switch n := node.(type) {
 		case *gojq.Query:
-			rewriteOperator(n)
+			if name, ok := operators[n.Op]; ok {
+				*n = gojq.Query{Imports: n.Imports, FuncDefs: n.FuncDefs, Term: call(name, n.Left, n.Right).Term}
+			}
 		case *gojq.Term:
 			if n.Object != nil && len(n.Object.KeyVals) > 1 {
 				replace(n, p.orderedLiteral(n.Object.KeyVals))
@@ -43,21 +45,12 @@ func (p *Program) prepare(query *gojq.Query) {
 	})
 }
 
-func rewriteOperator(q *gojq.Query) {
-	if name, ok := operators[q.Op]; ok {
-		*q = gojq.Query{Imports: q.Imports, FuncDefs: q.FuncDefs, Term: call(name, q.Left, q.Right).Term}
-	} else if operation := expandUpdate(q); operation != nil {
-		rewriteOperator(operation)
-		rewriteOperator(q.Right)
-	}
-}
-
 // expandUpdate turns a += b into b as $operand | a |= . + $operand, and returns the addition. It
-// returns nil for a query without such an operator.
+// returns any other query unchanged.
 func expandUpdate(q *gojq.Query) (operation *gojq.Query) {
 	op, ok := updates[q.Op]
 	if !ok {
-		return nil
+		return q
 	}
 	const operand = "$ operand" // no program can use this name
 	operation = &gojq.Query{Left: &gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeIdentity}}, Op: op, Right: call(operand)}
@@ -69,7 +62,7 @@ func expandUpdate(q *gojq.Query) (operation *gojq.Query) {
 	return operation
 }
 
-// rewriteIteration turns a[].b into (a | _iterate).b.
+// rewriteIteration turns a[].b into (a | _each).b.
 func rewriteIteration(t *gojq.Term) {
 	i := slices.IndexFunc(t.SuffixList, func(s *gojq.Suffix) bool { return s.Iter })
 	if i < 0 {
@@ -78,7 +71,7 @@ func rewriteIteration(t *gojq.Term) {
 	head := *t
 	head.SuffixList = t.SuffixList[:i]
 	t.SuffixList = t.SuffixList[i+1:]
-	iterate := call("_iterate")
+	iterate := call("_each")
 	if len(t.SuffixList) > 0 && t.SuffixList[0].Optional { // a[]? does not hide the errors of a
 		iterate.Term.SuffixList = t.SuffixList[:1]
 		t.SuffixList = t.SuffixList[1:]

@@ -1,10 +1,7 @@
 // Package jq runs jq programs on gojq, with exact numbers, ordered keys and repeatable results.
 //
-// Objects keep their keys as written. Functions that list or serialize values sort them by key,
-// unless the program also lists the names unsorted, or reads the serialized form back. If it may
-// list names in both orders, listing values fails.
-//
-// Arithmetic is decimal. A program fails where jq would drop data, mix types or misread a time.
+// Objects keep their members in written order. Arithmetic is decimal.
+// A program fails where jq would drop or duplicate data, mix types or misread a time.
 //
 // It limits neither time nor memory, so programs must run in a process that can be killed.
 package jq
@@ -39,7 +36,7 @@ var (
 
 // Options configure a program.
 type Options struct {
-	// Review makes the program collect [Notes].
+	// Review makes the program look for a [Program.Note].
 	Review bool
 }
 
@@ -53,16 +50,18 @@ type Program struct {
 	tracer    tracer
 	stopTrace func()
 
-	options    Options
-	notes      Notes
-	code       *gojq.Code
-	order      *keyOrder
-	literals   [][]string // the keys of the object literals
-	valueOrder valueOrder
+	options  Options
+	note     string
+	code     *gojq.Code
+	order    *keyOrder
+	literals [][]string // the keys of the object literals
 	// refusal is the first check that the current record has failed. Unlike an error in the program, try and ? cannot hide it.
 	refusal error
 	// decimalComma means that numbers in the current record may have a decimal comma.
 	decimalComma bool
+	// comparedTexts are the literals that the program tests for equality.
+	comparedTexts []string
+	calendar      calendar
 
 	tables, context map[string]any
 	filename        string
@@ -79,7 +78,8 @@ func Compile(source string, options Options) (*Program, error) {
 		return nil, err
 	}
 	p := &Program{options: options, tables: map[string]any{}, order: newKeyOrder(), RepeatedKeys: repeatedKeys(query)}
-	p.valueOrder = valueOrderOf(query)
+	p.comparedTexts = comparedTexts(query)
+	p.calendar = calendar{zones{}, map[int64]*time.Location{}, p.refuse}
 	p.rewrite(query, func() {})
 	p.request = p.requestUsedBy(source, query)
 	p.traced = sync.OnceValues(func() (*gojq.Code, error) {
@@ -97,9 +97,7 @@ func Compile(source string, options Options) (*Program, error) {
 // is called while the query has only the user's code.
 func (p *Program) rewrite(query *gojq.Query, beforeDefinitions func()) {
 	keepDecimalsExact(query)
-	keepOrderInRoundTrips(query)
 	guardValues(query)
-	refuseRepeatedMatches(query)
 	if p.options.Review {
 		addReviews(query)
 	}
@@ -173,7 +171,8 @@ func (p *Program) receivedAt(any, []any) any {
 func (p *Program) Run(record any, number int) iter.Seq2[any, error] {
 	return func(yield func(any, error) bool) {
 		p.refusal = nil
-		p.notes = Notes{}
+		p.note = ""
+		clear(p.calendar.offsets)
 		p.decimalComma = hasDecimalComma(record)
 		results := p.code.Run(record, p.variables(number)...)
 		for {
@@ -187,6 +186,12 @@ func (p *Program) Run(record any, number int) iter.Seq2[any, error] {
 			}
 		}
 	}
+}
+
+// refuse fails the current record, even if the program catches the returned error.
+func (p *Program) refuse(problem error) error {
+	p.refusal = cmp.Or(p.refusal, problem)
+	return problem
 }
 
 // failureAt returns why the record has failed, or nil. v is the program's latest result.

@@ -1,22 +1,23 @@
 package jq
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestReviewNotesDoubtsAndKeepsResults(t *testing.T) {
-	const rows = `[{"sum":"9,50","day":"31.01.2027","paid":"false"},{"sum":"1.200,00","day":"01.02.2027","paid":"true"}]`
-	for source, topic := range map[string]Topic{
-		`map(.sum) | add`: TextArithmetic, `max_by(.sum)`: TextOrder, `max_by(.day)`: TextOrder,
-		`del(.[] | select(.paid))`: TextCondition, `map(.paid | not)`: TextCondition, `map(.paid == false)`: MixedEquality,
-		`map(.amount) | add`: NullValue, `unique_by(.sku)`: NullValue, `map(@uri "a b\(.name)\("&")")`: NullValue,
+	const rows = `[{"sum":"9.50"},{"sum":"1200"}]`
+	for source, doubt := range map[string]string{
+		`map(.sum == 0)`: "never equals", `map(.sum == "9.5")`: "never equals",
+		`map(.amount) | add`: "are null", `unique_by(.sku)`: "are null", `map(@uri "a b\(.name)\("&")")`: `the word "null"`,
 	} {
 		p, err := Compile(source, Options{Review: true})
 		if err != nil {
 			t.Fatal(err)
 		}
 		got := resultsOf(p, rows)
-		note := p.Notes()[topic]
-		if want := evaluate(source, rows); got != want || note == "" {
-			t.Errorf("%s: got %s and the note %q, want %s and a note", source, got, note, want)
+		if want := evaluate(source, rows); got != want || !strings.Contains(p.Note(), doubt) {
+			t.Errorf("%s: got %s and the note %q, want %s and %q", source, got, p.Note(), want, doubt)
 		}
 	}
 }

@@ -7,15 +7,23 @@ import (
 	"github.com/itchyny/gojq"
 )
 
-// makeStrict rewrites a program's operators to calls of the functions in arithmetic.go and compare.go.
+// makeStrict rewrites a program's operators to calls of the functions in arithmetic.go and compare.go,
+// and checks its conditions.
 func makeStrict(query *gojq.Query) {
+	text := textBuilders{"tostring": true, "join": true, "strftime": true}
 	walk(reflect.ValueOf(query), func(node any) {
 		switch n := node.(type) {
+		case *gojq.FuncDef:
+			text[n.Name] = text.builds(n.Body)
 		case *gojq.Query:
-			if operation := expandUpdate(n); operation != nil {
-				n = operation
+			joinsText := (n.Op == gojq.OpAdd || n.Op == gojq.OpUpdateAdd) && (text.builds(n.Left) || text.builds(n.Right))
+			if n = expandUpdate(n); !joinsText {
+				makeOperatorStrict(n)
 			}
-			makeOperatorStrict(n)
+		case *gojq.If:
+			passThrough("_condition", n.Cond)
+		case *gojq.IfElif:
+			passThrough("_condition", n.Cond)
 		case *gojq.Term:
 			if n.Unary != nil && n.Unary.Op == gojq.OpSub && n.Unary.Term.Number == "" { // gojq would write -0.00
 				zero := &gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeNumber, Number: "0"}}
@@ -30,6 +38,9 @@ func makeOperatorStrict(q *gojq.Query) {
 	_, isComparison := comparisons[q.Op]
 	// Text from the program itself is no amount: "0" * 8 is how jq pads a field.
 	isTextOperation := isArithmetic && (isTextLiteral(q.Left) || isTextLiteral(q.Right))
+	if q.Op == gojq.OpAnd || q.Op == gojq.OpOr {
+		passThrough("_condition", q.Left, q.Right)
+	}
 	if (isArithmetic || isComparison) && !isTextOperation {
 		*q = gojq.Query{Imports: q.Imports, FuncDefs: q.FuncDefs, Term: call(functionOf(q.Op), q.Left, q.Right).Term}
 	}
@@ -45,7 +56,7 @@ func functionOf(op gojq.Operator) string { return "_operator " + op.String() }
 func (p *Program) strictFunctions() []gojq.CompilerOption {
 	options := []gojq.CompilerOption{
 		gojq.WithFunction("_tonumber", 0, 0, p.toNumber),
-		gojq.WithFunction("_review_condition", 0, 0, p.reviewCondition),
+		gojq.WithFunction("_condition", 0, 0, p.checkCondition),
 		gojq.WithFunction("_review_piece", 0, 0, p.reviewPiece),
 		gojq.WithFunction("_total", 0, 0, p.withDigitLimit(p.total)),
 		gojq.WithFunction("_whole", 1, 1, p.withDigitLimit(roundToWhole)),
@@ -62,7 +73,7 @@ func (p *Program) strictFunctions() []gojq.CompilerOption {
 	for op, holds := range comparisons {
 		bySize := op != gojq.OpEq && op != gojq.OpNe
 		options = append(options, gojq.WithFunction(functionOf(op), 2, 2, func(_ any, args []any) any {
-			c := p.newComparison(bySize)
+			c := comparison{program: p, bySize: bySize}
 			return c.result(holds(c.compare(args[0], args[1])))
 		}))
 	}

@@ -1,11 +1,18 @@
-# These replace the functions that use floating point or order any two types.
+# These replace the functions that use floating point, order any two types or take text for true.
 # Their operators are rewritten like the program's.
 
-def _single(f): [limit(2; f)] | if length < 2 then .[] else _report_repeated end;
+def not: if . then false else true end;
+def select(f): if f then . else empty end;
+def any(items; f): isempty(items | select(f)) | not;
+def any(f): any(.[]; f);
+def any: any(.);
+def all(items; f): isempty(items | select(f | not));
+def all(f): all(.[]; f);
+def all: all(.);
 
 def tonumber: _tonumber;
 def _add_others: add;
-def add: _total as $total | if $total then $total else _add_others end;
+def add: _values | _total // _add_others;
 def add(f): [f] | add;
 def abs: if . == null or . < 0 then -. end; # null fails in the negation, which a program may catch
 def fabs: abs;

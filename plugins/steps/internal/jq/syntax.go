@@ -32,38 +32,15 @@ func find[T any](tree any) (nodes []T) {
 	return nodes
 }
 
-func hasCall(tree any, matches func(*gojq.Func) bool) bool {
-	return slices.ContainsFunc(find[*gojq.Func](tree), matches)
-}
-
-// callsByName groups the calls in a syntax tree.
-func callsByName(tree any) map[string][]*gojq.Func {
-	calls := map[string][]*gojq.Func{}
-	for _, f := range find[*gojq.Func](tree) {
-		calls[f.Name] = append(calls[f.Name], f)
+// passThrough turns each query q into (q | name).
+func passThrough(name string, queries ...*gojq.Query) {
+	for _, q := range queries {
+		*q = gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeQuery, Query: pipe(new(*q), call(name))}}
 	}
-	return calls
-}
-
-// countFields counts the uses of each field name in a syntax tree.
-func countFields(tree any) map[string]int {
-	fields := map[string]int{}
-	for _, index := range find[*gojq.Index](tree) {
-		fields[index.Name]++
-	}
-	return fields
 }
 
 // isPipe reports whether a query is a | b, rather than a as $x | b.
 func isPipe(q *gojq.Query) bool { return q.Op == gojq.OpPipe && len(q.Patterns) == 0 }
-
-// hasStage reports whether a stage of a pipeline is a call of the named function.
-func hasStage(q *gojq.Query, name string) bool {
-	if isPipe(q) {
-		return hasStage(q.Left, name) || hasStage(q.Right, name)
-	}
-	return calledName(q) == name
-}
 
 // calledName returns the function's name if a query is a call, or "".
 func calledName(q *gojq.Query) string {

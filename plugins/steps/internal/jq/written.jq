@@ -13,14 +13,14 @@ def from_entries: add({}, (_each | {(.key // .Key // .name // .Name): .[if has("
 def with_entries(f): [to_entries[] | f] | from_entries;
 def INDEX(rows; key): add({}, (rows | {(key | tostring): .}));
 def INDEX(key): INDEX(_each; key);
-def _tostream(children):
+def capture($re; $flags): match($re; $flags) | add({}, (.captures[] | select(.name) | {(.name): .string}));
+def capture($re): if $re | type == "array" then capture($re[0]; $re[1]) else capture($re; null) end;
+def tostream:
   def events($at):
-    [path(iterables | children)] as $steps
+    [path(iterables | _each)] as $steps
     | if $steps == [] then [$at, .]
       else ($steps[] as $step | getpath($step) | events($at + $step)), [$at + $steps[-1]] end;
   events([]);
-def tostream: _tostream(_each);
-def _tostream_as_written: _tostream(.[keys_unsorted[]]);
 def fromstream(events):
   foreach events as $event ([null, false];
     (if .[1] then null else .[0] end) as $partial

@@ -63,7 +63,7 @@ func (z zones) resolve(clock time.Time, format string, name any) (time.Time, err
 		t := clock.Add(-time.Duration(offset) * time.Second)
 		abbreviation, actual := t.In(zone).Zone()
 		if actual == offset && (stated == "" || stated == abbreviation) {
-			return t, nil
+			return t.In(zone), nil
 		}
 	}
 	if stated != "" {

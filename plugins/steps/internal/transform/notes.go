@@ -4,27 +4,13 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/jq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
 var _ sdk.StepWarner = (*step)(nil)
 
 // Warnings implements [sdk.StepWarner]. Programs have notes only in tests and the workbench.
-func (s *step) Warnings(now time.Time) (all []string) {
-	for topic := range s.notes {
-		all = append(all, s.notes[topic].Warnings(now)...)
-	}
-	return all
-}
-
-func (s *step) report(j job, notes jq.Notes) {
-	for topic, text := range notes {
-		if text != "" {
-			s.notes[topic].Raise(fmt.Sprintf("in %s: %s", j.subject(), text))
-		}
-	}
-}
+func (s *step) Warnings(now time.Time) []string { return s.note.Warnings(now) }
 
 func (j job) subject() string {
 	if j.Filename == "" {

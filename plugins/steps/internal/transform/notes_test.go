@@ -13,12 +13,8 @@ func TestOnlyTrialsWarnOfDoubtfulResults(t *testing.T) {
 	const rows = `[{"n":"9"},{"n":"10"}]`
 	for _, c := range []struct{ program, isTrial, output, warning string }{
 		{`map(.n | parse_amount("1.234,50")) | add`, "1", `19`, ""},
-		{`.[0].n > .[1].n`, "1", `true`, `in "a.json": "9" and "10" are compared as text`},
-		{`max_by(.n).n`, "1", `"9"`, "compared as text"},
-		{`max_by(.n).n`, "", `"9"`, ""},
-		{`map(.n) | add`, "1", `"910"`, "add joins text"},
-		{`.[0].n + .[1].n`, "1", `"910"`, "treats both as text"},
-		{`.[0].n == 9`, "1", `false`, "never equals"},
+		{`.[0].n == 8`, "1", `false`, `in "a.json": the text "9" never equals 8`},
+		{`.[0].n == 8`, "", `false`, ""},
 		{`[.[0].n == .[1].n, "00" + .[0].n]`, "1", `[false,"009"]`, ""},
 	} {
 		t.Setenv(checkwarning.TrialEnv, c.isTrial)
@@ -33,5 +29,5 @@ func TestOnlyTrialsWarnOfDoubtfulResults(t *testing.T) {
 
 func TestMissingMemberHasAPosition(t *testing.T) {
 	_, err := run(t, mustOpen(t, "map({\nid,\ntag: .tags[]})", ""), `[{"tags":[1]},{"tags":[]}]`)
-	tooltest.WantFailure(t, err, "record 2", "line 3", `"tag" has no value`, "// null")
+	tooltest.WantFailure(t, err, "record 2", "line 3", `"tag" has no value`, "iterate first")
 }

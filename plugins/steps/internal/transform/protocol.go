@@ -55,5 +55,5 @@ type summary struct {
 
 	// Items counts like RecordCounts, but takes the items of a document that is an array for its records.
 	Items sdk.RecordCounts
-	Notes jq.Notes
+	Note  string
 }

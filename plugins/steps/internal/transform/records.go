@@ -43,7 +43,7 @@ type records struct {
 
 	pending       []byte // output that has not been written yet
 	counts, items sdk.RecordCounts
-	notes         jq.Notes
+	note          string
 }
 
 func (r *records) transformAll(content io.Reader) error {
@@ -125,10 +125,8 @@ func (r *records) transform(record any) error {
 		}
 		r.items.Skipped += itemsIn(record, r.Input)
 	}
-	for topic, text := range r.program.Notes() {
-		if text != "" && r.notes[topic] == "" {
-			r.notes[topic] = strings.TrimPrefix(r.position(nil)+": "+text, ": ")
-		}
+	if note := r.program.Note(); note != "" && r.note == "" {
+		r.note = strings.TrimPrefix(r.position(nil)+": "+note, ": ")
 	}
 	return nil
 }

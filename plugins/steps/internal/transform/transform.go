@@ -15,7 +15,6 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/jq"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/notice"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
@@ -39,7 +38,7 @@ type step struct {
 
 	workers *pool
 	slots   program.Slots
-	notes   [jq.Topics]notice.Latest
+	note    notice.Latest
 }
 
 // Close stops the workers.
@@ -83,7 +82,9 @@ func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	if err != nil {
 		return err
 	}
-	s.report(j, counts.Notes)
+	if counts.Note != "" {
+		s.note.Raise(fmt.Sprintf("in %s: %s", j.subject(), counts.Note))
+	}
 	out.Count(counts.Items)
 	switch {
 	case counts.In == 0 && s.OnEmpty == "fail":

@@ -165,7 +165,7 @@ func TestGeneratedRecordsMatchJq(t *testing.T) {
 		"[{b: 1, a: .id}, {a: 2, b: .id}]", "{lines, id} | .customer = 1", "{extra, id} | .a = 1", ".customer | to_entries, keys_unsorted",
 		"{z: .id} + (if .id % 2 == 0 then {y: 1} else {} end) + {x: 2, id}",
 		"{z: .id, y: .extra, x: 1} | with_entries(select(.value != null))", "with_entries(.key |= ascii_upcase)",
-		".lines | group_by(.qty) | map({qty: .[0].qty, amount: (map(.price * .qty) | add)})", `.id as $id | .lines[] | {sku, $id, "a b": "\(.qty)x"}`,
+		".lines | group_by(.qty) | map({qty: .[0].qty, amount: (map(.price * .qty) | add * 4 | floor)})", `.id as $id | .lines[] | {sku, $id, "a b": "\(.qty)x"}`,
 	} {
 		got, err := run(t, mustOpen(t, program, "input: lines"), input)
 		if want := strings.TrimSpace(string(tooltest.Run(t, "", []byte(input), "jq", "-c", program))); got != want || err != nil {

@@ -73,7 +73,7 @@ func (w *worker) run(r *records) error {
 	r.watchdog.resume()
 	err := r.transformAll(w)
 	r.watchdog.pause()
-	last := reply{Done: true, Output: r.pending, Summary: summary{r.counts, r.items, r.notes}, Retire: r.watchdog.hasGrown()}
+	last := reply{Done: true, Output: r.pending, Summary: summary{r.counts, r.items, r.note}, Retire: r.watchdog.hasGrown()}
 	if err != nil {
 		last.Output = nil
 		last.Error = asRecordError(err)
