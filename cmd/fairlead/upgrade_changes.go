@@ -108,19 +108,21 @@ var defaultChanges = []defaultChange{
 	},
 	{
 		since: "0.9", subject: "Updates of no row", isStep: true,
-		text: "An UPDATE that matches no row suspends its message. Set if_no_rows: ignore if that is expected.",
+		text: "An UPDATE or INSERT ... SELECT that matches no row suspends its message, unless it skips duplicates. Set if_no_rows: ignore if no match is expected.",
 		affects: func(e previewedEndpoint) bool {
-			return e.uses("sql") && !e.sets("if_no_rows") && slices.Contains(strings.Fields(strings.ToUpper(e.text("statement"))), "UPDATE")
+			words := strings.Fields(strings.ToUpper(e.text("statement")))
+			insertsFromQuery := slices.Contains(words, "INSERT") && slices.Contains(words, "WHERE")
+			return e.uses("sql") && !e.sets("if_no_rows") && (slices.Contains(words, "UPDATE") || insertsFromQuery)
 		},
 	},
 	{
 		since: "0.9", subject: "Errors in a 2xx response",
-		text:    `A SOAP fault, GraphQL errors or "success": false suspend the message. Set expect if that is no failure.`,
+		text:    `A SOAP fault, a GraphQL or JSON-RPC error, "success": false or "ok": false suspends the message. Set expect if that is no failure.`,
 		affects: func(e previewedEndpoint) bool { return e.sends && e.uses("http") && !e.replies && !e.sets("soap") },
 	},
 	{
 		since: "0.9", subject: "Outbox order", isStep: true,
-		text:    "Events are delivered in order, and a suspended one holds the rest. Set ordered: false if they are independent. The location stops if its key is a random UUID; start key with an increasing column.",
+		text:    "Events are delivered in order, and a suspended one holds the rest. Set ordered: false if they are independent. The location stops if a random ID decides the order; add a sequence column and use it as key.",
 		affects: func(e previewedEndpoint) bool { return e.uses("sql") && e.sets("outbox") },
 	},
 	{
@@ -132,7 +134,7 @@ var defaultChanges = []defaultChange{
 	},
 	{
 		since: "0.9", subject: "Changed records", isStep: true,
-		text: "A record that changes is delivered again, and the location stops if all records change at every poll. After the upgrade, list fields such as the current time under volatile.",
+		text: "A changed record is delivered again. After the upgrade, set volatile to the fields whose changes do not count, to [] if all count, or to [$] to deliver each key once.",
 		affects: func(e previewedEndpoint) bool {
 			paging, _ := e.properties["paging"].(map[string]any)
 			incremental := e.sets("since") || paging["delta"] != nil || paging["resume"] == true
