@@ -63,17 +63,17 @@ func (c *comparison) check(l, r any) error {
 	left, isLeftText := l.(string)
 	right, isRightText := r.(string)
 	switch {
+	case c.bySize && isLeftText && isRightText:
+		return checkOrder(left, right)
 	case c.bySize && isNumber(l) != isNumber(r):
 		remedy := conversionFor(l, r)
 		if c.findsExtreme && !isLeftText && !isRightText { // a default could become the result
 			remedy = "check the field's name, or skip such items with map(values) or map(select(.amount != null))"
 		}
 		return fmt.Errorf("cannot compare the size of %s and %s; %s", gojq.Preview(l), gojq.Preview(r), remedy)
-	case c.bySize:
-		return checkOrder(left, right)
-	case isLeftText:
+	case !c.bySize && isLeftText:
 		return c.program.checkEquality(left, r)
-	case isRightText:
+	case !c.bySize && isRightText:
 		return c.program.checkEquality(right, l)
 	}
 	return nil

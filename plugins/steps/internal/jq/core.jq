@@ -1,7 +1,8 @@
 # The operations that create or iterate over objects, with their key order. prepare.go rewrites
 # jq's syntax to calls of these functions. This file is not rewritten, so its syntax is gojq's own.
 
-def _each: if type == "object" then .[keys_unsorted[]] else .[] end;
+def _each: if _is_object then .[keys_unsorted[]] else .[] end;
+def _each_column: _row | _each;
 
 def _sum(left; right): right as $r | left as $l | $l + $r | _order_merged($l; $r);
 def _members($first; $next): _sum($first; $next);
@@ -29,7 +30,7 @@ def _gojq_join(separator): join(separator);
 def _gojq_flatten: flatten;
 def _gojq_flatten(depth): flatten(depth);
 def _gojq_fromjson: fromjson;
-def _values: if type == "object" then [_each] end;
+def _values: if _is_object then [_each] end;
 
 def add: _values | . as $terms | _gojq_add | _order_added($terms);
 def join($separator): _values | _gojq_join($separator);

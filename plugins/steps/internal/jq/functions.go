@@ -20,6 +20,8 @@ func (p *Program) functions() []gojq.CompilerOption {
 		gojq.WithFunction("keys_unsorted", 0, 0, p.keysUnsorted),
 
 		// For core.jq and prepare.go.
+		gojq.WithFunction("_is_object", 0, 0, isObject),
+		gojq.WithFunction("_named_groups", 1, 1, p.namedGroups),
 		gojq.WithFunction("_tojson_as_written", 0, 0, p.toJSON),
 		gojq.WithFunction("_order_literal", 1, 1, p.orderLiteral),
 		gojq.WithFunction("_order_merged", 2, 2, p.orderMerged),
@@ -30,7 +32,10 @@ func (p *Program) functions() []gojq.CompilerOption {
 		gojq.WithFunction("_draft_set", 2, 2, p.setDraft),
 		gojq.WithFunction("_delete", 1, 1, p.deletePaths),
 
-		// For missing.go.
+		// For missing.go and columns.go.
+		gojq.WithFunction("_exactly_one", 3, 3, p.exactlyOne),
+		gojq.WithFunction("_header", 0, 0, p.checkHeader),
+		gojq.WithFunction("_row", 0, 0, p.checkRow),
 		gojq.WithFunction("_refuse", 1, 1, p.refuseWith),
 
 		// For locate.go.
@@ -72,6 +77,26 @@ func (p *Program) orderKeys(v any, args []any) any {
 	ordered := maps.Clone(object)
 	p.order.set(ordered, presentKeys(object, append(keys, p.order.keys(object)...)))
 	return ordered
+}
+
+func isObject(v any, _ []any) any { return gojq.TypeOf(v) == "object" }
+
+// namedGroups turns the captures of a match into an object.
+func (p *Program) namedGroups(_ any, args []any) any {
+	groups := args[0].([]any)
+	object := map[string]any{}
+	names := make([]string, 0, len(groups))
+	for _, item := range groups {
+		group := item.(map[string]any)
+		if name, ok := group["name"].(string); ok {
+			if _, repeated := object[name]; !repeated {
+				names = append(names, name)
+			}
+			object[name] = group["string"]
+		}
+	}
+	p.order.set(object, names)
+	return object
 }
 
 func (p *Program) orderLiteral(v any, args []any) any {

@@ -62,7 +62,7 @@ func TestOrderMatchesJq(t *testing.T) {
 	tooltest.Require(t, "jq")
 	programs := append([]string{
 		`.to | keys_unsorted, [.[]], map(.), join("-"), add, flatten`, `.to | (to_entries | map(.key)), [.[]?]`,
-		`{sku, qty, n: 1} | [.[]], keys, join("-")`, `.to | tojson, tostring, @json, @text, "\(.)", @json "\([.])"`,
+		`{sku, qty, n: 1} | [.[]], join("-")`, `.to | keys`, `.to | tojson, tostring, @json, @text, "\(.)", @json "\([.])"`,
 		`"1-2" | capture("(?<z>.)(-)(?<a>.)(?<m>x)?") | ., [.[]]`, `.to | to_entries | from_entries | [.[]]`,
 		`keys_unsorted, [paths], [.. | scalars], [tostream], fromstream(tostream), [.lines[][]]`,
 		`{("z", "y"): (1, 2), a: (3, 4)}`, `({z: 1}, {y: 1}) + ({b: 1}, {a: 1})`, `.a = (1, 2)`, `.qty += (1, 2)`,

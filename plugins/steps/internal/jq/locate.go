@@ -1,6 +1,7 @@
 package jq
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -143,8 +144,9 @@ func (p *Program) enter(v any, _ []any) any {
 // unwind gets an error, with the lines and the subject of an expression that it leaves.
 func (t *tracer) unwind(raised any, args []any) any {
 	if !t.unwinding || gojq.Compare(raised, t.raised) != 0 {
-		*t = tracer{unwinding: true, raised: raised, lines: fmt.Sprint(args[0])}
+		*t = tracer{unwinding: true, raised: raised}
 	}
+	t.lines = cmp.Or(t.lines, fmt.Sprint(args[0])) // an expression without names has no lines
 	if object, ok := args[1].(map[string]any); ok && len(t.subjects) < maxSubjects {
 		t.subjects = append(t.subjects, object)
 	}

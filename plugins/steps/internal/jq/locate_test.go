@@ -14,7 +14,7 @@ func TestTracingKeepsTheMeaningOfAProgram(t *testing.T) {
 		`first(.lines[]), limit(2; .lines[].n)`, `label $out | .lines[] | if .n > 1 then break $out end`, `path(.lines[].n | values)`,
 		`try error({a: 1}) catch .a`, `.sku.x? // "none"`, `.lines[] as [$n] ?// {$n} | $n`, `def f($x; g): $x + g; f(1; .qty)`,
 		`@base64 "a\(.sku)"`, `foreach .lines[] as $l (0; . + $l.n; [., -$l.n])`, `$ENV.HOME, $record`, `.sku | sub("(?<x>.)"; "\(.x)!")`,
-		`"0" * .qty, -.qty * 1.10, {a: (.sku | test("x"))}`,
+		`"0" * .qty, -.qty * 1.10, {a: (.sku | test("x"))}`, `(.sku | ascii_downcase) + .sku`,
 	}, edits...)
 	for _, options := range []Options{{}, {Review: true}} {
 		for _, source := range programs {

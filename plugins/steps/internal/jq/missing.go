@@ -33,7 +33,9 @@ type guards struct {
 // guardValues wraps each expression that is used as one value in a check of its results.
 func guardValues(query *gojq.Query) {
 	g := guards{newYields(query), map[any]bool{}, slices.ContainsFunc(find[*gojq.Term](query), isRowFormat)}
+	c := columns{ignored: map[*gojq.Term]bool{}}
 	for _, q := range find[*gojq.Query](query) {
+		c.inspect(q)
 		if q.Op == gojq.OpAlt {
 			g.markDefault(q.Left)
 		}
@@ -60,6 +62,7 @@ func guardValues(query *gojq.Query) {
 			}
 		}
 	})
+	c.guard()
 }
 
 // markDefault marks the parts of A in A // B that run only once, because B does not replace one
@@ -159,6 +162,7 @@ func (g guards) need(subject, remedy string, q *gojq.Query) {
 	case g.mayBeEmpty[q]:
 		wrap(q, "_at_most_one", subject)
 	default:
+		*q = gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeArray, Array: &gojq.Array{Query: new(*q)}}}
 		wrap(q, "_exactly_one", subject, missingValue(subject, remedy))
 	}
 }
@@ -181,6 +185,19 @@ func commaItems(q *gojq.Query) []*gojq.Query {
 		return []*gojq.Query{q}
 	}
 	return append(commaItems(q.Left), q.Right)
+}
+
+// exactlyOne takes an expression's results, its description, and the error for no result.
+func (p *Program) exactlyOne(_ any, args []any) any {
+	results := args[0].([]any)
+	switch len(results) {
+	case 0:
+		return p.refuseWith(nil, args[2:])
+	case 1:
+		return results[0]
+	}
+	return p.refuse(fmt.Errorf("%s has %d values, which duplicates or shifts the data around it; narrow the search, "+
+		"take one with first(EXPRESSION), collect them with [EXPRESSION], or loop over them with [EXPRESSION][]", args[1], len(results)))
 }
 
 func (p *Program) refuseWith(_ any, args []any) any { return p.refuse(fmt.Errorf("%s", args[0])) }

@@ -15,15 +15,11 @@ def todate: strftime("%Y-%m-%dT%H:%M:%SZ");
 def todateiso8601: todate;
 def todate($zone): strftime("%Y-%m-%dT%H:%M:%S%:z"; $zone);
 
-def _only(subject):
-  if length < 2 then .[0] else _refuse("\(subject) has \(length) values, which duplicates or shifts the data around it; narrow the search, " +
-    "take one with first(EXPRESSION), collect them with [EXPRESSION], or loop over them with [EXPRESSION][]") end;
-def _exactly_one(f; subject; problem): [f] | if length == 0 then _refuse(problem) else _only(subject) end;
-def _at_most_one(f; subject): [f] | select(length > 0) | _only(subject);
+def _at_most_one(f; subject): [f] | if . == [] then empty else _exactly_one(.; subject; "") end;
 def _at_least_one(f; problem): (f | [.]) // _refuse(problem) | .[0]; # the array carries null and false past //
 def _true_once(f): [f | select(.)] | if length < 2 then .[] else
   _refuse("the condition of select is true \(length) times, which duplicates its item; write select(any(CONDITION; .))") end;
-def optional(f): [f] | _only("the argument of optional");
+def optional(f): [_at_most_one(f; "the argument of optional")][0];
 def required(f): . as $in | [f] | if . == [] or any(. == null) then
   error("a required value is missing" + (try ($in | [path(f | nulls)][0] | ": " + join(".")) catch ""))
   else .[] end;

@@ -40,7 +40,7 @@ func (p *Program) prepare(query *gojq.Query) {
 			if n.Object != nil && len(n.Object.KeyVals) > 1 {
 				replace(n, p.orderedLiteral(n.Object.KeyVals))
 			}
-			rewriteIteration(n)
+			rewriteIteration(n, "_each")
 		}
 	})
 }
@@ -62,8 +62,8 @@ func expandUpdate(q *gojq.Query) (operation *gojq.Query) {
 	return operation
 }
 
-// rewriteIteration turns a[].b into (a | _each).b.
-func rewriteIteration(t *gojq.Term) {
+// rewriteIteration turns a[].b into (a | each).b.
+func rewriteIteration(t *gojq.Term, each string) {
 	i := slices.IndexFunc(t.SuffixList, func(s *gojq.Suffix) bool { return s.Iter })
 	if i < 0 {
 		return
@@ -71,13 +71,13 @@ func rewriteIteration(t *gojq.Term) {
 	head := *t
 	head.SuffixList = t.SuffixList[:i]
 	t.SuffixList = t.SuffixList[i+1:]
-	iterate := call("_each")
+	iterate := call(each)
 	if len(t.SuffixList) > 0 && t.SuffixList[0].Optional { // a[]? does not hide the errors of a
 		iterate.Term.SuffixList = t.SuffixList[:1]
 		t.SuffixList = t.SuffixList[1:]
 	}
 	replace(t, pipe(&gojq.Query{Term: &head}, iterate))
-	rewriteIteration(t)
+	rewriteIteration(t, each)
 }
 
 // orderedLiteral returns a query that creates an object and records its order.

@@ -62,6 +62,7 @@ type Program struct {
 	// comparedTexts are the literals that the program tests for equality.
 	comparedTexts []string
 	calendar      calendar
+	columns       columnNames
 
 	tables, context map[string]any
 	filename        string
@@ -172,6 +173,9 @@ func (p *Program) Run(record any, number int) iter.Seq2[any, error] {
 	return func(yield func(any, error) bool) {
 		p.refusal = nil
 		p.note = ""
+		if number == 1 || len(p.columns.headers)+len(p.columns.rows) > maxColumns {
+			p.columns = columnNames{map[string]bool{}, map[string]bool{}}
+		}
 		clear(p.calendar.offsets)
 		p.decimalComma = hasDecimalComma(record)
 		results := p.code.Run(record, p.variables(number)...)

@@ -57,8 +57,10 @@ func (p *Program) checkCondition(v any, _ []any) any {
 
 // checkOrder returns an error if two texts have another order as numbers, or are dates that start with the day or month.
 func checkOrder(l, r string) error {
-	if len(l) == len(r) && strings.Trim(l, "0123456789")+strings.Trim(r, "0123456789") == "" {
-		return nil // codes of equal length are common, and need no parsing
+	isWord := l == "" || l[0] > '9'
+	isISODate := len(l) > 7 && l[4] == '-' && l[7] == '-'
+	if isWord || isISODate || len(l) == len(r) && isDigits(l) && isDigits(r) {
+		return nil // these are common, and need no parsing
 	}
 	a, isLeftNumber := numberIn(l)
 	b, isRightNumber := numberIn(r)
@@ -69,6 +71,10 @@ func checkOrder(l, r string) error {
 		return fmt.Errorf(`the dates %.40q and %.40q are text; convert them, as in (.day | strptime("%%d.%%m.%%Y") | mktime)%s`, l, r, orOrderAsText)
 	}
 	return nil
+}
+
+func isDigits(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool { return r < '0' || r > '9' })
 }
 
 // checkEquality returns an error if text spells the number or boolean that it is compared with, unless
@@ -133,6 +139,8 @@ func (b textBuilders) builds(q *gojq.Query) bool {
 		return b.builds(t.If.Then) && !isTextLiteral(t.If.Then) || b.builds(t.If.Else) && !isTextLiteral(t.If.Else)
 	case t.Try != nil:
 		return b.builds(t.Try.Body)
+	case t.Array != nil:
+		return b.builds(t.Array.Query)
 	case name == "_exactly_one":
 		return b.builds(t.Func.Args[0])
 	default:

@@ -13,7 +13,7 @@ def from_entries: add({}, (_each | {(.key // .Key // .name // .Name): .[if has("
 def with_entries(f): [to_entries[] | f] | from_entries;
 def INDEX(rows; key): add({}, (rows | {(key | tostring): .}));
 def INDEX(key): INDEX(_each; key);
-def capture($re; $flags): match($re; $flags) | add({}, (.captures[] | select(.name) | {(.name): .string}));
+def capture($re; $flags): match($re; $flags) | _named_groups(.captures);
 def capture($re): if $re | type == "array" then capture($re[0]; $re[1]) else capture($re; null) end;
 def tostream:
   def events($at):
