@@ -33,15 +33,15 @@ func newEraseCommand(c *cli) *cobra.Command {
 		Use:   "erase [ID]",
 		Short: "Erase the stored content and properties of finished messages",
 		Long: `List the finished messages that match the filters, ask for confirmation, and erase their stored
-content, properties and error texts on every node. Their parts, responses and resent copies are
-erased with them. Unfinished messages are left alone.
+content, properties and error texts on every node. Their parts, responses, corrections and resent
+copies are erased with them. Unfinished messages are left alone.
 
 --search and --find match only whole values, so customer-42 does not select customer-420. To match
 a part of a value, use * with --search.
 
-Stored content without properties cannot be examined, for example if a message failed in its first
-step. The command lists such messages. It fails because of them if nothing else matches, or with
---require-complete.
+Stored content cannot be examined if its message failed before its properties were extracted. The
+command erases the matches, lists such messages, and exits with status 1. With --require-complete,
+it then erases nothing.
 
 If a node does not confirm the erasure, the exit status is 1. That node catches up when it is back.
 Run the command again to check, even if nothing matches anymore.
@@ -122,10 +122,7 @@ func (o *eraseCommand) run(cmd *cobra.Command, ids []string) error {
 			renderLeftAlone(p, preview)
 		}
 	})
-	if reply.Erased == 0 {
-		err = errors.Join(err, unexaminedError(preview))
-	}
-	return errors.Join(err, unconfirmedError(reply.Unconfirmed))
+	return errors.Join(err, cmp.Or(unconfirmedError(reply.Unconfirmed), unexaminedError(preview)))
 }
 
 func (o *eraseCommand) preview(cmd *cobra.Command, client *api.Client, ids []string) (*apitypes.ErasePreview, error) {
@@ -203,7 +200,7 @@ func renderUnexamined(p *page, messages []apitypes.EraseCandidate) {
 // unexaminedError returns an error if data that the search could not examine may match.
 func unexaminedError(preview *apitypes.ErasePreview) error {
 	if c := preview.Coverage; c != nil && !c.Complete {
-		return errors.New("nothing was erased, and the search was incomplete: " + sanitize(strings.Join(c.Gaps, "; ")))
+		return errors.New("the search was incomplete: " + sanitize(strings.Join(c.Gaps, "; ")))
 	}
 	if n := len(preview.Unexamined); n > 0 {
 		return fmt.Errorf("the stored content of %s cannot be examined, and may match; list it with --dry-run, or narrow the selection with --location or --since", plural(n, "message"))
@@ -213,7 +210,7 @@ func unexaminedError(preview *apitypes.ErasePreview) error {
 
 func renderErased(p *page, reply *apitypes.EraseReply) {
 	p.linef(bold, "Erased the content and properties of %s.", plural(reply.Erased, "message"))
-	if len(reply.Unconfirmed) == 0 {
+	if len(reply.Unconfirmed)+reply.Unexamined == 0 {
 		p.linef(plain, "Every node has confirmed all erasures.")
 	}
 	renderUnfinished(p, reply.Unfinished)

@@ -71,8 +71,28 @@ func (f *orderFlow) expect(succeeds bool, args string, texts ...string) {
 	}
 }
 
+// loseHistory removes the steps, as the size limit does, and leaves the stored copies.
+func (f *orderFlow) loseHistory() {
+	node := f.cluster.Nodes[0]
+	f.cluster.Stop(f.t, node)
+	segments, _ := filepath.Glob(filepath.Join(node.Dir, "data", "history", "0*")) // the pattern is valid
+	for _, path := range segments {
+		if err := os.Remove(path); err != nil {
+			f.t.Fatal(err)
+		}
+	}
+	f.cluster.Restart(f.t, node)
+	f.cluster.AwaitOwner(f.t, "intake", "")
+}
+
 // put writes a file, and returns its message once that is in the given state.
 func (f *orderFlow) put(name, content, state string) api.Message {
+	f.t.Helper()
+	f.write(name, content)
+	return f.only(api.MessageFilter{Search: name}, state)
+}
+
+func (f *orderFlow) write(name, content string) {
 	f.t.Helper()
 	temporary := filepath.Join(f.dir, name)
 	if err := os.WriteFile(temporary, []byte(content), 0o644); err != nil {
@@ -81,7 +101,6 @@ func (f *orderFlow) put(name, content, state string) api.Message {
 	if err := os.Rename(temporary, filepath.Join(f.dir, "in", name)); err != nil {
 		f.t.Fatal(err)
 	}
-	return f.only(api.MessageFilter{Search: name}, state)
 }
 
 func (f *orderFlow) only(filter api.MessageFilter, state string) (m api.Message) {
@@ -110,11 +129,10 @@ func TestErasureReachesFailedMessagesAndSparesOtherCustomers(t *testing.T) {
 
 	f.expect(true, "message erase --search zebra-42 --dry-run", "1 message to erase", "custom.customer", "Left 1 message", "zebra-420", unreadable.ID)
 	f.expect(false, "message erase --search zebra-42 --yes --require-complete", "cannot be examined")
-	f.expect(true, "message erase --search zebra-42 --yes", "of 1 message", "Could not examine")
+	f.expect(false, "message erase --search zebra-42 --yes", "of 1 message", "Could not examine")
 	f.expect(false, "message content "+failed.ID, "was erased")
 	f.expect(true, "message content "+other.ID, "zebra-420")
 
-	f.expect(false, "message erase --search zebra-42 --yes", "cannot be examined")
 	f.expect(true, "message erase --yes "+unreadable.ID, "of 1 message")
 	f.expect(true, "message erase --search zebra-42 --yes --require-complete", "of 0 messages")
 	f.expect(false, "message erase --location order --yes", "incomplete")
@@ -127,15 +145,7 @@ func TestErasureReachesCopiesThatHaveOutlivedTheirHistory(t *testing.T) {
 	byID := f.put("b.json", `{"customer": "quokka", "total": 1}`, api.MessageSettled)
 	other := f.put("c.json", `{"customer": "walrus", "total": 1}`, api.MessageSettled)
 	node := f.cluster.Nodes[0]
-	f.cluster.Stop(t, node)
-	segments, _ := filepath.Glob(filepath.Join(node.Dir, "data", "history", "0*")) // the pattern is valid
-	for _, path := range segments {
-		if err := os.Remove(path); err != nil {
-			t.Fatal(err)
-		}
-	}
-	f.cluster.Restart(t, node)
-	f.cluster.AwaitOwner(t, "intake", "")
+	f.loseHistory()
 	f.expect(true, "message content "+bySearch.ID, "zebra")
 
 	f.expect(true, "message erase --search zebra --yes --require-complete", "of 1 message")
@@ -187,6 +197,12 @@ func TestSearchNamesAFileThatItsLocationSkips(t *testing.T) {
 		out, _ := f.try("message", "list", "--search", "4719")
 		return strings.Contains(out, "PO_4719.txt is still at the source of location orders")
 	})
+	f.expect(true, "location stop orders")
+	await.Until(t, "the search names the stopped location", func() bool {
+		out, _ := f.try("message", "list", "--search", "8302")
+		return strings.Contains(out, "stopped locations were not searched: orders")
+	})
+	f.expect(true, "location start orders")
 	f.put("a.json", `{"customer": "zebra", "total": 1}`, api.MessageSettled)
 	f.expect(true, "message list", "--history")
 	f.expect(true, "message list --state delivered", "--outcome delivered")
@@ -201,4 +217,36 @@ func TestOriginalShowsWhatBecameOfItsResentCopy(t *testing.T) {
 	resent := f.only(api.MessageFilter{State: api.MessageSuspended}, api.MessageSuspended)
 	f.expect(true, "message show "+original.ID, resent.ID+" (suspended), by ")
 	f.expect(true, "message show "+resent.ID, original.ID+", by ")
+}
+
+func TestErasureFollowsCorrectionsAndParts(t *testing.T) {
+	t.Parallel()
+	f := startOrderFlow(t)
+	split := "on_bad_part: fail_part\n    steps:\n      - {step: split, with: {format: lines}}"
+	f.cluster.MustDeploy(t, strings.NewReplacer("DIR", f.dir, "LOOPS", "1", "steps:", split).Replace(reachDeployment), "intake")
+	const good = `{"customer": "zebra", "total": 1}` + "\n"
+	f.write("a.json", good+`{"customer" "quokka", "total": 2}`+"\n")
+	original := f.only(api.MessageFilter{State: api.MessageSuspended}, api.MessageSuspended)
+	corrected := filepath.Join(f.dir, "corrected.json")
+	if err := os.WriteFile(corrected, []byte(good+`{"customer": "quokka", "total": 2}`+"\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	f.expect(false, "message erase --search quokka --yes", "Could not examine", original.ID)
+	f.expect(true, "message replace --yes "+original.ID+" "+corrected)
+	f.only(api.MessageFilter{Where: `context["custom.customer"] == "quokka"`, Outcome: apitypes.OutcomeDelivered}, api.MessageSettled)
+	await.Until(t, "the erasure is complete", func() bool {
+		out, err := f.try("message", "erase", "--search", "zebra", "--yes")
+		return err == nil && !strings.Contains(out, "unfinished")
+	})
+	if paths := filesWith("zebra", f.cluster.Nodes[0]); len(paths) > 0 {
+		t.Errorf("the customer is still in %v", paths)
+	}
+
+	f.write("b.json", `{"customer": "walrus", "total": 4711}`+"\n")
+	part := f.only(api.MessageFilter{Search: "walrus"}, api.MessageSettled)
+	item := f.only(api.MessageFilter{Where: `name == "b.json"`, History: true}, api.MessageSettled)
+	f.loseHistory()
+	f.expect(true, "message content --port erp "+part.ID, "471100")
+	f.expect(true, "message erase --yes "+item.ID)
+	f.expect(false, "message content --port erp "+part.ID)
 }

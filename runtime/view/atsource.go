@@ -21,7 +21,25 @@ func (v *View) explainWaiting(ctx context.Context, f *api.MessageFilter) []strin
 	if err != nil {
 		return nil // the search itself has succeeded
 	}
-	return describeWaiting(s.ReceiveLocations, func(location string) bool { return selectsVisible(ctx, f, location) })
+	selects := func(location string) bool { return selectsVisible(ctx, f, location) }
+	return append(describeWaiting(s.ReceiveLocations, selects), describeUnread(s.ReceiveLocations, selects)...)
+}
+
+// describeUnread names the locations that do not know what is at their sources.
+func describeUnread(locations []api.LocationStatus, selects func(location string) bool) []string {
+	var names []string
+	for i := range locations {
+		if l := &locations[i]; l.State == "stopped" && selects(l.Name) {
+			names = append(names, l.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	if len(names) > maxNamedSources {
+		names = append(names[:maxNamedSources], "others")
+	}
+	return []string{"the sources of stopped locations were not searched: " + strings.Join(names, ", ")}
 }
 
 func describeWaiting(locations []api.LocationStatus, selects func(location string) bool) []string {

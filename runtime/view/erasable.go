@@ -42,6 +42,9 @@ func (v *View) ErasureCoverage(ctx context.Context, f api.MessageFilter) (*apity
 			c.Gaps = append(c.Gaps, "node "+name+" "+peererr.Describe(page.failed[name])+", so its stored copies were not searched")
 		}
 	}
+	if v.cfg.Journal != nil {
+		c.Gaps = append(c.Gaps, skewsAtBounds(v.cfg.Journal.Reader().Skews(), period{f.Since, f.Until})...)
+	}
 	c.Complete = len(c.Gaps) == 0
 	return c, err
 }

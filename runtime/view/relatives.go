@@ -9,6 +9,8 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/internal/erasure"
 	"github.com/fairlead-io/fairlead/runtime/internal/eventtext"
 	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
@@ -24,12 +26,40 @@ func (v *View) Relatives(ctx context.Context, messages []string) (map[string]era
 		if err = cmp.Or(err, page.unavailable()); err != nil {
 			return nil, err
 		}
-		for i, m := range v.items().messagesOf(ctx, &api.MessageFilter{}, page.Records) {
-			r := &page.Records[i]
-			found[m.ID] = erasure.Relatives{State: m.State, Key: m.Key, Cause: containerOf(r), Derived: derivedFrom(r)}
+		x := v.items()
+		records := x.proven(ctx, withEmptyRecords(page.Records, some))
+		for i, m := range x.messagesOf(ctx, &api.MessageFilter{}, records) {
+			r := &records[i]
+			found[m.ID] = erasure.Relatives{State: m.State, Key: m.Key, Cause: containerOf(r), Derived: derivedFrom(r), Versions: versionsOf(&m)}
 		}
 	}
 	return found, nil
+}
+
+// withEmptyRecords adds a record for each message that has none, so that the journal can supply its relatives.
+func withEmptyRecords(records []tracking.Record, messages []string) []tracking.Record {
+	recorded := map[string]bool{}
+	for i := range records {
+		recorded[records[i].Message] = true
+	}
+	for _, id := range messages {
+		if !recorded[id] {
+			records = append(records, tracking.Record{Message: id})
+		}
+	}
+	return records
+}
+
+// versionsOf returns the IDs of the message that a message corrects, and of its own correction.
+func versionsOf(m *api.Message) []string {
+	if m.State == apitypes.MessageNotSent {
+		return nil
+	}
+	linkCorrection(m, nil)
+	if !exchange.IsResend(m.Key, m.ID) { // other messages inherit the property
+		m.Replaces = ""
+	}
+	return slices.DeleteFunc([]string{m.Replaces, m.ReplacedBy}, func(id string) bool { return id == "" })
 }
 
 // containerOf returns the ID of a part's item or a response's request, or "". It checks the key, because

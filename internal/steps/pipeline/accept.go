@@ -170,6 +170,7 @@ func (s *stage) failed(e *entry, position, reason string) (*entry, error) {
 		return nil, s.step.failure(reason).At(positionOf(e), position)
 	}
 	s.counts.FailedParts++
+	s.unexamined = s.unexamined || s.missesProperties(e)
 	return &entry{Kind: adapterpb.StepResult_FAILED, Content: e.GetContent(), Context: e.GetContext(), Name: s.step.label(), Position: position, Reason: reason}, nil
 }
 

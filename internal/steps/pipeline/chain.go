@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -47,6 +48,8 @@ type openStep struct {
 	number int    // from 1
 	title  string // see label
 	id     string
+	// extracts is the result of Config.Extracts.
+	extracts func() bool
 
 	lock     chan struct{} // guards the fields below; held while the step is being opened
 	process  Process       // nil if the step is not open
@@ -61,6 +64,7 @@ func (r *Runner) Chain(endpoint string, steps []Step) *Chain {
 			s.Timeout = DefaultTimeout
 		}
 		c.steps = append(c.steps, &openStep{Step: s, number: i + 1, title: fmt.Sprintf("step %d (%s)", i+1, s.Name), id: strconv.FormatUint(r.lastID.Add(1), 10), lock: make(chan struct{}, 1)})
+		c.steps[i].extracts = sync.OnceValue(func() bool { return r.cfg.Extracts != nil && r.cfg.Extracts(s.Name) })
 	}
 	return c
 }

@@ -53,6 +53,8 @@ type Failure struct {
 	Input *adapterpb.Message
 	// Properties are those that earlier steps had set on the message, or on the part that has failed it.
 	Properties map[string]string
+	// Unexamined means that they may not describe the content, unlike those of a message that has passed the steps.
+	Unexamined bool
 
 	rewrittenBy int // as in run
 }
@@ -99,6 +101,8 @@ type Result struct {
 	Digest []byte
 	// Bytes is about the size of the files in Options.Dir.
 	Bytes int64
+	// Unexamined is as in Failure, for any of the parts that have failed.
+	Unexamined bool
 	// Steps has the counts of each step, in order.
 	Steps []Counts
 

@@ -9,6 +9,7 @@ import (
 	"hash"
 	"io"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,6 +48,8 @@ type run struct {
 	rewrittenBy int
 	// whole is the message as the latest step got it, before any split.
 	whole *entry
+	// unexamined is Result.Unexamined.
+	unexamined bool
 }
 
 func (c *Chain) run(ctx context.Context, m *adapterpb.Message, o Options) (*Result, error) {
@@ -81,7 +84,7 @@ func (c *Chain) run(ctx context.Context, m *adapterpb.Message, o Options) (*Resu
 }
 
 func (r *run) result(list *entryList, counts []Counts) *Result {
-	result := &Result{Count: list.count, Bytes: r.spooled, Steps: counts, root: r.root, entries: list, rewrittenBy: r.rewrittenBy}
+	result := &Result{Count: list.count, Bytes: r.spooled, Unexamined: r.unexamined, Steps: counts, root: r.root, entries: list, rewrittenBy: r.rewrittenBy}
 	if list.path != "" {
 		result.Bytes += list.bytes
 	}
@@ -128,11 +131,25 @@ func (s *stage) describe(err error) error {
 	if f, ok := errors.AsType[*Failure](err); ok {
 		f.rewrittenBy = s.rewrittenBy
 		f.Properties = s.found()
+		f.Unexamined = s.digest != nil || s.missesProperties(s.whole)
 		if s.Observer != nil && s.culprit != nil {
 			f.Input = messageOf(s.root, s.culprit)
 		}
 	}
 	return err
+}
+
+// missesProperties reports whether an entry that fails in this step lacks what the steps would have extracted.
+func (s *stage) missesProperties(e *entry) bool {
+	if s.step.extracts() {
+		return true
+	}
+	for name := range e.GetContext() {
+		if strings.HasPrefix(name, "custom.") {
+			return false
+		}
+	}
+	return slices.ContainsFunc(s.chain.steps[s.step.number:], func(later *openStep) bool { return later.extracts() })
 }
 
 // found returns the properties that earlier steps have set. A part's name and position are not its message's.

@@ -402,7 +402,7 @@ func TestFailureHasItsStepAndPositions(t *testing.T) {
 		}
 		want := Failure{Step: "step 2 (check)", Number: 2, Position: "part 1 (record 3 of the part)", Part: "part 1", Within: "record 3", Reason: "bad"}
 		if !skips {
-			want.Properties = map[string]string{}
+			want.Properties, want.Unexamined = map[string]string{}, true
 		}
 		if got == nil || !reflect.DeepEqual(*got, want) {
 			t.Errorf("with SkipBadParts %v: got %#v (%v), want %#v", skips, got, err, want)

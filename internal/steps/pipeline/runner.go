@@ -30,6 +30,8 @@ type Process interface {
 type Config struct {
 	// PluginOf returns the name of the plugin that provides a step.
 	PluginOf func(step string) (string, error)
+	// Extracts reports whether a step can set the properties custom.NAME. If it is nil, none does.
+	Extracts func(step string) bool
 	// Launch starts a plugin. ctx applies only to the launch.
 	Launch func(ctx context.Context, plugin string) (Process, error)
 	// CommandDir is the only directory from which steps may run programs.

@@ -19,9 +19,13 @@ type Relatives struct {
 	Cause string
 	// Derived lists its parts, responses and resent copies.
 	Derived []string
+	// Versions lists the message that it corrects, and its own correction. They have nearly the same content.
+	Versions []string
 }
 
-// Lookup returns the relatives of those messages that are in the history.
+func (r Relatives) all() []string { return slices.Concat(r.Derived, r.Versions) }
+
+// Lookup returns the relatives of those messages that are in the history or the journal.
 type Lookup func(ctx context.Context, messages []string) (map[string]Relatives, error)
 
 // Plan is the extent of an erasure.
@@ -51,7 +55,7 @@ func NewPlan(ctx context.Context, matches []api.Message, confirmed func(id strin
 	}
 	isOpen := func(id string) bool { return known[id].State != "" && !isFinished(known[id].State) }
 	p := &Plan{Locations: map[string]string{}, Unfinished: map[string]bool{}}
-	derived := map[string]string{}
+	derived, versionsOfCauses := map[string]string{}, map[string]string{}
 	for _, m := range matches {
 		lineage := append([]string{m.ID}, causesOf(m.ID, known)...)
 		if !isFinished(m.State) || slices.ContainsFunc(lineage, isOpen) {
@@ -68,12 +72,18 @@ func NewPlan(ctx context.Context, matches []api.Message, confirmed func(id strin
 		}
 		for _, id := range lineage {
 			p.Locations[id] = m.Location
+			for _, version := range known[id].Versions {
+				versionsOfCauses[version] = m.Location
+			}
 		}
-		for _, id := range known[m.ID].Derived {
+		for _, id := range known[m.ID].all() {
 			derived[id] = m.Location
 		}
 	}
-	return p, p.addDerived(ctx, derived, lookup)
+	if err := p.add(ctx, versionsOfCauses, lookup, func(r Relatives) []string { return r.Versions }); err != nil {
+		return nil, err
+	}
+	return p, p.add(ctx, derived, lookup, Relatives.all)
 }
 
 // withCauses looks up messages, their causes, and the causes of those.
@@ -107,9 +117,9 @@ func causesOf(id string, known map[string]Relatives) (causes []string) {
 	return causes
 }
 
-// addDerived adds messages, given with their locations, and their descendants. One that the history
-// lacks is added too, because a node that is down may have it.
-func (p *Plan) addDerived(ctx context.Context, next map[string]string, lookup Lookup) error {
+// add adds messages, given with their locations, and repeats that for those that follow returns. One that the
+// history lacks is added too, because a node that is down may have it.
+func (p *Plan) add(ctx context.Context, next map[string]string, lookup Lookup, follow func(Relatives) []string) error {
 	seen := map[string]bool{}
 	for len(next) > 0 {
 		if len(p.Locations)+len(next) > maxPlanned {
@@ -129,7 +139,7 @@ func (p *Plan) addDerived(ctx context.Context, next map[string]string, lookup Lo
 				continue
 			}
 			p.Locations[id] = location
-			for _, child := range r.Derived {
+			for _, child := range follow(r) {
 				if !seen[child] {
 					next[child] = location
 				}

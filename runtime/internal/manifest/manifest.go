@@ -23,13 +23,15 @@ const findingsField = 1000
 
 // Findings is what the location's steps have found out about a message.
 type Findings struct {
-	// Name is the message's name in lists.
+	// Name is the message's name in lists, and Key that of its item.
 	Name string `json:"name,omitempty"`
+	Key  string `json:"key,omitempty"`
 	// Properties are those that the steps have set, with credentials masked.
 	Properties map[string]string `json:"properties,omitempty"`
-	// Examined is false if the properties say nothing about the content: the steps did not get as far as
-	// setting any, or have split the message.
-	Examined bool `json:"examined,omitempty"`
+	// Examined means that the steps have not failed before they had extracted the properties. PartsExamined is
+	// the same for a split message, whose parts have them.
+	Examined      bool `json:"examined,omitempty"`
+	PartsExamined bool `json:"parts_examined,omitempty"`
 }
 
 // Encode returns a message's manifest. identity may be nil.

@@ -44,8 +44,9 @@ func TestSearchFindsWhatTheHistoryLacks(t *testing.T) {
 		"other":          {examined("walrus"), nil},
 		"in history":     {examined("zebra"), []string{tracking.Received}},
 		"failed":         {&Findings{}, []string{tracking.Received, tracking.Suspended}},
-		"split":          {&Findings{}, []string{tracking.Received, tracking.Split}},
-		"split and lost": {&Findings{}, nil},
+		"failed part":    {&Findings{}, []string{tracking.Received, tracking.Split}},
+		"split":          {&Findings{PartsExamined: true}, []string{tracking.Received, tracking.Split}},
+		"split and lost": {&Findings{PartsExamined: true}, nil},
 		"old":            {nil, []string{tracking.Received, tracking.Processed}},
 		"old and lost":   {nil, nil},
 	} {
@@ -74,7 +75,7 @@ func TestSearchFindsWhatTheHistoryLacks(t *testing.T) {
 		slices.Sort(got)
 		return got
 	}
-	want := []string{"failed: unexamined", "lost: processed", "old and lost: unexamined", "split and lost: unexamined"}
+	want := []string{"failed part: unexamined", "failed: unexamined", "lost: processed", "old and lost: unexamined", "split and lost: unexamined"}
 	if got := search(tracking.Query{Search: "zebra"}); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

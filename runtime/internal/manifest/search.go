@@ -98,6 +98,7 @@ func (s Searcher) recordOf(m *adapterpb.Message, found *Findings, stored time.Ti
 		return tracking.Restored(received, nil)
 	}
 	received.Name = found.Name
+	received.Key = found.Key
 	return tracking.Restored(received, found.Properties)
 }
 
@@ -115,13 +116,13 @@ func (s Searcher) historyOf(ctx context.Context, copies []storedCopy) (map[strin
 }
 
 // isExamined reports whether a search can tell if it concerns the copy. The history of a split message's
-// parts lasts as long as its own split step.
+// parts lasts at least as long as its own.
 func (c storedCopy) isExamined(history *tracking.Record) bool {
 	has := func(kind string) bool {
 		return slices.ContainsFunc(history.Steps, func(e tracking.Entry) bool { return e.Kind == kind && e.Port == "" })
 	}
 	if c.found != nil {
-		return c.found.Examined || has(tracking.Split)
+		return c.found.Examined || c.found.PartsExamined && has(tracking.Received)
 	}
 	passedSteps := len(history.Ports) > 0 && !has(tracking.Failed)
 	return passedSteps || has(tracking.Split) || has(tracking.Processed)

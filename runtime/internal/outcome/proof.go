@@ -19,6 +19,9 @@ const fromJournal = "according to the journal"
 // NeedsProof reports whether the journal may know more than a message's steps.
 func NeedsProof(steps []tracking.Entry) bool {
 	m := Of(steps, nil)
+	if !m.kinds[tracking.Received] { // the steps may be those of a command, on a node with a longer history
+		return true
+	}
 	if givenUp := m.end == discarded || m.end == replaced; givenUp && !m.kinds[tracking.Discarded] {
 		return true // the operator's step was in another node's history
 	}

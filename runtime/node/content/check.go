@@ -3,6 +3,7 @@ package content
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -27,7 +28,7 @@ func (f *Finder) CheckCopy(ctx context.Context, id string) (*api.StoredCopy, err
 		result.WhyMissing = f.explainMissing(ctx, m)
 	}
 	if _, refusal := f.checkResend(ctx, m, ""); refusal != nil {
-		result.ResendRefusal = refusal.Error()
+		result.ResendRefusal = strings.TrimPrefix(refusal.Error(), "cannot resend message "+m.ID+": ")
 		return result, nil
 	}
 	complete, err := f.hasCopy(ctx, &peerpb.ContentRequest{Message: m.ID, Part: tracking.ManifestPart})

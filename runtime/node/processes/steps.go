@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
 	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
@@ -37,7 +38,11 @@ func (l *Launcher) LaunchSteps(ctx context.Context, plugin string, s *planning.S
 // RunnerFor returns a runner for steps with the plugins of s, which starts its processes with launch.
 func (l *Launcher) RunnerFor(s *planning.Steps, launch func(ctx context.Context, plugin string) (pipeline.Process, error)) *pipeline.Runner {
 	pluginOf := func(step string) (string, error) { return l.pluginOf(s, step) }
-	cfg := pipeline.Config{PluginOf: pluginOf, Launch: launch, CommandDir: l.cfg.Commands.CommandDir}
+	extracts := func(step string) bool {
+		_, info, err := handler.LookupStep(l.pluginsOf(s).List(), step)
+		return err != nil || slices.ContainsFunc(info.GetContext(), func(name string) bool { return strings.HasPrefix(name, "custom.") })
+	}
+	cfg := pipeline.Config{PluginOf: pluginOf, Extracts: extracts, Launch: launch, CommandDir: l.cfg.Commands.CommandDir}
 	if l.cfg.Debug.Adapter != "" {
 		cfg.OpenTimeout = protocol.DebugTimeout // it also limits the periodic checks of open steps
 	}

@@ -122,6 +122,7 @@ func (p *processing) run(ctx context.Context, m *Message, steps ports.Pipeline, 
 	rec.at(AtProcessed)
 	rec.recordCounts("", result)
 	if result.Split {
+		rec.found.PartsExamined = !result.Unexamined
 		p.parts = &partSet{digest: result.Digest, count: result.Count, outcomes: result.Outcomes()}
 		return nil
 	}

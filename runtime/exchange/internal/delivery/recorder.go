@@ -204,7 +204,7 @@ func (rec *recorder) recordFailure(port string, before *Message, err error) (fou
 	properties := maps.Clone(before.GetContext())
 	maps.Copy(properties, failure.Properties)
 	found.Properties = rec.recordProcessed(port, before, &Message{Context: properties})
-	found.Examined = len(found.Properties) > 0 && failure.Part == ""
+	found.Examined = !failure.Unexamined
 	return found
 }
 
@@ -232,6 +232,7 @@ func (rec *recorder) archiveContent(ctx context.Context, m *Message) {
 	}
 	found := rec.found
 	found.Name = rec.name()
+	found.Key = rec.key()
 	if err := rec.to.Archive(ctx, m, found); err == nil {
 		rec.noteArchived(m)
 	} else if ctx.Err() == nil {
