@@ -72,6 +72,13 @@ var defaultChanges = []defaultChange{
 		affects: func(e previewedEndpoint) bool { return e.hasDefaultWait() && e.uses("file") },
 	},
 	{
+		since: "0.9", subject: "Mappings", isStep: true,
+		text: "An object's values come in written order, so a header made with keys needs the values as .[keys[]]. A search without exactly one result, and text used as a number, suspend the message. Try real messages with the new `fairlead test step`.",
+		affects: func(e previewedEndpoint) bool {
+			return slices.ContainsFunc(e.steps, func(s config.Step) bool { return s.Step == "transform" })
+		},
+	},
+	{
 		since: "0.9", subject: "Unencrypted logins", isStep: true,
 		text:    "The endpoint stops unless it uses TLS, which the preview cannot tell for an address in a reference. To keep the login unencrypted, deploy tls: none right after the upgrade.",
 		affects: previewedEndpoint.sendsCleartextLogin,
