@@ -94,6 +94,10 @@ func (e previewedEndpoint) sendsCleartextLogin() bool {
 func (e previewedEndpoint) hasHTTPLogin() bool {
 	headers, _ := e.properties["headers"].(map[string]any)
 	_, query, _ := strings.Cut(e.text("url"), "?")
-	hasKey := credential.IsName(query) || slices.ContainsFunc(slices.Collect(maps.Keys(headers)), credential.IsName)
+	isKey := func(pair string) bool {
+		name, _, _ := strings.Cut(pair, "=")
+		return credential.EndsLikeName(name)
+	}
+	hasKey := slices.ContainsFunc(strings.Split(query, "&"), isKey) || slices.ContainsFunc(slices.Collect(maps.Keys(headers)), credential.IsName)
 	return hasKey || e.sets("auth") && e.text("auth") != "none"
 }

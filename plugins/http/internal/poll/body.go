@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/plugins/http/internal/inspect"
+	"github.com/fairlead-io/fairlead/plugins/http/internal/send"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -60,11 +62,28 @@ func (p paging) cursorOf(field *inspect.Field) string {
 	return text
 }
 
+// hasCredential reports whether a member of a body, at any depth, is a credential.
+func hasCredential(name string, member any) bool {
+	switch v := member.(type) {
+	case string:
+		return send.IsCredential(name, v)
+	case []any:
+		return slices.ContainsFunc(v, func(item any) bool { return hasCredential(name, item) })
+	case map[string]any:
+		for name, child := range v {
+			if hasCredential(name, child) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // splitCredentials separates the strings that are named like credentials from the rest of an object.
 func splitCredentials(members map[string]any) (rest map[string]any, secrets []string) {
 	rest = map[string]any{}
 	for name, member := range members {
-		if text, ok := member.(string); ok && (credential.IsName(name) || credential.HasSecret(text)) {
+		if text, ok := member.(string); ok && credential.IsName(name) {
 			secrets = append(secrets, text)
 			continue
 		}

@@ -43,7 +43,7 @@ func (p properties) client() send.ClientConfig {
 	_, secrets := splitCredentials(p.Body)
 	return send.ClientConfig{
 		URL: p.urlSince(time.Time{}), RedirectHosts: p.RedirectHosts, Headers: p.Headers,
-		Secrets: secrets, Timeout: p.Timeout, Connection: p.Connection,
+		Secrets: secrets, BodyHasCredential: hasCredential("", map[string]any(p.Body)), Timeout: p.Timeout, Connection: p.Connection,
 	}
 }
 

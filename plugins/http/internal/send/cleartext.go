@@ -42,13 +42,16 @@ func (p properties) sentCredential() string {
 	}
 	_, query, _ := strings.Cut(p.URL, "?")
 	for pair := range strings.SplitSeq(query, "&") {
-		if name, value, _ := strings.Cut(pair, "="); isCredential(name, value) {
+		if name, value, _ := strings.Cut(pair, "="); IsCredential(name, value) {
 			return "the parameter " + name
 		}
 	}
+	if _, rest, _ := strings.Cut(strings.TrimPrefix(p.URL, "http://"), "/"); credential.HasSecret(rest) {
+		return "in the URL"
+	}
 	if p.Form != nil {
 		for _, name := range slices.Sorted(maps.Keys(p.Form.Fields)) {
-			if isCredential(name, string(p.Form.Fields[name])) {
+			if IsCredential(name, string(p.Form.Fields[name])) {
 				return "the form field " + name
 			}
 		}
@@ -56,7 +59,8 @@ func (p properties) sentCredential() string {
 	return ""
 }
 
-func isCredential(name, value string) bool {
+// IsCredential reports whether a parameter, form field or body member must not be sent unencrypted.
+func IsCredential(name, value string) bool {
 	isData := value == "" || strings.Contains(value, "{{") // such as a page token
 	return credential.HasSecret(value) || credential.EndsLikeName(name) && !isData
 }

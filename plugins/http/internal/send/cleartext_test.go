@@ -18,6 +18,7 @@ func TestCredentialsDoNotLeaveTheMachineUnencrypted(t *testing.T) {
 		`"url": "http://erp", "headers": {"X-Partner-Pin": "${secret:k}"}`:                                       true,
 		`"url": "http://erp", "form": {"file": "f", "fields": {"password": "p"}}`:                                true,
 		`"url": "http://erp?tokenize=true&secretary=anna"`:                                                       false,
+		`"url": "http://erp/services/${secret:k}"`:                                                               true,
 		`"url": "http://erp?api_key=k"`:                                                                          true,
 		`"url": "http://erp", "tls": "none", "auth": "basic", "user": "u", "password": "p"`:                      false,
 		`"url": "https://erp", "auth": "basic", "user": "u", "password": "p"`:                                    false,

@@ -26,12 +26,14 @@ type ClientConfig struct {
 	RedirectHosts []string
 	// Secrets lists further values that errors must not show.
 	Secrets []string
+	// BodyHasCredential means that the caller sends a credential in its bodies.
+	BodyHasCredential bool
 	Connection
 }
 
 func (c ClientConfig) properties() properties {
 	p := properties{URL: c.URL, Method: http.MethodGet, Headers: map[string]headerTemplate{}, Timeout: c.Timeout, IdempotencyHeader: noKeyHeader, Connection: c.Connection}
-	p.bodyHasCredential = len(c.Secrets) > 0
+	p.bodyHasCredential = c.BodyHasCredential
 	for name, value := range c.Headers {
 		p.Headers[name] = headerTemplate(value)
 	}
