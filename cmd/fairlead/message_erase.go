@@ -96,7 +96,11 @@ func (o *eraseCommand) run(cmd *cobra.Command, ids []string) error {
 		return err
 	}
 	if o.dry {
-		return o.c.print(preview, func(p *page) { renderErasePreview(p, preview) })
+		err := o.c.print(preview, func(p *page) { renderErasePreview(p, preview) })
+		if o.coverage.required {
+			err = errors.Join(err, unexaminedError(preview))
+		}
+		return err
 	}
 	prompts := !o.yes && len(preview.Messages) > 0
 	if prompts {
@@ -143,7 +147,7 @@ func (o *eraseCommand) preview(cmd *cobra.Command, client *api.Client, ids []str
 		o.c.explainNoMatches(ctx, client, o.request.Filter)
 	}
 	err = o.coverage.check(api.MessageFilter{History: true}, preview.Coverage)
-	if o.coverage.required {
+	if o.coverage.required && !o.dry {
 		err = cmp.Or(err, unexaminedError(preview))
 	}
 	return preview, err
@@ -203,7 +207,7 @@ func unexaminedError(preview *apitypes.ErasePreview) error {
 		return errors.New("the search was incomplete: " + sanitize(strings.Join(c.Gaps, "; ")))
 	}
 	if n := len(preview.Unexamined); n > 0 {
-		return fmt.Errorf("the stored content of %s cannot be examined, and may match; list it with --dry-run, or narrow the selection with --location or --since", plural(n, "message"))
+		return fmt.Errorf("the stored content of %s cannot be examined, and may match; erase it by ID (--dry-run lists it), or narrow the selection with --location or --since", plural(n, "message"))
 	}
 	return nil
 }

@@ -242,11 +242,32 @@ func TestErasureFollowsCorrectionsAndParts(t *testing.T) {
 		t.Errorf("the customer is still in %v", paths)
 	}
 
-	f.write("b.json", `{"customer": "walrus", "total": 4711}`+"\n")
+	f.write("b.json", `{"customer": "walrus", "total": 4711}`+"\n"+`{"customer": "marmot", "total": 1}`+"\n")
 	part := f.only(api.MessageFilter{Search: "walrus"}, api.MessageSettled)
 	item := f.only(api.MessageFilter{Where: `name == "b.json"`, History: true}, api.MessageSettled)
+	f.expect(true, "message erase --search marmot --yes")
 	f.loseHistory()
 	f.expect(true, "message content --port erp "+part.ID, "471100")
+	f.expect(false, "message erase --search walrus --yes", "Could not examine", item.ID)
 	f.expect(true, "message erase --yes "+item.ID)
 	f.expect(false, "message content --port erp "+part.ID)
+}
+
+func TestCorrectedPartThatOnePortHadKeepsItsProperties(t *testing.T) {
+	t.Parallel()
+	f := startOrderFlow(t)
+	checked := strings.NewReplacer(
+		"DIR", f.dir, "LOOPS", "1", "to: [erp]", "to: [erp, strict]",
+		"steps:", "steps:\n      - {step: split, with: {format: lines}}",
+	).Replace(reachDeployment)
+	checked += `  strict: {host: intake, adapter: file, endpoint: {directory: ` + f.dir + `/out, name: "s{{fairlead.id}}"}, steps: [{step: transform, with: {program: '1 / .cents'}}]}`
+	f.cluster.MustDeploy(t, checked, "intake")
+	f.write("a.json", `{"customer": "zebra", "total": 0}`+"\n")
+	original := f.only(api.MessageFilter{State: api.MessageSuspended}, api.MessageSuspended)
+	corrected := filepath.Join(f.dir, "corrected.json")
+	if err := os.WriteFile(corrected, []byte(`{"customer": "zebra", "total": 1}`+"\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	f.expect(true, "message replace --yes "+original.ID+" "+corrected)
+	f.only(api.MessageFilter{Search: "zebra", Port: "strict", Outcome: apitypes.OutcomeDelivered}, api.MessageSettled)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/internal/erasure"
+	"github.com/fairlead-io/fairlead/runtime/internal/manifest"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -23,7 +24,10 @@ func (n *Node) newErasures(list *erasure.List) *erasure.Service {
 	return erasure.New(erasure.Config{
 		Node: n.name, List: list, Peers: n.historyPeers, Dial: n.connTo, Log: n.log,
 		MaxAge: func() time.Duration { return n.maxAge(n.settings.Current().History) },
-		Erase:  func(ctx context.Context) error { return errors.Join(n.history.Erase(ctx), n.replicas.Erase(ctx)) },
+		Erase: func(ctx context.Context) error {
+			copies := manifest.Searcher{Store: n.history, Identity: n.identity}
+			return errors.Join(copies.Erase(ctx, list.Messages()), n.replicas.Erase(ctx))
+		},
 	})
 }
 
@@ -56,8 +60,9 @@ func (b *backend) PreviewErase(ctx context.Context, r apitypes.EraseRequest) (*a
 	}
 	preview := &apitypes.ErasePreview{
 		Messages: eraseCandidates(plan.Selected), Related: len(plan.Locations) - len(plan.Selected), Unfinished: len(plan.Unfinished),
-		Partial: found.Partial, PartialValues: found.PartialValues, Unexamined: eraseCandidates(found.Unexamined(plan)),
+		Unexamined: eraseCandidates(found.Unexamined(plan)),
 	}
+	preview.Partial, preview.PartialValues = found.Partial(plan)
 	preview.Coverage, err = b.ErasureCoverage(ctx, r.Filter)
 	return preview, err
 }

@@ -15,10 +15,9 @@ const maxPartialValues = 3
 type Selection struct {
 	// Matches have the search text as whole values.
 	Matches []api.Message
-	// Partial counts the messages that have it only within longer values, and PartialValues has some of those.
-	Partial       int
-	PartialValues []string
 
+	// partial has a value of each message that has the search text only within longer values, by ID.
+	partial  map[string]string
 	matcher  *api.MessageMatcher
 	offered  map[string]bool
 	matched  map[string]bool
@@ -28,7 +27,7 @@ type Selection struct {
 // NewSelection returns an empty selection for a filter.
 func NewSelection(f api.MessageFilter) (*Selection, error) {
 	matcher, err := f.Matcher()
-	return &Selection{matcher: matcher, offered: map[string]bool{}, matched: map[string]bool{}}, err
+	return &Selection{matcher: matcher, partial: map[string]string{}, offered: map[string]bool{}, matched: map[string]bool{}}, err
 }
 
 // Offer takes a message that matches the filter as a list would. The message must have its properties.
@@ -39,7 +38,9 @@ func (s *Selection) Offer(m *api.Message) error {
 	s.offered[m.ID] = true
 	matched, ok := s.matcher.MatchedExactly(m)
 	if !ok {
-		s.addPartial(m)
+		for _, match := range s.matcher.Matched(m) {
+			s.partial[m.ID] = match.Value
+		}
 		return nil
 	}
 	if len(s.Matches) == api.MaxMessages {
@@ -50,13 +51,18 @@ func (s *Selection) Offer(m *api.Message) error {
 	return nil
 }
 
-func (s *Selection) addPartial(m *api.Message) {
-	s.Partial++
-	for _, match := range s.matcher.Matched(m) {
-		if len(s.PartialValues) < maxPartialValues && !slices.Contains(s.PartialValues, match.Value) {
-			s.PartialValues = append(s.PartialValues, match.Value)
+// Partial counts the messages that a plan leaves although they have the search text within a longer value, and
+// returns some of those values.
+func (s *Selection) Partial(p *Plan) (count int, values []string) {
+	for id, value := range s.partial {
+		if _, erased := p.Locations[id]; !erased {
+			count++
+			values = append(values, value)
 		}
 	}
+	slices.Sort(values)
+	values = slices.Compact(values)
+	return count, values[:min(len(values), maxPartialValues)]
 }
 
 // Doubt takes a message with a stored copy of which the search cannot tell whether it matches.

@@ -32,6 +32,8 @@ type Findings struct {
 	// the same for a split message, whose parts have them.
 	Examined      bool `json:"examined,omitempty"`
 	PartsExamined bool `json:"parts_examined,omitempty"`
+	// PartsWithOutputs is the number of parts of a split message, if their outputs are stored.
+	PartsWithOutputs int `json:"parts_with_outputs,omitempty"`
 }
 
 // Encode returns a message's manifest. identity may be nil.

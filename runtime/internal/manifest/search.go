@@ -17,6 +17,9 @@ const (
 	MaxUnexamined = 1000
 	// lookupSize is the number of copies whose history is read together.
 	lookupSize = 500
+
+	locationProperty = "fairlead.location"
+	receivedProperty = "fairlead.received_at"
 )
 
 // Searcher finds stored copies that a search of the history would miss.
@@ -68,13 +71,10 @@ func (s Searcher) Search(ctx context.Context, q tracking.Query) (records []track
 func (s Searcher) read(names []string, q tracking.Query) (copies []storedCopy) {
 	for _, name := range names {
 		data, stored, err := s.Store.ReadManifest(name, MaxBytes)
-		if err == nil && s.Identity != nil {
-			data, err = s.Identity.Decrypt(data)
-		}
 		if err != nil {
 			continue
 		}
-		m, found, err := Decode(data)
+		m, found, err := s.decode(data)
 		if err != nil {
 			continue
 		}
@@ -85,10 +85,19 @@ func (s Searcher) read(names []string, q tracking.Query) (copies []storedCopy) {
 	return copies
 }
 
+func (s Searcher) decode(data []byte) (_ *adapterpb.Message, _ *Findings, err error) {
+	if s.Identity != nil {
+		if data, err = s.Identity.Decrypt(data); err != nil {
+			return nil, nil, err
+		}
+	}
+	return Decode(data)
+}
+
 func (s Searcher) recordOf(m *adapterpb.Message, found *Findings, stored time.Time) tracking.Record {
 	properties := m.GetContext()
-	received := tracking.Entry{Message: m.GetId(), Location: properties["fairlead.location"], Node: s.Node, At: stored, Context: properties}
-	if at, err := time.Parse(time.RFC3339Nano, properties["fairlead.received_at"]); err == nil {
+	received := tracking.Entry{Message: m.GetId(), Location: properties[locationProperty], Node: s.Node, At: stored, Context: properties}
+	if at, err := time.Parse(time.RFC3339Nano, properties[receivedProperty]); err == nil {
 		received.At = at
 	}
 	for _, part := range m.GetParts() {

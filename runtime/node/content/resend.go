@@ -240,6 +240,9 @@ func readManifest(open func(part int) (io.ReadCloser, error)) (*exchange.Message
 	case err == nil:
 		m, _, err = manifest.Decode(data)
 	}
+	if err == nil && len(m.GetParts()) == 0 { // it was erased
+		return nil, errNoCopy
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read its stored properties: %w", err)
 	}

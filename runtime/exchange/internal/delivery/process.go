@@ -123,6 +123,9 @@ func (p *processing) run(ctx context.Context, m *Message, steps ports.Pipeline, 
 	rec.recordCounts("", result)
 	if result.Split {
 		rec.found.PartsExamined = !result.Unexamined
+		if p.cfg.ArchiveAll {
+			rec.found.PartsWithOutputs = result.Count
+		}
 		p.parts = &partSet{digest: result.Digest, count: result.Count, outcomes: result.Outcomes()}
 		return nil
 	}

@@ -306,7 +306,7 @@ func (d *Delivery) sendPart(ctx context.Context, o pipeline.Outcome) error {
 	if fate.GetState() == pb.Fate_SUSPENDED {
 		return nil
 	}
-	if fate == nil {
+	if fate == nil || fate.GetCorrection() != nil { // a corrected part starts with the ports that had its original
 		d.recorder.traceReceive(fate, d.m)
 		d.recorder.recordReceived(d.m, fmt.Sprintf("part %d of message %s", o.Index+1, d.recorder.partOf))
 	}
