@@ -85,7 +85,7 @@ func TestMessagesInTheConsole(t *testing.T) {
 func erasesAMessage(u user, n *node) {
 	id := n.awaitSentTo("shop.erp").ID
 	u.doesNotSee("Erase content") // still a viewer's page
-	u.signIn(n, "admin")
+	u.signInWith(n, "privacy", "--role", "admin")
 	u.Open(n.url + "/messages")
 	u.sees("order-4711.json")
 	u.Open(n.url + "/messages/" + id)
