@@ -9,14 +9,12 @@
 package journalpb
 
 import (
+	ledgerpb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-
-	ledgerpb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 const (

@@ -7,13 +7,11 @@ package journalpb
 import (
 	binary "encoding/binary"
 	fmt "fmt"
-	io "io"
-
+	ledgerpb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	protohelpers "github.com/planetscale/vtprotobuf/protohelpers"
 	proto "google.golang.org/protobuf/proto"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-
-	ledgerpb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	io "io"
 )
 
 const (

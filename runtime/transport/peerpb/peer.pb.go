@@ -9,14 +9,12 @@
 package peerpb
 
 import (
+	proto "github.com/fairlead-io/fairlead/sdk/proto"
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-
-	proto "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 const (
