@@ -25,7 +25,7 @@ func (v *View) explainWaiting(ctx context.Context, f *api.MessageFilter) []strin
 	return append(describeWaiting(s.ReceiveLocations, selects), describeUnread(s.ReceiveLocations, selects)...)
 }
 
-// describeUnread names the locations that do not know what is at their sources.
+// describeUnread returns a warning that lists the stopped locations, whose sources cannot be searched.
 func describeUnread(locations []api.LocationStatus, selects func(location string) bool) []string {
 	var names []string
 	for i := range locations {

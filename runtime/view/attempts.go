@@ -18,7 +18,7 @@ import (
 const (
 	reasonNotSent  = "it was interrupted before it was routed, for example because a node stopped. Its source or its sender still has it"
 	reasonReceived = "it was interrupted before it was routed, and its item was received again"
-	// keyLookupSize leaves room in one answer for several messages with each key.
+	// keyLookupSize is the number of keys per query. It is below tracking.MaxLimit, since a key can have several messages.
 	keyLookupSize = 2000
 )
 

@@ -49,7 +49,7 @@ func (v *View) ErasureCoverage(ctx context.Context, f api.MessageFilter) (*apity
 	return c, err
 }
 
-// selectByID finds whatever `message content` can read, including a message that only the journal knows.
+// selectByID selects one message, even if it is only in the journal: its content may still be readable.
 func (v *View) selectByID(ctx context.Context, id string, s *erasure.Selection) error {
 	m, err := v.Message(ctx, id)
 	if err != nil {

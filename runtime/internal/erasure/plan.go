@@ -117,8 +117,8 @@ func causesOf(id string, known map[string]Relatives) (causes []string) {
 	return causes
 }
 
-// add adds messages, given with their locations, and repeats that for those that follow returns. One that the
-// history lacks is added too, because a node that is down may have it.
+// add adds the messages in next, which maps IDs to locations, and recursively adds the relatives returned by follow.
+// It includes messages that are missing from the history, because a node that is down may have them.
 func (p *Plan) add(ctx context.Context, next map[string]string, lookup Lookup, follow func(Relatives) []string) error {
 	seen := map[string]bool{}
 	for len(next) > 0 {
