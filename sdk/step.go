@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -145,25 +146,17 @@ func At(position string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &positionError{position, err}
+	return &errtext.PositionError{Position: position, Err: err}
 }
-
-type positionError struct {
-	position string
-	err      error
-}
-
-func (e *positionError) Error() string { return e.position + ": " + e.err.Error() }
-func (e *positionError) Unwrap() error { return e.err }
 
 // splitPosition returns an error's position, and its text without the position.
 func splitPosition(err error) (position, reason string) {
 	reason = errorText(err)
-	var at *positionError
+	var at *errtext.PositionError
 	if !errors.As(err, &at) {
 		return "", reason
 	}
-	position = escapeInvalid(at.position)
+	position = escapeInvalid(at.Position)
 	return position, strings.Replace(reason, position+": ", "", 1)
 }
 

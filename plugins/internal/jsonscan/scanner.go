@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/window"
 )
 

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 // DeclaredCharset returns the character set of a document that is not UTF-16 or UTF-32 and has no

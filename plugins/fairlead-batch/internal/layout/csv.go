@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 )
 
 // newCSVReader reads a message as a step has written it. If a step has only read the message, the

@@ -9,9 +9,9 @@ import (
 	"io"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/sdk"
 )

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"io"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 )
 
 func newline(s batchconfig.Settings) string {

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/text/transform"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/sdk"
 )

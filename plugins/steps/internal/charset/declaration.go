@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 // maxDeclarationBytes limits the search for an XML declaration's encoding.

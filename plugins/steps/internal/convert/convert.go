@@ -15,8 +15,8 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/flatfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"

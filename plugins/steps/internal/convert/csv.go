@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/fixedfile"
 	"github.com/fairlead-io/fairlead/sdk"

@@ -8,8 +8,8 @@ import (
 	"io"
 	"slices"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"

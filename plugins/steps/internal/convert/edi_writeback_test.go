@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/charset"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/tooltest"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"

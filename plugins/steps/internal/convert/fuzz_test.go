@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 func convertString(s settings, input string) (string, error) {

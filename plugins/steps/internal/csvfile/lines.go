@@ -5,7 +5,7 @@ import (
 	"bytes"
 	"io"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 // lineSampleBytes is how much text determines the kind of line ending.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/text/encoding"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/window"
 	"github.com/fairlead-io/fairlead/sdk"
 )

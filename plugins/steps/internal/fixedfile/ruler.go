@@ -3,7 +3,7 @@ package fixedfile
 import (
 	"unicode/utf8"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 // Ruler measures text. The zero value counts characters. Not safe for concurrent use.

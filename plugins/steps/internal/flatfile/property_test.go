@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/testkit/testsize"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/flatfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/split"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/tooltest"

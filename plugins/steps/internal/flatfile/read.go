@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/fixedfile"
 	"github.com/fairlead-io/fairlead/sdk"
 )

@@ -5,7 +5,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/sdk"
 )

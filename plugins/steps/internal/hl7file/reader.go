@@ -10,8 +10,8 @@ import (
 	"io"
 	"strconv"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/hl7"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/window"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 	"github.com/fairlead-io/fairlead/sdk"

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/lib/cms"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
 	"github.com/fairlead-io/fairlead/sdk"
 )

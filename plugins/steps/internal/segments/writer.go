@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

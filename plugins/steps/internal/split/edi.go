@@ -5,7 +5,7 @@ import (
 	"errors"
 	"io"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/edi"
 	"github.com/fairlead-io/fairlead/sdk"
 )

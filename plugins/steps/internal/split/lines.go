@@ -7,7 +7,7 @@ import (
 	"io"
 	"strconv"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/sdk"

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/archive"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"

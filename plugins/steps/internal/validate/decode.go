@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

@@ -8,8 +8,8 @@ import (
 	"io"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/sdk"
 )

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"io"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/sdk"

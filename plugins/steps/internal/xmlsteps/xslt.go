@@ -11,9 +11,9 @@ import (
 	"path"
 	"regexp"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
 	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
-	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/repeats"
 	"github.com/fairlead-io/fairlead/sdk"

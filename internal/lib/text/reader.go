@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 )
 
 // chunkSize is the number of bytes that are converted at a time.
@@ -15,7 +15,7 @@ const chunkSize = 8 << 10
 // Reader decodes text to UTF-8, without a byte order mark (BOM).
 //
 // It returns all text before an invalid byte, and then an error that has the byte's offset as its
-// position (see [sdk.At]) and wraps an [*InvalidError].
+// position (see [errtext.PositionError]) and wraps an [*InvalidError].
 type Reader struct {
 	// Setting is the name of the step's setting for the character set, for error messages.
 	// Default: "encoding".
@@ -133,7 +133,7 @@ func (t *Reader) invalid(atEnd bool) error {
 	if atEnd {
 		e.remedy = "the content may be truncated; otherwise " + e.remedy
 	}
-	return sdk.At(fmt.Sprintf("byte offset %d", e.Offset), e)
+	return &errtext.PositionError{Position: fmt.Sprintf("byte offset %d", e.Offset), Err: e}
 }
 
 // InvalidError reports bytes that are not a character in the character set.
