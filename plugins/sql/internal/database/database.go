@@ -177,16 +177,10 @@ var errPoolBusy = errors.New("no connection became free within timeout; check fo
 // After a deadlock it runs do again, alone if deadlocks recur.
 // The wait for other transactions has a timeout of its own.
 func (db *DB) Transact(ctx context.Context, do func(context.Context, *sql.Tx) error) error {
-	return db.transactAt(ctx, sql.LevelDefault, func(ctx context.Context, tx *sql.Tx) error {
-		err := do(ctx, tx)
-		if err != nil && db.Classify(err) == Deadlock {
-			db.gate.recordDeadlock()
-		}
-		return err
-	})
+	return db.transactAt(ctx, sql.LevelDefault, db.gate.recordDeadlock, do)
 }
 
-func (db *DB) transactAt(ctx context.Context, level sql.IsolationLevel, do func(context.Context, *sql.Tx) error) error {
+func (db *DB) transactAt(ctx context.Context, level sql.IsolationLevel, onDeadlock func(), do func(context.Context, *sql.Tx) error) error {
 	select {
 	case db.slots <- struct{}{}:
 		defer func() { <-db.slots }()
@@ -197,7 +191,11 @@ func (db *DB) transactAt(ctx context.Context, level sql.IsolationLevel, do func(
 	}
 	for attempt := 1; ; attempt++ {
 		err := db.attempt(ctx, level, do)
-		if err == nil || attempt == deadlockAttempts || db.Classify(err) != Deadlock {
+		if err == nil || db.Classify(err) != Deadlock {
+			return err
+		}
+		onDeadlock()
+		if attempt == deadlockAttempts {
 			return err
 		}
 		select {

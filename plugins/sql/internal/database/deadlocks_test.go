@@ -1,11 +1,16 @@
 package database
 
 import (
+	"context"
+	"database/sql"
+	"encoding/json"
 	"errors"
 	"testing"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/tdstest"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 func TestOnlyRepeatedDeadlocksSerializeTransactions(t *testing.T) {
@@ -32,3 +37,28 @@ func TestOnlyRepeatedDeadlocksSerializeTransactions(t *testing.T) {
 		}
 	})
 }
+
+func TestConflictsAtTheCommitSerializeTransactions(t *testing.T) {
+	peer := tdstest.Start(t, func(tdstest.Request) []tdstest.Token { return nil })
+	peer.FailCommits(tdstest.Error(41305, "conflict"), tdstest.Error(41325, "conflict"))
+	data, _ := json.Marshal(peer.Properties(nil))
+	c, err := sdk.DecodeProperties[peerProperties](data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	db, err := Open(t.Context(), c.Connection, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	if err := db.Transact(t.Context(), func(context.Context, *sql.Tx) error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	if db.gate.serialUntil.IsZero() {
+		t.Error("transactions still run concurrently")
+	}
+}
+
+type peerProperties struct{ Connection }
+
+func (peerProperties) Validate() error { return nil }

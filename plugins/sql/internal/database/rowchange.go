@@ -81,7 +81,7 @@ func (c *RowChange) Transact(ctx context.Context, rows []Row, wait bool, do func
 	case d == MySQL && c.table == "":
 		level = sql.LevelSerializable
 	}
-	err = c.db.transactAt(ctx, level, func(ctx context.Context, tx *sql.Tx) (err error) {
+	err = c.db.transactAt(ctx, level, func() {}, func(ctx context.Context, tx *sql.Tx) (err error) {
 		if d == Postgres {
 			id, err = preparePostgres(ctx, tx, wait)
 		} else {

@@ -89,6 +89,8 @@ func sqlServerClass(e mssql.Error) Class {
 	switch e.Number {
 	case 1205, 3960:
 		return Deadlock
+	case 41301, 41302, 41305, 41325: // conflicts in memory-optimized tables
+		return Deadlock
 	case 1222:
 		return Locked
 	case 2601, 2627:

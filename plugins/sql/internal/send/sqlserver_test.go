@@ -128,3 +128,15 @@ func TestSQLServerGetsOutputAndTableValuedParameters(t *testing.T) {
 		t.Errorf("got %+v", r)
 	}
 }
+
+func TestSQLServerConflictAtTheCommitIsRepeated(t *testing.T) {
+	t.Parallel()
+	for _, number := range []int32{41301, 41302, 41305, 41325} {
+		peer := scriptedPeer(t)
+		peer.FailCommits(tds.Error(number, "conflict"))
+		scriptedPort(t, peer, settings{"statement": "INSERT pay VALUES (1)"}).send(message(""))
+		if n := len(peer.Requests("pay")); n != 2 {
+			t.Errorf("error %d: the statement ran %d times, want 2", number, n)
+		}
+	}
+}

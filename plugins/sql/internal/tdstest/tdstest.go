@@ -33,6 +33,8 @@ type Server struct {
 	tls      *tls.Config
 	mu       sync.Mutex
 	requests []Request
+	// failures answer the next commits.
+	failures []Token
 }
 
 // Start starts a peer without encryption, and stops it when the test ends.
@@ -82,6 +84,13 @@ func (s *Server) Requests(text string) []Request {
 	return slices.DeleteFunc(slices.Clone(s.requests), func(r Request) bool { return !pattern.MatchString(r.SQL) })
 }
 
+// FailCommits answers each of the next commits with one of the errors, and a rollback.
+func (s *Server) FailCommits(failures ...Token) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failures = failures
+}
+
 func (s *Server) serve(conn net.Conn) {
 	defer conn.Close()
 	for {
@@ -110,6 +119,11 @@ func (s *Server) reply(kind byte, body []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.requests = append(s.requests, r)
+	if r.SQL == "COMMIT" && len(s.failures) > 0 {
+		failure := s.failures[0]
+		s.failures = s.failures[1:]
+		return response(kind, []Token{failure, Rollback})
+	}
 	if kind == packetTransaction {
 		return response(kind, []Token{map[string]Token{"BEGIN": Begin, "COMMIT": Commit, "ROLLBACK": Rollback}[r.SQL]})
 	}
