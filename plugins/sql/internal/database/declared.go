@@ -43,6 +43,28 @@ var (
 	errNotInteger = fmt.Errorf("%w, because it expects an integer here; correct the message, CAST the parameter to a decimal, or declare it as decimal under types", ErrAltered)
 )
 
+// WholeNumber returns the digits of a number such as 10.000 or 1e3. It reports false for a fraction.
+func WholeNumber(text string) (string, bool) {
+	d, ok := parseDecimal(text)
+	return decimal{sign: d.sign, whole: d.whole}.String(), ok && strings.Trim(d.fraction, "0") == ""
+}
+
+// fitInteger removes zeros after the point, which PostgreSQL and SQL Server reject in an integer's
+// text. In a calculation they stay, because 10.0 / 4 must not become 2.
+func (s *Statement) fitInteger(i int, v Value) Value {
+	t := s.target(i)
+	if !integerTypes[t.typeName] || t.inIntegerMath || s.driver == MySQL || v.Kind != Text && v.Kind != Decimal {
+		return v
+	}
+	if s.driver == SQLServer && v.Kind == Decimal { // it is bound as a decimal
+		return v
+	}
+	if whole, ok := WholeNumber(v.Text); ok {
+		v.Text = whole
+	}
+	return v
+}
+
 // checkNumber compares a number with the type that PostgreSQL or SQL Server has deduced.
 func (s *Statement) checkNumber(i int, v Value) error {
 	t := s.target(i)
@@ -54,7 +76,7 @@ func (s *Statement) checkNumber(i int, v Value) error {
 	switch {
 	case t.rounds && !isWhole:
 		return errRounded
-	case t.mayRound && s.driver == Postgres && d.fraction != "": // it rejects even 2.0, but names no parameter
+	case t.mayRound && s.driver == Postgres && d.fraction != "": // its own error names no parameter
 		return errNotInteger
 	case t.mayRound && !isWhole:
 		return errNotInteger

@@ -126,7 +126,7 @@ func (m *storedZones) explain(ctx context.Context, column string) (bool, error) 
 func (m *storedZones) warnIfAmbiguous(d *description, i int) {
 	name := m.statement.Names[i]
 	hasOthers := slices.ContainsFunc(m.statement.Names, func(other string) bool { return other != name })
-	if hasOthers && m.statement.placeholders[i].Destination == "" {
+	if hasOthers && m.statement.target(i).column == "" {
 		const format = "the column of parameter :%s is unknown, so under IGNORE its time zone can hide an invalid time in another parameter; " +
 			"assign it directly to a named column, or declare it as instant under types"
 		d.warn("column:"+name, fmt.Sprintf(format, name))
@@ -138,8 +138,8 @@ func (m *storedZones) mayFill(i int, column string) bool {
 	if earlier, ok := m.columns[i]; ok {
 		return earlier == column && !slices.Contains(m.statement.Words, "VALUES")
 	}
-	p := m.statement.placeholders[i]
-	return p.Destination == column || p.Destination == "" && p.Operand == ""
+	destination := m.statement.target(i).column
+	return destination == column || destination == "" && m.statement.placeholders[i].Operand == ""
 }
 
 // checkOffset fails unless a time is in the session's zone.

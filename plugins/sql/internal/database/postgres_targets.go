@@ -23,9 +23,13 @@ var postgresTypes = map[Kind]struct {
 	Bool: {"boolean", pgtype.BoolOID}, Instant: {"timestamptz", pgtype.TimestamptzOID},
 }
 
-func isIntegerOID(oid uint32) bool {
-	return oid == pgtype.Int2OID || oid == pgtype.Int4OID || oid == pgtype.Int8OID
+// postgresTypeNames has the types whose values are checked.
+var postgresTypeNames = map[uint32]string{
+	pgtype.Int2OID: "smallint", pgtype.Int4OID: "int", pgtype.Int8OID: "bigint",
+	pgtype.DateOID: "date", pgtype.TimeOID: "time", pgtype.TimestampOID: "timestamp", pgtype.TimestamptzOID: "timestamptz",
 }
+
+func isIntegerOID(oid uint32) bool { return integerTypes[postgresTypeNames[oid]] }
 
 // typing is the result of compiling a statement with some of its parameters' types given.
 type typing struct {
@@ -99,6 +103,7 @@ func (db *DB) postgresTargets(ctx context.Context, s *Statement) ([]target, erro
 				targets[i].rounds = isIntegerOID(uncast.deduced[i])
 			}
 		}
+		targets[i].typeName = postgresTypeNames[t.deduced[i]]
 		switch t.given[i] {
 		case 0:
 			targets[i].untyped = p.defaultsToText(ctx, t, i)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -52,11 +53,16 @@ func (s *Statement) sqlServerTarget(i int, d deducedType) target {
 	p := s.placeholders[i]
 	t := d.target(p.Site)
 	t.nullType = d.nullType()
+	t.guessesOrder = dateTypes[t.typeName] && !slices.Contains(s.Words, "DATEFORMAT")
 	if p.Converted {
 		return t
 	}
 	isInteger := integerTypes[d.declaration]
 	isAssigned := p.IsDirect() || p.SetsVariable
+	t.dropsZone = sqlServerZoneless[t.typeName]
+	if isAssigned || p.Destination != "" {
+		t.scale, t.hasScale = d.scale()
+	}
 	t.rounds = isInteger && isAssigned
 	if s.declaredKind(i) == Null {
 		t.mayRound = isInteger
@@ -64,6 +70,18 @@ func (s *Statement) sqlServerTarget(i int, d deducedType) target {
 		t.untyped = d.declaration == "" && !p.SetsVariable && (p.Usage == outline.Selected || p.Usage == outline.Computed)
 	}
 	return t
+}
+
+var sqlServerZoneless = wordSet("datetime datetime2 smalldatetime time")
+
+// scale returns the decimal places of a type such as decimal(9,2) or money.
+func (d deducedType) scale() (int, bool) {
+	if strings.HasSuffix(d.declaration, "money") {
+		return 4, true
+	}
+	_, places, _ := strings.Cut(strings.TrimSuffix(d.declaration, ")"), ",")
+	scale, err := strconv.Atoi(places)
+	return scale, err == nil
 }
 
 func (d deducedType) target(s outline.Site) target {

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"time"
 )
 
 // ErrAltered is wrapped by the error for a value that the server would silently convert or truncate.
@@ -20,6 +23,15 @@ type target struct {
 	limit int
 	// rounds means that the value ends up in an integer, so that a fraction would be lost.
 	rounds bool
+	// scale is the number of decimal places that the column keeps, if hasScale is set.
+	scale    int
+	hasScale bool
+	// guessesOrder means that the server reads a date, and the user has not stated its order.
+	guessesOrder bool
+	// dropsZone means that the server ignores the zone of a time, without an error or a warning.
+	dropsZone bool
+	// column is the MySQL column that receives the value, in upper case, if it is known.
+	column string
 	// mayRound means that the server expects an integer, although a fraction may be valid, as in qty * :price.
 	mayRound bool
 	// untyped means that the type matters, but the server neither knows nor gets it.
@@ -38,6 +50,7 @@ var (
 	textTypes     = wordSet("char nchar varchar nvarchar varbinary tinytext text mediumtext longtext")
 	integerTypes  = wordSet("tinyint smallint mediumint int bigint")
 	fractionTypes = wordSet("decimal numeric float double real money smallmoney")
+	dateTypes     = wordSet("date timestamp timestamptz datetime datetime2 smalldatetime datetimeoffset")
 )
 
 func (t target) isText() bool   { return textTypes[t.typeName] }
@@ -49,7 +62,9 @@ type description struct {
 	// columns has the columns of a MySQL statement's tables, by their names in upper case.
 	columns   map[string]target
 	isMariaDB bool
-	warn      func(code, text string)
+	// zone is the time zone that columns without one are taken to have.
+	zone *time.Location
+	warn func(code, text string)
 
 	mu sync.Mutex
 	// doubtful has the parameters of reportDoubt.
@@ -65,10 +80,10 @@ func (db *DB) Describe(ctx context.Context, s *Statement, warn func(code, text s
 	}
 	ctx, cancel := db.Bound(ctx)
 	defer cancel()
-	d := &description{warn: warn}
+	d := &description{zone: time.UTC, warn: warn}
 	switch s.driver {
 	case Postgres:
-		d.targets, err = db.postgresTargets(ctx, s)
+		err = db.describePostgres(ctx, s, d)
 	case MySQL:
 		err = db.describeMySQL(ctx, s, d)
 	case SQLServer:
@@ -80,7 +95,7 @@ func (db *DB) Describe(ctx context.Context, s *Statement, warn func(code, text s
 		return false, fmt.Errorf("look up the parameters' types: %w", err)
 	}
 	old := s.described.Swap(d)
-	return old == nil || !slices.Equal(old.targets, d.targets), nil
+	return old == nil || !slices.Equal(old.targets, d.targets) || old.zone.String() != d.zone.String(), nil
 }
 
 func (s *Statement) target(i int) target {
@@ -92,17 +107,33 @@ func (s *Statement) target(i int) target {
 
 // fit returns the value to bind to placeholder i, or an error if the server would alter it.
 func (s *Statement) fit(i int, v Value) (Value, error) {
-	switch {
-	case v.Kind == Null, s.testsFor(i, v.Text):
+	if v.Kind == Null || s.testsFor(i, v.Text) {
 		return v, nil
-	case s.driver == MySQL:
-		return s.fitMySQL(i, v)
-	case s.driver == Postgres:
-		return v, s.checkNumber(i, v)
-	case s.driver == SQLServer:
-		return s.fitSQLServer(i, v)
 	}
-	return v, nil
+	v, err := s.fitTime(i, v)
+	if err != nil {
+		return v, err
+	}
+	v = s.fitInteger(i, v)
+	switch s.driver {
+	case MySQL:
+		v, err = s.fitMySQL(i, v)
+	case Postgres:
+		err = s.checkNumber(i, v)
+	case SQLServer:
+		v, err = s.fitSQLServer(i, v)
+	}
+	if t := s.target(i); err == nil && t.hasScale && exceedsScale(v.Text, t.scale) {
+		err = fmt.Errorf("%w by rounding it to %d decimal places; correct the message, or write ROUND(:%s, %[2]d) in the statement", ErrAltered, t.scale, s.Names[i])
+	}
+	return v, err
+}
+
+// exceedsScale ignores the error of floating-point arithmetic, in which 19.99 * 100 is not 1999.
+func exceedsScale(text string, scale int) bool {
+	f, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	f *= math.Pow10(scale)
+	return err == nil && math.Abs(f-math.Round(f)) > max(1e-6, math.Abs(f)*1e-15)
 }
 
 // testsFor reports whether the statement handles this value itself, as in :id = 'all' OR id = :id.

@@ -77,8 +77,15 @@ func (o outline) selectDestination(i int) string {
 	return o.insertColumn(o.lexemes[i].clause-1, len(commas))
 }
 
-// insertColumn returns a name from the INSERT column list that closes at end, or "".
+// Position is the destination in an INSERT without a column list. index starts at 0.
+func Position(table string, index int) string { return table + " " + strconv.Itoa(index) }
+
+// insertColumn returns a name from the INSERT column list that closes at end, a [Position] in the
+// table that ends there, or "".
 func (o outline) insertColumn(end, position int) string {
+	if beforeTable, ok := o.name(end, -1); ok && insertStart[o.at(beforeTable)] {
+		return Position(Unquote(o.at(end)), position)
+	}
 	if o.at(end) != ")" {
 		return ""
 	}

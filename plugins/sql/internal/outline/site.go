@@ -39,7 +39,7 @@ func (o outline) site(i int) Site {
 	calculated := arithmetic[before] || arithmetic[after]
 	s := Site{
 		HasSentinel: function == "NULLIF" && o.endsWithText(l.parent),
-		Converted:   converters[function],
+		Converted:   converters[function] || after == "::",
 		Verbatim:    calculated || strings.HasSuffix(function, "CONVERT") && after == ",",
 		Pattern:     patternOperators[before] || function == "CONCAT" && patternOperators[o.at(l.parent-2)],
 		InExec:      strings.HasPrefix(o.at(l.clause), "EXEC"),

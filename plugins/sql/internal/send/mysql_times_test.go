@@ -128,7 +128,8 @@ func TestMariaDBAlertsIfAZoneCanHideAnotherTruncation(t *testing.T) {
 		"bad":      {Kind: database.Text, Text: "soon"},
 	}
 	for into, want := range map[string]string{
-		"VALUES (:v, :bad)":            "column:v",
+		"VALUES (:v, :bad)":            "suspended",
+		"VALUES (:bad, TRIM(:v))":      "column:v",
 		"VALUES (NULL, :v)":            "",
 		"(note, at) VALUES (:bad, :v)": "",
 		"(note, at) VALUES (:v, :bad)": "suspended",

@@ -143,6 +143,9 @@ func convert(text string, kind database.Kind) (database.Value, error) {
 		data, err := base64.StdEncoding.DecodeString(text)
 		text, valid, want = string(data), err == nil, "base64"
 	case database.Integer:
+		if whole, ok := database.WholeNumber(text); ok && strings.ContainsAny(text, ".eE") {
+			text = whole
+		}
 		_, signed := strconv.ParseInt(text, 10, 64)
 		_, unsigned := strconv.ParseUint(text, 10, 64)
 		valid, want = signed == nil || unsigned == nil, "a 64-bit integer"

@@ -50,9 +50,12 @@ func TestSQLServerGetsDatesThatNoLanguageChanges(t *testing.T) {
 		{insert, "datetime", "instant", "2026-03-01T00:30:00.1234567+01:00", "20260228 23:30:00.123"},
 		{"DELETE pay WHERE at < :v", "datetime", "text", "2026-03-01 10:00:00", "20260301 10:00:00"},
 		{"EXEC dbo.pay :v", "datetime", "text", "2026-03-01", "20260301"},
+		{insert, "datetime2(7)", "instant", "2026-03-01T00:30:00.1234567+01:00", "2026-02-28T23:30:00.1234567"},
+		{insert, "int", "text", "10.000", "10"},
 		// These values must not change.
-		{insert, "datetime", "text", "31/01/2026", ""},
-		{insert, "datetime", "text", "2026-03-01T10:00:00+01:00", ""},
+		{"SET DATEFORMAT dmy; " + insert, "datetime", "text", "31/01/2026", ""},
+		{"UPDATE pay SET at = CONVERT(date, :v, 104)", "date", "text", "03.04.2027", ""},
+		{"UPDATE pay SET at = CAST(:v AS datetime2)", "datetime2(7)", "text", "2026-03-01T10:00:00+01:00", ""},
 		{insert, "varchar(10)", "text", "2026-03-01", ""},
 		{insert, "datetime2(7)", "text", "2026-03-01 10:00:00.1234567", ""},
 		{insert, "datetimeoffset(7)", "instant", "2026-03-01T10:00:00+01:00", ""},
@@ -70,7 +73,7 @@ func TestSQLServerGetsDatesThatNoLanguageChanges(t *testing.T) {
 				t.Errorf("%+v: got %q", c, got)
 			}
 		}
-		if len(peer.Requests("DATEFORMAT")) > 0 {
+		if len(peer.Requests("DATEFORMAT")) > 0 && !strings.Contains(c.statement, "DATEFORMAT") {
 			t.Error("the session's date format was changed, which breaks 31/01/2026")
 		}
 	}
@@ -93,6 +96,14 @@ func TestSQLServerGetsNoValueThatItWouldAlter(t *testing.T) {
 		{"DECLARE @a AS char(3) = :v; DELETE pay WHERE a = @a", "char(3)", "abcd", false},
 		{"DECLARE @a char(3); SET @a = :v; DELETE pay WHERE a = @a", "char(3)", "abcd", false},
 		{"DELETE pay WHERE a = :v", "char(3)", "abcd", true},
+		{"INSERT pay VALUES (:v)", "date", "03.04.2027", false},
+		{"INSERT pay VALUES (:v)", "datetime2(7)", "2027-01-04T18:00:00+09:00", false},
+		{"INSERT pay VALUES (:v)", "datetime2(7)", "2027-01-04T18:00:00Z", true},
+		{"INSERT pay VALUES (:v)", "decimal(9,2)", "0.0049", false},
+		{"INSERT pay VALUES (:v)", "decimal(9,2)", "1.2500", true},
+		{"EXEC dbo.pay :v", "money", "0.00004", false},
+		{"DELETE pay WHERE a < :v", "decimal(9,2)", "0.0049", true},
+		{"INSERT pay VALUES (ROUND(:v, 2))", "numeric(38,19)", "0.0049", true},
 		{"DELETE pay WHERE id = :v", "int", "", false},
 		{"DELETE pay WHERE id = :v OR :v = ''", "int", "", true},
 	} {

@@ -140,6 +140,7 @@ func TestPostgreSQLResults(t *testing.T) {
 		{"qty = :v / 12", "decimal", "1999", passes, "167"},
 		{"qty = 2 WHERE qty = :v / 1000", "decimal", "1999", passes, "1"},
 		{"qty = :v / 12", "", "1999", passes, "166"},
+		{"qty = :v / 12", "", "1999.00", refuses, "1"},
 		{"qty = 2 WHERE r = :v AND r >= :v AND r BETWEEN :v AND :v", "decimal", "19.99", passes, "2"},
 		{"qty = 2 FROM (SELECT :v AS s) x WHERE t.s = x.s", "", "7", refuses, "1"},
 		{"qty = 2 FROM (SELECT :v AS s) x WHERE t.s = x.s", "text", "7", passes, "2"},
@@ -167,7 +168,7 @@ func TestPostgreSQLTypeErrorsHaveARemedy(t *testing.T) {
 	for _, value := range []string{"COALESCE(:price, 0)", "qty * :price"} {
 		p := startPort(t, db, "out", settings{"statement": "UPDATE t SET amount = " + value, "id_table": noIDTable})
 		p.fails(message(`{"price": 19.99}`), sdk.IsPermanent, "parameter :price")
-		p.fails(message(`{"price": "20.00"}`), sdk.IsPermanent, "under types")
+		p.fails(message(`{"price": "20.50"}`), sdk.IsPermanent, "under types")
 	}
 	startPort(t, db, "out", settings{
 		"statement": "DELETE FROM t USING (SELECT :zip AS s) x WHERE t.s = x.s", "id_table": noIDTable,
