@@ -15,7 +15,7 @@ import (
 var lossyAdvice = regexp.MustCompile(`; .*(\w+: (drop|skip|ignore)|ignore_\w+|allow_empty|head_only|pad_short_lines|(set|or) skip_\w+|set pattern|to skip|to discard)`)
 
 // harmlessAdvice lists the exceptions, which apply only to content without records.
-var harmlessAdvice = regexp.MustCompile(`if this line is a title|if it has only notes|is the header, set skip_|if that is expected, set on_empty|name all columns in fields|allow_empty to (pass on|send) an empty`)
+var harmlessAdvice = regexp.MustCompile(`if this line is a title|only if you need none of their content|only if the value merely names the file|if it has only notes|is the header, set skip_|if that is expected, set on_empty|name all columns in fields|allow_empty to (pass on|send) an empty`)
 
 // An operator follows an error's advice, and the step then succeeds, so nobody would notice a loss.
 func TestErrorsDoNotRecommendLosingData(t *testing.T) {

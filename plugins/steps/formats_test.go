@@ -156,7 +156,7 @@ func TestUnaccountedContentFails(t *testing.T) {
 		for _, rest := range []string{"<O/>", "<x/><x/>", "<x/><o a='2'/>", "&lt;o/>"} {
 			cases = append(cases, chainCase{chain, "<r><o a='1'/>" + rest + "</r>", "would be lost"})
 		}
-		cases = append(cases, chainCase{chain + ", ignore_elements: [h]", "<r><h/><o a='1'/><x/></r>", "<x> beside"})
+		cases = append(cases, chainCase{chain + ", ignore_elements: [h]", "<r><h/><o a='1'/><x/></r>", "<x> is outside"})
 	}
 	for _, c := range cases {
 		_, err := runChain(t, c.chain, c.input)
@@ -174,11 +174,11 @@ func TestStepsCountRecords(t *testing.T) {
 		{"validate format: csv, skip_lines: 1", table, "{2 2 0}"},
 		{"split format: lines, skip_lines: 1, size: 3", table, "{6 4 2}"},
 		{"convert from: fixed, to: json, skip_lines: 1, fields: [{name: a, width: 1}]", "Title\n1\n\n2\n", "{4 2 2}"},
-		{"split format: xml, path: /r/l/o", document, "{4 2 2}"},
-		{"convert from: xml, to: csv, record: o", document, "{4 2 2}"},
+		{"split format: xml, path: /r/l/o, ignore_elements: [h, t]", document, "{4 2 2}"},
+		{"convert from: xml, to: csv, record: o, ignore_elements: [h, t]", document, "{4 2 2}"},
 		{"split format: json", "[1,2]", "{2 2 0}"},
 		{"convert from: json, to: csv", `{"a":1} {"a":2}`, "{2 2 0}"},
-		{"convert from: xml, to: json, record: o", document, "{4 2 2}"},
+		{"convert from: xml, to: json, record: o, ignore_elements: [h, t]", document, "{4 2 2}"},
 		{"convert from: json, to: xml, root: r, record: o", `[{"a":1},{"a":2}]`, "{2 2 0}"},
 		{"split format: hl7", strings.Repeat("MSH|^~\\&|A|B|C|D|20240101||ADT^A01|1|P|2.5\rPID|1\r", 2), "{2 2 0}"},
 		{"compress format: zip > split format: zip", "a", "{1 1 0}"},

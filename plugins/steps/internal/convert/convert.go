@@ -92,8 +92,8 @@ func (s settings) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepO
 		return err
 	}
 	csvfile.ClearRows(in, out)
-	if s.Settings = s.WithFormat(s.From, in.Format).WithRows(in); s.From == "csv" {
-		s.Header = s.HasNames() // the output does not get a header of invented names
+	if s.Settings = s.WithFormat(s.From, in.Format).WithRows(in); s.From == "csv" && !s.HasNames() {
+		s.Header = new(false) // the output does not get a header of invented names
 	}
 	extension, contentType := s.outputType(charset)
 	if in.Name != "" && !s.KeepName {

@@ -24,7 +24,7 @@ type csvReader struct {
 }
 
 func (s settings) newCSVReader(content io.Reader) (*csvReader, error) {
-	records, err := csvfile.NewReader(content, s.Settings)
+	records, err := csvfile.NewReader(content, s.Expecting(s.sources()))
 	if err != nil {
 		return nil, err
 	}
@@ -60,17 +60,20 @@ func (s settings) columnNames(first []string) ([]string, error) {
 			return nil, errNameTooLong
 		}
 	}
-	var sources []string
-	for _, f := range s.Fields {
-		sources = append(sources, f.source())
-	}
-	text.Respell(names, sources)
+	text.Respell(names, s.sources())
 	for _, f := range s.Fields {
 		if f.Name != "" && !f.Optional && !slices.Contains(names, f.source()) {
 			return nil, fmt.Errorf("the header has no column %q; check the spelling in fields, and that this line is the header", f.source())
 		}
 	}
 	return names, nil
+}
+
+func (s settings) sources() (all []string) {
+	for _, f := range s.Fields {
+		all = append(all, f.source())
+	}
+	return all
 }
 
 func (s settings) fieldNames() []string {
@@ -115,8 +118,8 @@ func (s settings) outputDelimiter() (rune, error) {
 // describeCSV adds the output's dialect to its format.
 func (s settings) describeCSV(f *sdk.Format, columns []column) {
 	delimiter, _ := s.outputDelimiter() // Validate has checked it
-	switch f.Delimiter, f.Header = string(delimiter), s.Header; {
-	case s.Header:
+	switch f.Delimiter, f.Header = string(delimiter), s.HasHeader(); {
+	case s.HasHeader():
 	case len(s.Fields) == 0:
 		f.Assumed = true // a header may have been copied as a record
 	default:
@@ -132,7 +135,7 @@ func (s settings) newCSVFormatter(columns []column) (*csvFormatter, error) {
 		delimiter: string(delimiter), separator: s.separator(), ending: s.lineEnding(),
 		special: string(delimiter) + "\"\r\n", safe: s.SpreadsheetSafe,
 	}
-	if s.Header {
+	if s.HasHeader() {
 		for _, c := range columns {
 			f.header = append(f.header, value{kindString, c.Name})
 		}

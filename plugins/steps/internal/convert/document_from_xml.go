@@ -27,10 +27,8 @@ type elementReader struct {
 	// withAttributes has the elements for which types lists an attribute.
 	withAttributes map[string]bool
 	// prefixes maps URIs to the prefixes of keys. If it is nil, names stay as they are written.
-	prefixes      map[string]string
-	listed        prefixCheck // nil with prefixes
-	rootNamespace string
-	size          documentSize
+	prefixes map[string]string
+	size     documentSize
 }
 
 func (s settings) newElementReader(content io.Reader) (*elementReader, error) {
@@ -50,14 +48,12 @@ func (s settings) newElementReader(content io.Reader) (*elementReader, error) {
 			r.withAttributes[name] = true
 		}
 	}
-	if s.Namespace != "" || len(s.Namespaces) > 0 || len(s.schemas) > 0 {
+	if s.knowsNamespaces() {
 		r.prefixes = map[string]string{"": "", xmlscan.XMLNamespace: "xml:", schemaInstanceNamespace: "xsi:"}
 		r.prefixes[s.Namespace] = ""
 		for prefix, uri := range s.Namespaces {
 			r.prefixes[uri] = prefix + ":"
 		}
-	} else {
-		r.listed = s.newPrefixCheck()
 	}
 	return r, nil
 }
@@ -73,9 +69,6 @@ func (s settings) writeJSONDocument(w io.Writer, content io.Reader) (records, sk
 	} else {
 		records, err = r.writeRecords(w)
 		skipped = r.skipped()
-	}
-	if err == nil {
-		err = r.listed.err(r.rootNamespace)
 	}
 	return records, skipped, err
 }
@@ -137,7 +130,7 @@ func (r *elementReader) writeRoot(w io.Writer) error {
 
 func (r *elementReader) key(name xmlscan.Name) (string, error) {
 	if r.prefixes == nil {
-		return name.Qualified(), nil
+		return r.writtenKey(name)
 	}
 	prefix, ok := r.prefixes[name.Space]
 	if !ok && len(r.settings.schemas) == 0 {
@@ -151,12 +144,6 @@ func (r *elementReader) element(t *xmlscan.Token, parent string) (m member, err 
 	if m.key, err = r.key(t.Name); err != nil {
 		return m, r.at(err)
 	}
-	if r.scanner.Depth() == 1 {
-		r.rootNamespace = t.Name.Space
-	}
-	// An extension, such as atom:link in an RSS channel, is not its parent's link with another prefix.
-	inUnprefixedParent := parent != "" && !strings.Contains(parent, ":")
-	r.listed.note(m.key, t.Name.Space, inUnprefixedParent && t.Name.Space != r.rootNamespace)
 	declaration, err := r.cursor.enter(t)
 	if err != nil {
 		return m, r.at(err)
@@ -201,7 +188,6 @@ func (r *elementReader) attribute(e *element, a xmlscan.Attr) error {
 		return err
 	}
 	key, text := "@"+key, string(a.AppendValue(nil))
-	r.listed.note(key, a.Name.Space, false)
 	switch {
 	case a.Name.Space != schemaInstanceNamespace:
 	case string(a.Name.Local) == "nil":

@@ -1,28 +1,25 @@
 package convert
 
 import (
-	"encoding/json"
+	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
+	"github.com/fairlead-io/fairlead/sdk/steptest"
 )
 
-func TestValidationAsksForNamespaces(t *testing.T) {
-	t.Setenv(checkwarning.Env, "1")
-	for with, want := range map[string]int{
-		`{}`:                            1,
-		`{"namespace": "u"}`:            0,
-		`{"namespaces": {"ns0": "u"}}`:  0,
-		`{"namespaces": {}}`:            0,
-		`{"from": "json", "to": "xml"}`: 0,
+func TestAPrefixNeverChangesAKeySilently(t *testing.T) {
+	const bizTalk, ubl = `<ns0:O xmlns:ns0="u"><Id>1</Id></ns0:O>`, `<O xmlns="u" xmlns:b="v" xmlns:c="w"><b:Id c:k="2">1</b:Id></O>`
+	for _, c := range []struct{ input, remedy, with, want string }{
+		{bizTalk, `set namespace: "u"`, `namespace: "u"`, `{"O":{"Id":"1"}}`},
+		{bizTalk, `set namespaces: {ns0: "u"}`, `namespaces: {ns0: "u"}`, `{"ns0:O":{"Id":"1"}}`},
+		{ubl, `set namespaces: {b: "v", c: "w"} and namespace: "u"`, `namespaces: {b: "v", c: "w"}, namespace: "u"`, `{"O":{"b:Id":{"@c:k":"2","#text":"1"}}}`},
 	} {
-		s := settings{From: "xml", To: "json"}
-		if err := json.Unmarshal([]byte(with), &s); err != nil {
-			t.Fatal(err)
+		in := steptest.Input{Content: []byte(c.input)}
+		if _, err := run(t, "from: xml, to: json", in); err == nil || !strings.Contains(err.Error(), c.remedy) {
+			t.Errorf("%s: got %v, want the remedy %s", c.input, err, c.remedy)
 		}
-		var p problems
-		if s.checkDocument(&p); len(p) != want {
-			t.Errorf("%s: got %v, want %d warnings", with, p, want)
+		if out, err := run(t, "from: xml, to: json, "+c.with, in); err != nil || strings.TrimSpace(string(out.Content)) != c.want {
+			t.Errorf("%s: got %s, %v; want %s", c.with, out.Content, err, c.want)
 		}
 	}
 }

@@ -31,6 +31,12 @@ func (s settings) toXMLDocument() bool  { return s.From == "json" && s.To == "xm
 // isDocument reports whether the conversion keeps the input's nesting, instead of reading a table.
 func (s settings) isDocument() bool { return s.toJSONDocument() || s.toXMLDocument() }
 
+func (s settings) knowsNamespaces() bool {
+	return s.Namespace != "" || len(s.Namespaces) > 0 || len(s.Schemas) > 0
+}
+
+var standardPrefixes = strings.NewReplacer("xml:", "", "xsi:", "")
+
 func (s settings) checkDocument(p *problems) {
 	const toJSON, toXML = "applies only from XML to JSON", "applies only from JSON to XML"
 	p.addIf(len(s.Namespaces) > 0 && !s.isDocument(), "namespaces", "applies only between JSON and XML")
@@ -49,7 +55,9 @@ func (s settings) checkDocument(p *problems) {
 	p.addIf(s.Path != "", "path", tablesOnly)
 	p.addIf(s.toJSONDocument() && s.Record == "" && s.JSONStyle != "" && s.JSONStyle != "object", "json_style", "requires record")
 	p.addIf(s.toJSONDocument() && s.Record == "" && s.OnEmpty != "", "on_empty", "requires record")
-	s.warnOfPrefixes(p)
+	selectors := strings.Join(slices.AppendSeq(slices.Clone(s.Arrays), maps.Keys(s.Types)), " ")
+	hasPrefix := strings.Contains(standardPrefixes.Replace(selectors), ":")
+	p.addIf(hasPrefix && !s.knowsNamespaces(), "namespaces", "must give the URI of each prefix in arrays and types")
 	seen := map[string]bool{}
 	for _, prefix := range slices.Sorted(maps.Keys(s.Namespaces)) {
 		uri := s.Namespaces[prefix]

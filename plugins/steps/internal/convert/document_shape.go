@@ -142,9 +142,6 @@ func (r *elementReader) group(e *element) (members []member, _ error) {
 		case repeats && r.settings.OtherRepeats == "array":
 			members[i].json = jsonArray(groups[m.key])
 		case repeats:
-			if err := r.listed.err(r.rootNamespace); err != nil {
-				return nil, err
-			}
 			return nil, fmt.Errorf("<%[1]s> has several <%[2]s> elements; add %[1]s/%[2]s to arrays, so that a single one is an array too", e.key, m.key)
 		}
 	}

@@ -74,7 +74,9 @@ func (s settings) ediSettingNames() []string {
 // changed lists the settings that differ from their defaults.
 func (s settings) changed() (names []string) {
 	defaults := settings{DecimalSeparator: "point", LineEndings: "lf"}
-	defaults.Header = true
+	if s.HasHeader() {
+		s.Header = nil
+	}
 	unchanged := defaults.byName()
 	for name, value := range s.byName() {
 		if !slices.Equal(value, unchanged[name]) {

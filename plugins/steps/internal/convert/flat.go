@@ -22,7 +22,7 @@ func (s settings) checkFlat(p *problems) {
 	p.addIf(len(s.Fields) > 0, "fields", replaced)
 	p.addIf(s.OtherFields != "", "other_fields", replaced)
 	p.addIf(s.DecimalSeparator == "comma", "decimal_separator", replaced)
-	p.addIf(!s.Header, "header", replaced)
+	p.addIf(!s.HasHeader(), "header", replaced)
 	p.addIf(s.Path != "", "path", replaced)
 	p.addIf(s.JSONStyle != "", "json_style", replaced)
 	p.addIf(s.Root != "", "root", replaced)

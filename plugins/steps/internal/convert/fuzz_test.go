@@ -26,7 +26,7 @@ func FuzzFromCSV(f *testing.F) {
 	all := map[string]settings{}
 	for _, pair := range []string{"csv, to: csv", "csv, to: json", "csv, to: xml", "json, to: csv", "xml, to: csv"} {
 		s := decodeSettings(f, "from: "+pair)
-		s.Header = false // a deployment would have to list the fields
+		s.Header = new(false) // a deployment would have to list the fields
 		all[pair] = s
 	}
 	f.Fuzz(func(t *testing.T, input string) {

@@ -62,8 +62,8 @@ func (r *jsonReader) next() ([]value, error) {
 			return nil, err
 		case r.unmatched && t.Depth == 0 && t.Last:
 			return nil, r.at(errors.New("the JSON has no value at path; check the setting"))
-		case !r.unmatched && r.envelope.Lost != nil:
-			return nil, r.envelope.Lost
+		case t.Depth == 0 && t.Last && r.envelope.Err() != nil:
+			return nil, r.envelope.Err()
 		case isRecord && t.Raw[0] != '{':
 			return nil, r.at(fmt.Errorf("a record must be an object, but this is %s; check path", t.TypeName()))
 		case isRecord:

@@ -24,7 +24,7 @@ type settings struct {
 	DecimalSeparator string  `json:"decimal_separator" jsonschema:"enum=point,enum=comma,default=point" jsonschema_description:"Decimal separator of numbers in CSV and fixed-width files."`
 
 	OnEmpty        string   `json:"on_empty,omitempty" jsonschema:"enum=fail,enum=drop,enum=keep" jsonschema_description:"Whether a table without records fails, is dropped, or is converted. Default: fail for X12, EDIFACT and HL7, and for CSV input without fields or without its header; otherwise keep."`
-	IgnoreElements []string `json:"ignore_elements,omitempty" jsonschema_description:"For XML input with record: elements that are not records, such as Header. Any other element beside the records then fails the message. By default, only one that may be a missed record does. For JSON input: the same, for keys outside path."`
+	IgnoreElements []string `json:"ignore_elements,omitempty" jsonschema_description:"For XML input with record, and JSON input with path: elements or keys outside the records to discard, such as Header, or * for all. Without it, only plain values such as a batch number are discarded, and other content fails the message."`
 
 	VaryingShapes string `json:"varying_shapes" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a message fails if an object takes the place of a plain value: an XML element with a type such as number has attributes that types does not declare, or a table's column has nested fields in some records."`
 
@@ -90,7 +90,7 @@ func (s settings) positional() bool {
 // needsColumnOrder reports whether only s.Fields can keep the output's columns in their places,
 // because the input's fields come in any order and the output does not name them.
 func (s settings) needsColumnOrder() bool {
-	return s.To == "csv" && !s.Header && (s.From == "json" || s.From == "xml")
+	return s.To == "csv" && !s.HasHeader() && (s.From == "json" || s.From == "xml")
 }
 
 func (s settings) otherFields() string {

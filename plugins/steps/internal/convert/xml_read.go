@@ -22,6 +22,8 @@ type xmlReader struct {
 	// record is the name of the record elements. If it is not configured, the root's first child
 	// sets it.
 	record string
+	// rootNamespace is that of the root element, once it has been read.
+	rootNamespace string
 	// These tell an empty list from a document whose records were missed.
 	found, hasChild, rootHasValues, hasText bool
 	envelope                                formats.Envelope
@@ -85,7 +87,7 @@ func (r *xmlReader) next() ([]value, error) {
 			}
 		}
 		if err := r.envelope.Token(t); err != nil {
-			return nil, r.at(fmt.Errorf("%w; check record, or split the document first", err))
+			return nil, r.at(fmt.Errorf("%w; otherwise check record, or split the document first", err))
 		}
 	}
 }
@@ -115,6 +117,7 @@ func (r *xmlReader) checkOuter(name xmlscan.Name) error {
 	case isRoot && s.Namespace != "" && name.Space != s.Namespace:
 		return fmt.Errorf("the root element has the namespace %q, not %q; check namespace", name.Space, s.Namespace)
 	case isRoot:
+		r.rootNamespace = name.Space
 		return nil
 	case r.record == "":
 		r.record = string(name.Local)

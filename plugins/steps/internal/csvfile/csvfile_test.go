@@ -54,7 +54,7 @@ func TestSavedFilesEqualTheCleanFile(t *testing.T) {
 		"title":        {input: "sep=;\nThe \"May report\n\n" + semicolons, s: Settings{SkipLines: 1}},
 		"configured":   {input: strings.ReplaceAll(semicolons, ";", "§"), s: Settings{Delimiter: "§"}},
 	} {
-		c.s.Header = true
+		c.s.Header = new(true)
 		if got, err := readAll(strings.NewReader(c.input), c.s); !reflect.DeepEqual(got, want) || err != nil {
 			t.Errorf("%s: got %q, %v", name, got, err)
 		}
@@ -66,7 +66,7 @@ func TestTitlesAreNamedWithTheSettingThatSkipsThem(t *testing.T) {
 		for _, title := range []string{"Report\n", "Report\nMay\n\n", "Report, May\n", "Report__\n__\n", "Report_May_\n", "Report__May\n", "a_b_c_d\n"} {
 			for _, configured := range []string{"", delimiter} {
 				input := strings.ReplaceAll(title+"id_name_amount\n1_a_2\n2_b_3\n", "_", delimiter)
-				s := Settings{Header: true, Delimiter: configured}
+				s := Settings{Header: new(true), Delimiter: configured}
 				_, err := NewReader(strings.NewReader(input), s)
 				s.SkipLines = strings.Count(title, "\n")
 				want := fmt.Sprintf("skip_lines: %d", s.SkipLines)
@@ -91,9 +91,9 @@ func TestErrorsNameTheCause(t *testing.T) {
 		want  string
 	}{
 		{"1,5;2\n3,5;4\n", Settings{}, "line 1: the delimiter could be comma or semicolon"},
-		{"Report, May\nid;name\n1;2,5\n2;3,5\n3;4\n", Settings{Header: true}, "skip_lines"},
-		{"name\nDoe, J\n", Settings{Header: true}, "set delimiter if the file has only one column"},
-		{"a;b\n1;2\n", Settings{Header: true, Delimiter: ","}, "the file uses semicolon"},
+		{"Report, May\nid;name\n1;2,5\n2;3,5\n3;4\n", Settings{Header: new(true)}, "skip_lines"},
+		{"name\nDoe, J\n", Settings{Header: new(true)}, "set delimiter if the file has only one column"},
+		{"a;b\n1;2\n", Settings{Header: new(true), Delimiter: ","}, "the file uses semicolon"},
 		{"a,b\nM\xfcller,2\n", Settings{}, "byte offset 5: byte 0xFC is not valid UTF-8; set encoding"},
 		{strings.Repeat("a,b\n", 20000) + "\"M\xfcller\",2\n", Settings{}, "byte offset 80002"},
 		{utf16LE("a,b\n"), Settings{Encoding: "latin1"}, "UTF-16"},
@@ -112,14 +112,14 @@ func TestErrorsNameTheCause(t *testing.T) {
 
 func TestUnusualTablesAreAccepted(t *testing.T) {
 	for input, rows := range map[string]int{"": 0, "a,b\n": 1, "a\n1\n\"2,3\"\n": 3, "a,b,\n1,2,\n": 2, ",a\n0,x\n": 2, "a,b\n1,x;y\n2,x;y\n": 3} {
-		if got, err := readAll(strings.NewReader(input), Settings{Header: true}); len(got) != rows || err != nil {
+		if got, err := readAll(strings.NewReader(input), Settings{Header: new(true)}); len(got) != rows || err != nil {
 			t.Errorf("%q: got %q, %v", input, got, err)
 		}
 	}
 }
 
 func TestReadingContinuesAfterAWrongFieldCount(t *testing.T) {
-	r, err := NewReader(strings.NewReader("title\na,b\r\n\r\n1,\"x\r\ny\"\r\n2\r\n3,z"), Settings{Header: true, SkipLines: 1})
+	r, err := NewReader(strings.NewReader("title\na,b\r\n\r\n1,\"x\r\ny\"\r\n2\r\n3,z"), Settings{Header: new(true), SkipLines: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func FuzzReader(f *testing.F) {
 		f.Add(seed, true)
 	}
 	f.Fuzz(func(t *testing.T, input string, header bool) {
-		r, err := NewReader(strings.NewReader(input), Settings{Header: header})
+		r, err := NewReader(strings.NewReader(input), Settings{Header: new(header)})
 		for err == nil {
 			var record Record
 			if record, err = r.Read(); err != nil {

@@ -118,7 +118,7 @@ func (s sample) detect() (layout, error) {
 	for _, other := range layouts[1:] {
 		if other.matches > 0 && (other.matches == best.matches || other.fits() && !best.fits()) {
 			err := fmt.Errorf("the delimiter could be %s or %s; set delimiter", delimiterName(best.delimiter), delimiterName(other.delimiter))
-			if s.settings.Header && !(best.fits() && other.fits()) {
+			if s.settings.HasHeader() && !(best.fits() && other.fits()) {
 				err = fmt.Errorf("%w, or skip_lines if this line is a title", err)
 			}
 			return best, sdk.At(best.records[0].Position(), err)
@@ -129,7 +129,7 @@ func (s sample) detect() (layout, error) {
 
 // checkConfigured refuses a table that has another delimiter, which would be read as one column.
 func (s sample) checkConfigured(l layout) error {
-	if l.fits() || !s.settings.Header {
+	if l.fits() || !s.settings.HasHeader() {
 		return nil
 	}
 	for _, delimiter := range commonDelimiters {

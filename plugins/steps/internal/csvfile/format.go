@@ -23,9 +23,9 @@ func (s Settings) WithFormat(kind string, f sdk.Format) Settings {
 		return s
 	case !f.Assumed:
 		// skip_lines with header: false is the way to replace a header's names.
-		s.skipHeader = f.Header && !s.Header && s.SkipLines > 0
+		s.skipHeader = f.Header && !s.HasHeader() && s.SkipLines > 0
 		s.SkipLines = f.SkipLines
-	case s.SkipLines == 0 && s.Header && f.Header:
+	case s.SkipLines == 0 && s.HasHeader() && f.Header:
 		s.SkipLines = f.SkipLines
 	case s.SkipLines != f.SkipLines:
 		return s // the other step has read a different section
@@ -38,10 +38,10 @@ func (s Settings) WithFormat(kind string, f sdk.Format) Settings {
 
 // HasNames reports whether the input's columns have names, from a header or from its format.
 func (s Settings) HasNames() bool {
-	return s.startsWithHeader() || s.Header && len(s.known.Columns) > 0
+	return s.startsWithHeader() || s.HasHeader() && len(s.known.Columns) > 0
 }
 
-func (s Settings) startsWithHeader() bool { return s.Header && (s.known.Header || !s.isWritten()) }
+func (s Settings) startsWithHeader() bool { return s.HasHeader() && (s.known.Header || !s.isWritten()) }
 
 // isWritten reports whether an earlier step has written the input as CSV.
 func (s Settings) isWritten() bool { return s.known.Delimiter != "" && !s.known.Assumed }

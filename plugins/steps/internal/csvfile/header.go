@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -144,6 +145,19 @@ func (r Record) checkBelow(skipped Record) error {
 		return nil
 	}
 	return sdk.At(r.Position(), fmt.Errorf("this %[1]s looks like a record instead of the header, and the skipped %[1]s above it belongs to the table; lower skip_%[1]ss", r.unit()))
+}
+
+// checkAssumedHeader refuses a first record with values, unless something shows that it is the header.
+func (s Settings) checkAssumedHeader(records []Record) error {
+	if s.Header != nil || s.known.Header || !s.startsWithHeader() || len(records) < 2 {
+		return nil
+	}
+	first := records[0]
+	isExpected := func(name string) bool { return name != "" && text.IndexName(s.expected, strings.TrimSpace(name)) >= 0 }
+	if !first.hasValues() || first.namesPeriods(records[1:]) || slices.ContainsFunc(first.Fields, isExpected) {
+		return nil
+	}
+	return sdk.At(first.Position(), fmt.Errorf("this %s has a number or date, so it looks like a record instead of a header; set header: false, or header: true if it does name the columns", first.unit()))
 }
 
 // checkAlone refuses a header without records if it looks like a record itself.

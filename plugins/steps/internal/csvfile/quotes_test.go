@@ -14,7 +14,7 @@ func TestLooseQuotesDoNotMergeRecords(t *testing.T) {
 		"1,box,\"5\" each\n",
 		"1,box,\"5",
 	} {
-		rows, err := readAll(strings.NewReader("id,name,qty\n"+records), Settings{Header: true, LooseQuotes: true})
+		rows, err := readAll(strings.NewReader("id,name,qty\n"+records), Settings{Header: new(true), LooseQuotes: true})
 		if err == nil || !strings.Contains(err.Error(), "line 2: a quoted field") {
 			t.Errorf("%q: got %q, %v; want a quoting error on line 2", records, rows, err)
 		}
@@ -28,7 +28,7 @@ func TestLooseQuotesAcceptUnambiguousFields(t *testing.T) {
 		"\"a \"\"b\"\"\nc\"": "a \"b\"\nc",
 		`""`:                 "",
 	} {
-		rows, err := readAll(strings.NewReader("a;b;c\r\n"+field+";\"x\ny\";"+field+"\r\n"), Settings{Header: true, LooseQuotes: true})
+		rows, err := readAll(strings.NewReader("a;b;c\r\n"+field+";\"x\ny\";"+field+"\r\n"), Settings{Header: new(true), LooseQuotes: true})
 		if err != nil || len(rows) != 2 || rows[1][0] != want || rows[1][2] != want {
 			t.Errorf("%s: got %q, %v; want %q", field, rows, err, want)
 		}

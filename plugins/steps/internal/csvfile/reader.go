@@ -111,7 +111,7 @@ func (r *Reader) detectAndStart() error {
 	if err := r.start(io.MultiReader(bytes.NewReader(start), input), l); err != nil {
 		return err
 	}
-	return r.checkSkipped(lastSkipped)
+	return cmp.Or(r.checkSkipped(lastSkipped), r.settings.checkAssumedHeader(l.records))
 }
 
 // start reads the table up to its first record.
@@ -252,6 +252,10 @@ func (r *Reader) parse() (Record, error) {
 	switch {
 	case r.input.err != nil && err != nil:
 		err = r.input.err // a parse error may only be its consequence
+	case bytes.HasPrefix(raw, byteOrderMark) && r.repeatsHeader(raw):
+		return Record{}, nil // like a blank row
+	case bytes.HasPrefix(raw, byteOrderMark) && r.header.Raw != nil:
+		err = sdk.At(Record{Line: r.nextLine}.Position(), errJoined)
 	case err == nil && len(raw) > MaxRecordBytes:
 		err = errTooLong
 	case err == nil && string(raw) == "\x1a":
@@ -269,6 +273,9 @@ func (r *Reader) parse() (Record, error) {
 		}
 		return Record{}, r.err
 	}
+	if rest, ok := bytes.CutPrefix(raw, byteOrderMark); ok {
+		raw, fields[0] = rest, fields[0][len(byteOrderMark):]
+	}
 	if bytes.HasSuffix(raw, []byte("\r\r\n")) { // CRLF that was written in text mode on Windows
 		last := len(fields) - 1
 		fields[last] = strings.TrimRight(fields[last], "\r")
@@ -278,6 +285,17 @@ func (r *Reader) parse() (Record, error) {
 	r.nextLine = record.Line + bytes.Count(raw, []byte{'\n'})
 	r.origin.locate(&record)
 	return record, nil
+}
+
+// byteOrderMark starts a later line only if several files were joined.
+var (
+	byteOrderMark = []byte("\ufeff")
+	errJoined     = errors.New("another file starts here with a byte order mark, but not with the same header; ask the sender for separate files")
+)
+
+func (r *Reader) repeatsHeader(raw []byte) bool {
+	ending := "\r\n" + string(r.delimiter)
+	return bytes.Equal(bytes.TrimRight(raw[len(byteOrderMark):], ending), bytes.TrimRight(r.header.Raw, ending))
 }
 
 func trimEmptyLines(b []byte) []byte {

@@ -18,7 +18,7 @@ import (
 // the step's own.
 type Settings struct {
 	Delimiter     string `json:"delimiter,omitempty" jsonschema_description:"CSV field delimiter: one character, or comma, semicolon, tab or bar. By default, one of those four is detected in the input."`
-	Header        bool   `json:"header" jsonschema:"default=true" jsonschema_description:"Whether the first CSV record holds the column names."`
+	Header        *bool  `json:"header,omitempty" jsonschema_description:"Whether the first CSV record holds the column names. By default it does, but input fails if those names include a number or date."`
 	SkipLines     int    `json:"skip_lines,omitempty" jsonschema:"minimum=0,maximum=1000" jsonschema_description:"Number of lines to skip at the start of the input, such as a title above the CSV header."`
 	LooseQuotes   bool   `json:"loose_quotes,omitempty" jsonschema_description:"Accept quotation marks in CSV fields that are not properly quoted. A field that starts with a quotation mark must still end with one, and must be properly quoted if it spans lines."`
 	LiteralQuotes bool   `json:"literal_quotes,omitempty" jsonschema_description:"Read quotation marks in CSV input as ordinary characters. Every line is then one record."`
@@ -31,6 +31,17 @@ type Settings struct {
 	skipHeader bool
 	// origin is set by WithRows.
 	origin origin
+	// expected is set by Expecting.
+	expected []string
+}
+
+// HasHeader reports whether the setting header is true or unset.
+func (s Settings) HasHeader() bool { return s.Header == nil || *s.Header }
+
+// Expecting returns settings that accept any header with one of these column names.
+func (s Settings) Expecting(names []string) Settings {
+	s.expected = names
+	return s
 }
 
 // Validate checks the settings.

@@ -21,9 +21,9 @@ const (
 // CheckSheet applies the header checks of CSV files to a sheet. rows are its first rows with data,
 // from 1 to [SampleRecords], all of the same width. skipped are the rows with data above them.
 //
-// The first row is the header, unless it is a record (it has numbers or dates, and is alone or
-// continues a skipped table) or a title (it leaves columns unnamed that hold more than notes).
-func CheckSheet(skipped, rows []Record) error {
+// The first row is the header, unless it is a record (it has numbers or dates)
+// or a title (it leaves columns unnamed that hold more than notes).
+func (s Settings) CheckSheet(skipped, rows []Record) error {
 	header := rows[0]
 	for _, above := range header.mayContinue(skipped) {
 		if err := header.checkBelow(above); err != nil && !header.namesPeriods(rows[1:]) {
@@ -37,7 +37,7 @@ func CheckSheet(skipped, rows []Record) error {
 	if l.hasNotes() && l.headerBelowTitle() == 0 {
 		return nil
 	}
-	return sample{settings: Settings{Header: true}}.checkTitle(l, false)
+	return cmp.Or(sample{settings: s}.checkTitle(l, false), s.checkAssumedHeader(rows))
 }
 
 // mayContinue returns the skipped rows whose table r may belong to: the row directly above it, or
@@ -65,9 +65,9 @@ func (l layout) hasNotes() bool {
 	return 3*notes < len(l.records)
 }
 
-var datePattern = regexp.MustCompile(`^\d{4}-\d\d-\d\d`)
+var datePattern = regexp.MustCompile(`^\d{4}-\d\d\b`)
 
-// namesPeriods reports whether all values of a row are dates above columns of plain numbers, as in
+// namesPeriods reports whether all values of a row are dates or months above columns of plain numbers, as in
 // the header of a forecast.
 func (r Record) namesPeriods(below []Record) bool {
 	hasNumbers := false
@@ -76,7 +76,7 @@ func (r Record) namesPeriods(below []Record) bool {
 			continue
 		}
 		for _, row := range below {
-			if !datePattern.MatchString(name) || datePattern.MatchString(row.Fields[i]) {
+			if i >= len(row.Fields) || !datePattern.MatchString(name) || datePattern.MatchString(row.Fields[i]) {
 				return false
 			}
 			hasNumbers = hasNumbers || isValue(row.Fields[i])

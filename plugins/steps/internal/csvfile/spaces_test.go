@@ -10,7 +10,7 @@ import (
 )
 
 func TestSpacesAfterDelimiters(t *testing.T) {
-	on := Settings{Header: true, SkipDelimiterSpaces: true}
+	on := Settings{Header: new(true), SkipDelimiterSpaces: true}
 	for _, c := range []struct {
 		name        string
 		settings    Settings
@@ -23,9 +23,9 @@ func TestSpacesAfterDelimiters(t *testing.T) {
 		{"only values have spaces", on, "a,b\n1, 2\n", "1, 2\n"},
 		{"only one name has a space", on, "a, b,c\n1, 2,3\n", "1, 2,3\n"},
 		{"another delimiter has the space", on, "a, b;c\n1; 2\n3, 4; 5\n", "1; 2\n3, 4; 5\n"},
-		{"literal quotes", Settings{Header: true, SkipDelimiterSpaces: true, LiteralQuotes: true}, "a, b\n\"1, 2\n", "\"1,2\n"},
-		{"no header", Settings{SkipDelimiterSpaces: true}, "1, 2\n", "1, 2\n"},
-		{"turned off", Settings{Header: true}, "a, b\n1, 2\n", "1, 2\n"},
+		{"literal quotes", Settings{Header: new(true), SkipDelimiterSpaces: true, LiteralQuotes: true}, "a, b\n\"1, 2\n", "\"1,2\n"},
+		{"no header", Settings{Header: new(false), SkipDelimiterSpaces: true}, "1, 2\n", "1, 2\n"},
+		{"turned off", Settings{Header: new(true)}, "a, b\n1, 2\n", "1, 2\n"},
 	} {
 		r, err := NewReader(strings.NewReader(c.input), c.settings)
 		var got []byte

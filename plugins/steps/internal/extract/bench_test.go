@@ -21,7 +21,7 @@ func BenchmarkSmallMessage(b *testing.B) {
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			s := settings{Format: c.format}
-			if s.Header = true; c.expression != "" {
+			if s.Header = new(true); c.expression != "" {
 				s.Properties, s.Required = map[string]string{"v": c.expression}, []string{"v"}
 			}
 			step, err := newStep(s)

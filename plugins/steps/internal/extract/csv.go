@@ -22,15 +22,19 @@ type column struct {
 }
 
 func (e *step) csvReader() (reader, error) {
+	var names []string
 	columns, err := compile(e, func(source string) (column, error) {
 		number, _ := strconv.Atoi(source)
-		if number < 1 && !e.Header {
+		if number < 1 && !e.HasHeader() {
 			return column{}, errors.New("must be a column number from 1, because header is false")
+		}
+		if number < 1 {
+			names = append(names, source)
 		}
 		return column{strings.TrimSpace(source), number}, nil
 	})
 	return func(_ context.Context, in *sdk.StepInput, out *sdk.StepOutput, values []value) error {
-		r, err := csvfile.NewReader(in.Content, formats.Resolve(in, e.Format, e.Settings))
+		r, err := csvfile.NewReader(in.Content, formats.Resolve(in, e.Format, e.Settings).Expecting(names))
 		if err != nil {
 			return err
 		}
@@ -41,17 +45,41 @@ func (e *step) csvReader() (reader, error) {
 		} else if err != nil {
 			return err
 		}
+		numbers := make([]int, len(columns))
 		for i, c := range columns {
-			number, err := c.find(r.Header())
-			if err != nil {
+			if numbers[i], err = c.find(r.Header()); err != nil {
 				return err
 			}
-			if number >= 1 && number <= len(record.Fields) {
-				values[i] = value{record.Fields[number-1], true}
+			values[i] = cell(record, numbers[i])
+		}
+		return e.checkOtherRecords(r, numbers, values)
+	}, err
+}
+
+func cell(record csvfile.Record, number int) value {
+	if number < 1 || number > len(record.Fields) {
+		return value{}
+	}
+	return value{record.Fields[number-1], true}
+}
+
+// checkOtherRecords refuses a file that the first record's values would misroute.
+func (e *step) checkOtherRecords(r *csvfile.Reader, numbers []int, values []value) error {
+	for !e.HeadOnly {
+		record, err := r.Read()
+		if errors.Is(err, io.EOF) {
+			break
+		} else if err != nil && !errors.As(err, new(*csvfile.FieldCountError)) {
+			return err
+		}
+		for i, f := range e.fields {
+			if v := cell(record, numbers[i]); v.found && values[i].found && v != values[i] {
+				return sdk.At(record.Position(), fmt.Errorf("column %s differs from the first record, so %s has no single value"+
+					"; put a split step first, or set head_only: true only if the value merely names the file", f.expression, f.property))
 			}
 		}
-		return nil
-	}, err
+	}
+	return nil
 }
 
 func (c column) find(header csvfile.Record) (number int, _ error) {

@@ -62,9 +62,9 @@ func TestXPath(t *testing.T) {
 		"/Order/@id":        "7",
 		"/Order/@b:id":      "other",
 		"/Order/@xml:lang":  "de",
-		"//Qty":             "2",
+		"(//Qty)[1]":        "2",
 		"//Line[last()]/@n": "2",
-		"//comment()":       "c",
+		"(//comment())[1]":  "c",
 		"/*/comment()":      "note",
 		"count(//Line)":     "2",
 		"count(/*/@*)":      "3",
@@ -134,7 +134,7 @@ func TestJSONPaths(t *testing.T) {
 }
 
 func TestCSVColumns(t *testing.T) {
-	checkValues(t, with{"format": "csv", "encoding": "windows-1252"}, "id; W\xE4hrung;1;x;x\r\n007;\x80;c;d;e\r\n8;b;;;\r\n", map[string]string{
+	checkValues(t, with{"format": "csv", "encoding": "windows-1252", "header": true, "head_only": true}, "id; W\xE4hrung;1;x;x\r\n007;\x80;c;d;e\r\n8;b;;;\r\n", map[string]string{
 		"id": "007", "Währung": "€", "1": "c", "5": "e", "6": unset, "other": unset, "x": "error: columns 4 and 5",
 	})
 	checkValues(t, with{"format": "csv", "header": false}, "a,b\n", map[string]string{"2": "b", "id": "error: column number"})

@@ -136,7 +136,7 @@ func TestRandomLayoutsRoundTripAndSplit(t *testing.T) {
 			for _, part := range l.split(t, path).outputs(file) {
 				splitFirst += string(toJSON.after(part)[0].Content)
 			}
-			for _, part := range open(t, split.Step(), steptest.Config{With: with{"format": "json", "path": path}}).outputs(document) {
+			for _, part := range open(t, split.Step(), steptest.Config{With: with{"format": "json", "ignore_elements": []string{"*"}, "path": path}}).outputs(document) {
 				convertFirst += strings.TrimSpace(string(part.Content)) + "\n"
 			}
 			if splitFirst != convertFirst {

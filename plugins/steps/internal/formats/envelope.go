@@ -11,100 +11,132 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// maxHeaders limits the different elements that can pass for the headers of one list.
-const maxHeaders = 256
+// maxNames limits the different names outside the records that are remembered.
+const maxNames = 1000
 
-// Envelope accounts for the XML outside a document's records. A sibling of a record must be
-// ignored explicitly, or be a plausible header or trailer: it occurs once, not between records, and
-// is not named like them. Once any element is ignored explicitly, all such siblings must be.
+// Envelope accounts for the XML outside a document's records. An element beside a record, or beside
+// one of its ancestors, must be ignored explicitly unless it is a field of its parent: plain text
+// that occurs once, before the records. Once any element is ignored explicitly, all must be.
 type Envelope struct {
 	Ignored IgnoredElements
 	// Skipped counts the outermost elements without records, other than the root.
 	Skipped int64
 
-	open []container
+	open   []container
+	record string
+	// lists has the names of the records' ancestors. Such an element may also be empty.
+	lists map[string]bool
+	// others has the elements without records that are not ignored, and whether they may be records.
+	others map[placement]bool
 }
+
+type placement struct{ parent, name string }
 
 // container is an open element outside the records.
 type container struct {
-	name    string
-	ignored bool
-	// record is the name of its first child that is a record. hasRecords includes descendants.
-	record     string
-	hasRecords bool
-	// skipped counts its children without records, and others names those that are not ignored.
+	name                       string
+	ignored, isNested, hasText bool
+	// isParent means that a child is a record. hasRecords includes all descendants.
+	isParent, hasRecords bool
+	// skipped counts its children without records, and fields names the plain ones.
 	skipped int64
-	others  []string
-	// trailer is one of the others that follows a record, and suspect one that may be a record.
-	trailer, suspect string
-	hasText          bool
+	fields  []string
 }
 
 // Record notes the start of a record. The record's tokens must not be passed to Token.
 func (e *Envelope) Record(name xmlscan.Name) {
-	if len(e.open) == 0 {
-		return
-	}
-	c := &e.open[len(e.open)-1]
-	if c.record == "" {
-		c.record, c.hasRecords = string(name.Local), true
-	}
-	if c.suspect == "" {
-		c.suspect = c.trailer
+	if last := len(e.open) - 1; last >= 0 && !e.open[last].isParent {
+		e.record = string(name.Local)
+		e.open[last].isParent, e.open[last].hasRecords = true, true
 	}
 }
 
-// Token notes a token outside the records. At the end of a list of records, it returns an error if
-// content would be lost. The caller adds the remedy.
+// ExpectRecordsIn notes the name of an open element that is an ancestor of records, if there are any.
+func (e *Envelope) ExpectRecordsIn(name string) {
+	if len(e.lists) < maxNames {
+		e.lists[name] = true
+	}
+}
+
+// Token notes a token outside the records. It returns an error if content would be lost.
 func (e *Envelope) Token(t *xmlscan.Token) error {
 	last := len(e.open) - 1
 	switch {
+	case t.Kind == xmlscan.Start && last < 0:
+		e.lists, e.others = map[string]bool{}, map[placement]bool{}
+		e.open = append(e.open, container{name: string(t.Name.Local)})
 	case t.Kind == xmlscan.Start:
-		e.open = append(e.open, container{name: string(t.Name.Local), ignored: e.Ignored.Has(t.Name)})
+		e.open[last].isNested = true
+		ignored := e.open[last].ignored || e.Ignored.Has(t.Name)
+		e.open = append(e.open, container{name: string(t.Name.Local), ignored: ignored, isNested: len(t.Attrs) > 0})
 	case last < 0:
 	case t.Kind == xmlscan.Text && len(bytes.TrimSpace(t.Raw)) > 0:
 		e.open[last].hasText = e.open[last].hasText || len(bytes.TrimSpace(t.AppendText(nil))) > 0
 	case t.Kind == xmlscan.End:
 		c := e.open[last]
-		if e.open = e.open[:last]; last > 0 {
-			e.open[last-1].add(&c, len(e.Ignored) > 0)
-		}
-		if c.hasRecords || last == 0 {
-			e.Skipped += c.skipped
-		}
-		return c.check()
+		e.open = e.open[:last]
+		return e.close(c)
 	}
 	return nil
 }
 
-func (c *container) add(child *container, strict bool) {
-	if child.hasRecords {
-		c.hasRecords = true
-		return
+func (e *Envelope) close(c container) error {
+	isRoot := len(e.open) == 0
+	if c.hasRecords || isRoot {
+		e.Skipped += c.skipped
 	}
-	switch c.skipped++; {
-	case child.ignored || c.suspect != "":
-	case strict || len(c.others) == maxHeaders || slices.Contains(c.others, child.name):
-		c.suspect = child.name
-	default:
-		if c.others = append(c.others, child.name); c.record != "" {
-			c.trailer = child.name
-		}
-	}
-}
-
-func (c *container) check() error {
-	if i := slices.IndexFunc(c.others, func(name string) bool { return strings.EqualFold(name, c.record) }); i >= 0 {
-		c.suspect = c.others[i]
+	if c.hasRecords {
+		e.ExpectRecordsIn(c.name)
 	}
 	switch {
-	case c.record == "":
-	case c.suspect != "":
-		return fmt.Errorf("<%s> has <%s> beside its <%s> records, and that element would be lost", c.name, c.suspect, c.record)
-	case c.hasText:
-		return fmt.Errorf("<%s> has text beside its <%s> records, and that text would be lost", c.name, c.record)
+	case c.isParent && c.hasText:
+		return fmt.Errorf("<%s> has text beside its <%s> records, and that text would be lost; ask the sender to remove it", c.name, e.record)
+	case isRoot:
+		return e.check()
+	case c.hasRecords:
+		e.open[len(e.open)-1].hasRecords = true
+		return nil
 	}
+	return e.skip(c, &e.open[len(e.open)-1])
+}
+
+func (e *Envelope) skip(c container, parent *container) error {
+	if parent.skipped++; c.ignored {
+		return nil
+	}
+	if len(e.others) == maxNames {
+		return fmt.Errorf("<%s> is among more than %d different elements that would be lost; check the document", c.name, maxNames)
+	}
+	isField := !c.isNested && !parent.hasRecords && !slices.Contains(parent.fields, c.name)
+	if isField {
+		parent.fields = append(parent.fields, c.name)
+	}
+	at := placement{parent.name, c.name}
+	e.others[at] = e.others[at] || !isField
 	return nil
+}
+
+func (e *Envelope) check() error {
+	var names, suspects []string
+	for at, mayBeRecord := range e.others {
+		if !e.lists[at.parent] || e.lists[at.name] {
+			continue
+		}
+		names = append(names, at.name)
+		if mayBeRecord || len(e.Ignored) > 0 || strings.EqualFold(at.name, e.record) {
+			suspects = append(suspects, at.name)
+		}
+	}
+	if suspects == nil {
+		return nil
+	}
+	return lossError("<"+slices.Min(suspects)+">", names)
+}
+
+// lossError lists all names, because a list in ignore_elements must be complete.
+func lossError(what string, names []string) error {
+	list := strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", ")
+	return fmt.Errorf("%s is outside the records and would be lost; only if you need none of their content, add %.500s to ignore_elements", what, list)
 }
 
 // IgnoredElements is the setting ignore_elements.

@@ -8,18 +8,20 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// JSONEnvelope is the [Envelope] of JSON. A value beside the path must be ignored explicitly, or be
-// a plausible header: neither an array with items nor an item of one. Once any key is ignored
-// explicitly, all such values must be.
+// JSONEnvelope is the [Envelope] of JSON. An object or array beside the path must be empty, or be
+// ignored explicitly. Once any key is ignored explicitly, plain values must be too.
 type JSONEnvelope struct {
 	Ignored []string
 	// Skipped counts the values beside the path. An array counts as its items.
 	Skipped int64
-	// Lost reports the first value that may be a missed record.
-	Lost error
+
+	// names has the keys that are not ignored. lost is the first that may hold a record.
+	names          []string
+	lost, position string
 
 	sibling   string
-	itemDepth int // of the items of sibling, or 0 outside such an array
+	isArray   bool
+	itemDepth int // of the values in sibling, or 0 outside it
 }
 
 // Value notes a value outside the records, after m has been given it.
@@ -27,18 +29,36 @@ func (e *JSONEnvelope) Value(s *jsonscan.Scanner, m *jsonscan.Matcher, t *jsonsc
 	if t.Depth < e.itemDepth {
 		e.itemDepth = 0
 	}
-	switch name, isItem, ok := m.Sibling(s); {
-	case ok && t.Raw[0] == '[':
-		e.sibling, e.itemDepth = name, t.Depth+1
-	case ok:
-		e.skip(s, name, isItem || len(e.Ignored) > 0)
-	case e.itemDepth > 0 && t.Depth == e.itemDepth:
-		e.skip(s, e.sibling, true)
+	if name, isItem, ok := m.Sibling(s); ok {
+		e.sibling, e.isArray, e.itemDepth = name, t.Raw[0] == '[', t.Depth+1
+		if !e.isArray {
+			e.Skipped++
+			e.note(s, isItem || len(e.Ignored) > 0)
+		}
+	} else if e.itemDepth > 0 && t.Depth == e.itemDepth {
+		if e.note(s, true); e.isArray {
+			e.Skipped++
+		}
 	}
 }
 
-func (e *JSONEnvelope) skip(s *jsonscan.Scanner, name string, suspect bool) {
-	if e.Skipped++; suspect && e.Lost == nil && !slices.Contains(e.Ignored, name) && !slices.Contains(e.Ignored, "*") {
-		e.Lost = sdk.At(s.Position(), fmt.Errorf("the content of %.100q is outside path and would be lost; check path, or combine the records with a transform step", name))
+func (e *JSONEnvelope) note(s *jsonscan.Scanner, mayBeRecord bool) {
+	if slices.Contains(e.Ignored, e.sibling) || slices.Contains(e.Ignored, "*") {
+		return
 	}
+	if name := fmt.Sprintf("%.100q", e.sibling); len(e.names) < maxNames && !slices.Contains(e.names, name) {
+		e.names = append(e.names, name)
+	}
+	if mayBeRecord && e.position == "" {
+		e.lost, e.position = e.sibling, s.Position()
+	}
+}
+
+// Err returns an error if a value so far may be a missed record.
+func (e *JSONEnvelope) Err() error {
+	if e.position == "" {
+		return nil
+	}
+	err := lossError(fmt.Sprintf("the content of %.100q", e.lost), e.names)
+	return sdk.At(e.position, fmt.Errorf("%w; otherwise check path, or combine the records with a transform step", err))
 }

@@ -32,7 +32,7 @@ func Check(format string, known []string, csv csvfile.Settings, rules ...Rule) e
 	problems := []error{csv.Validate()}
 	for _, r := range slices.Concat(rules, []Rule{
 		Only("delimiter", csv.Delimiter != "", "csv"),
-		Only("header", !csv.Header, "csv", "lines"),
+		Only("header", !csv.HasHeader(), "csv", "lines"),
 		Only("loose_quotes", csv.LooseQuotes, "csv"),
 		Only("literal_quotes", csv.LiteralQuotes, "csv"),
 		Only("skip_lines", csv.SkipLines != 0, "csv", "lines"),

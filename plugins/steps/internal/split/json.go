@@ -33,8 +33,8 @@ func (p *step) splitJSON(in *sdk.StepInput, w *parts) error {
 		return err
 	case !found:
 		return fmt.Errorf("the document has no value at %s; check path", p.Path)
-	case envelope.Lost != nil:
-		return envelope.Lost
+	case envelope.Err() != nil:
+		return envelope.Err()
 	case w.count == 0:
 		return noRecords("the array is empty")
 	}

@@ -77,10 +77,7 @@ func (p *step) splitXML(in *sdk.StepInput, w *parts) error {
 	if x.deepest < len(x.path)-1 || x.hasText {
 		return errors.New(reason + "; check path")
 	}
-	if x.misplaced != nil {
-		return x.misplaced
-	}
-	return noRecords(reason)
+	return cmp.Or[error](x.misplaced, x.lost, noRecords(reason))
 }
 
 func (x *xmlSplitter) handle(t *xmlscan.Token) error {
@@ -115,7 +112,10 @@ func (x *xmlSplitter) handle(t *xmlscan.Token) error {
 	}
 	if !inPart && x.matched < len(x.path) {
 		if err := x.envelope.Token(t); err != nil && x.lost == nil {
-			x.lost = sdk.At(x.Position(), fmt.Errorf("%w; %s", err, pathRemedy))
+			x.lost = sdk.At(x.Position(), fmt.Errorf("%w; otherwise %s", err, pathRemedy))
+		}
+		if t.Kind == xmlscan.Start && x.Depth() == x.matched {
+			x.envelope.ExpectRecordsIn(string(t.Name.Local))
 		}
 	}
 	return nil

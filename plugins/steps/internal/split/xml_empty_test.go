@@ -22,9 +22,10 @@ func TestXMLWithUnmatchedRecordsIsNotEmpty(t *testing.T) {
 		"mixed parents":     {with: drop("/r/n:l/a"), input: `<r><l><a/></l><l xmlns="urn:n"><a/></l></r>`, err: "urn:n#l at level 2"},
 		"wrong level":       {with: drop("/r/l/a"), input: "<r><l/><a/></r>", err: "has a at level 2"},
 		"other parent":      {with: drop("/r/l/a", "h"), input: "<r><h/><m><a/></m><l/></r>", err: "has a at level 3"},
-		"header and record": {with: drop("/r/a"), input: "<r><h><a>0</a></h><a/><t/></r>", parts: []string{"<a/>"}},
-		"outer headers": {with: drop("/r/l/a", "h"), input: "<r><h><a/></h><l/><t/></r>",
+		"header and record": {with: drop("/r/a", "h", "t"), input: "<r><h><a>0</a></h><a/><t/></r>", parts: []string{"<a/>"}},
+		"outer headers": {with: drop("/r/l/a", "h", "t"), input: "<r><h><a/></h><l/><t/></r>",
 			parts: []string{"DROPPED the document has no a element at level 3"}},
+		"other list": {with: drop("/r/l/a"), input: "<r><l/><m><b/></m></r>", err: "<m> is outside the records"},
 		"not a name": {with: drop("/r/a", "h/i"), err: "not an element name"},
 	})
 }

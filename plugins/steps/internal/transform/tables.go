@@ -54,7 +54,7 @@ func inlineTable(entries []map[string]tableValue) ([]byte, error) {
 
 // csvTable maps the value in each row's first column to the row.
 func csvTable(content []byte) ([]byte, error) {
-	r, err := csvfile.NewReader(bytes.NewReader(content), csvfile.Settings{Header: true, SkipDelimiterSpaces: true})
+	r, err := csvfile.NewReader(bytes.NewReader(content), csvfile.Settings{Header: new(true), SkipDelimiterSpaces: true})
 	if err != nil {
 		return nil, err
 	}

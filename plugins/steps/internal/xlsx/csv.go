@@ -22,7 +22,7 @@ func (t *table) writeCSV(to io.Writer) error {
 		}
 	}
 	for _, letters := range t.AsDisplayed {
-		if column, err := excelize.ColumnNameToNumber(letters); err == nil && !t.Header {
+		if column, err := excelize.ColumnNameToNumber(letters); err == nil && !t.hasHeader() {
 			r.displayed[column] = true
 		}
 	}
@@ -32,7 +32,7 @@ func (t *table) writeCSV(to io.Writer) error {
 			return nil
 		}
 		err := r.read(row, cells)
-		if err == nil && t.Header && row == t.top[0].number {
+		if err == nil && t.hasHeader() && row == t.top[0].number {
 			err = r.useAsHeader()
 		}
 		if err != nil {

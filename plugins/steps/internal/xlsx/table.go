@@ -56,7 +56,7 @@ func survey(book *workbook, sheet string, s settings) (*table, error) {
 		t.rows++
 		return nil
 	})
-	if !s.Header && len(used) > 0 { // only its position identifies a column
+	if !s.hasHeader() && len(used) > 0 { // only its position identifies a column
 		for column := range slices.Max(slices.Collect(maps.Keys(used))) {
 			used[column+1] = true
 		}
@@ -66,7 +66,7 @@ func survey(book *workbook, sheet string, s settings) (*table, error) {
 }
 
 func (t *table) records() int64 {
-	if t.Header {
+	if t.hasHeader() {
 		return max(t.rows-1, 0)
 	}
 	return t.rows
@@ -75,7 +75,7 @@ func (t *table) records() int64 {
 // check returns an error if the settings do not describe the sheet.
 func (t *table) check() error {
 	switch {
-	case !t.Header:
+	case !t.hasHeader():
 		return nil
 	case t.rows == 0:
 		return sdk.At(sheetPosition(t.sheet), errors.New("skip_rows skips all of the sheet's data; check the file and that setting"))
@@ -87,7 +87,7 @@ func (t *table) check() error {
 	for _, row := range t.top {
 		rows = append(rows, t.asRecord(row))
 	}
-	return csvfile.CheckSheet(above, rows)
+	return csvfile.Settings{Header: t.Header}.CheckSheet(above, rows)
 }
 
 func (t *table) asRecord(row sheetRow) csvfile.Record {

@@ -30,7 +30,7 @@ type settings struct {
 	Sheet            string   `json:"sheet,omitempty" jsonschema_description:"Name of the sheet to read. Default: the only sheet with data that is not ignored."`
 	IgnoreSheets     []string `json:"ignore_sheets,omitempty" jsonschema_description:"Names or globs of sheets to discard, ignoring case. Any other sheet that has data and is not read fails the message."`
 	SplitSheets      bool     `json:"split_sheets,omitempty" jsonschema_description:"Make each sheet with data a message of its own. Only for receive locations."`
-	Header           bool     `json:"header" jsonschema:"default=true" jsonschema_description:"Whether the first row with data holds the column names."`
+	Header           *bool    `json:"header,omitempty" jsonschema_description:"Whether the first row with data holds the column names. By default it does, but a sheet fails if those names include a number or date."`
 	SkipRows         int      `json:"skip_rows,omitempty" jsonschema:"minimum=0" jsonschema_description:"Number of rows to discard at the top of the sheet, such as a title."`
 	AsDisplayed      []string `json:"as_displayed,omitempty" jsonschema_description:"Columns to read as Excel displays them, which may round numbers. Use their names, or their letters with header: false."`
 	ErrorCells       string   `json:"error_cells" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a cell with an error such as #N/A fails the workbook, or is passed on as text, so that a later step can reject only its record."`
@@ -50,12 +50,14 @@ func (s settings) Validate() error {
 		}
 	}
 	for _, column := range s.AsDisplayed {
-		if _, err := excelize.ColumnNameToNumber(column); err != nil && !s.Header {
+		if _, err := excelize.ColumnNameToNumber(column); err != nil && !s.hasHeader() {
 			return sdk.PropertyErrorf("as_displayed", "%q is not a column's letter, which header: false requires", column)
 		}
 	}
 	return nil
 }
+
+func (s settings) hasHeader() bool { return s.Header == nil || *s.Header }
 
 func (s settings) ignores(sheet string) bool {
 	return !strings.EqualFold(sheet, s.Sheet) && slices.ContainsFunc(s.IgnoreSheets, func(pattern string) bool {
@@ -140,7 +142,7 @@ func (s *step) selectTables(book *workbook, out *sdk.StepOutput) (tables []*tabl
 
 func (s *step) write(tables []*table, name string, out *sdk.StepOutput) error {
 	stem, _ := archive.TrimExtension(name, ".xlsx", ".xlsm")
-	out.SetFormat(sdk.Format{Type: "csv", Encoding: "UTF-8", Delimiter: ",", Header: s.Header})
+	out.SetFormat(sdk.Format{Type: "csv", Encoding: "UTF-8", Delimiter: ",", Header: s.hasHeader()})
 	if !s.SplitSheets {
 		if out.Set(sheetProperty, tables[0].sheet); name != "" {
 			out.Rename(stem + ".csv")

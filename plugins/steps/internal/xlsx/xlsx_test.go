@@ -201,7 +201,8 @@ func TestHeadersWithDatesOrUnnamedColumns(t *testing.T) {
 }
 
 func TestNumericHeaderBelowEmptyRow(t *testing.T) {
-	check(t, with{"skip_rows": 2}, sheets(rows("Customer,4711", "", "sku,36,38", "A,1,2")), "sku,36,38|A,1,2")
+	check(t, nil, sheets(rows("4711,ACME", "4712,Bolt")), "error: row 1: this row has a number or date")
+	check(t, with{"skip_rows": 2, "header": true}, sheets(rows("Customer,4711", "", "sku,36,38", "A,1,2")), "sku,36,38|A,1,2")
 	check(t, with{"skip_rows": 2}, sheets(rows("sku,qty", "", "A,1", "B,2")), "error: lower skip_rows")
 	check(t, with{"skip_rows": 3}, sheets(rows("sku,qty", "A,1", "", "B,2", "C,3")), "error: lower skip_rows")
 }

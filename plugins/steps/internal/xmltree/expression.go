@@ -35,11 +35,19 @@ func (x *Expression) Evaluate(ctx context.Context, t *Tree) (value string, found
 	return x.run(&evaluation{Tree: t, ctx: ctx})
 }
 
+var errAmbiguous = errors.New("the XPath matches several nodes with different values; split the document first, or select one node, as in (/Order/Line/Sku)[1]")
+
 func (x *Expression) run(e *evaluation) (value string, found bool, err error) {
 	defer recoverAbort(&err)
 	v := x.root.eval(focus{e, 0, 1, 1})
 	nodes, isSet := v.(nodeSet)
-	return e.toString(v), !isSet || len(nodes) > 0, nil
+	value = e.toString(v)
+	for i := 1; i < len(nodes) && err == nil; i++ {
+		if e.stringValue(nodes[i]) != value {
+			err = errAmbiguous
+		}
+	}
+	return value, !isSet || len(nodes) > 0, err
 }
 
 // aborted is the panic value that unwinds the parser or an evaluation. It never leaves the package.

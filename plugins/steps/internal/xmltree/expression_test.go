@@ -1,6 +1,7 @@
 package xmltree
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -24,7 +25,7 @@ func valueOf(t *testing.T, doc, source string) (string, int) {
 	}
 	e := &evaluation{Tree: tree, ctx: t.Context()}
 	value, _, err := x.run(e)
-	if err != nil {
+	if err != nil && !errors.Is(err, errAmbiguous) { // the value is then that of the first node
 		t.Fatalf("%s: %v", source, err)
 	}
 	return value, e.work

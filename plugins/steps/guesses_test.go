@@ -1,0 +1,62 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+// checkOutcomes compares output without line breaks, or an error if want starts with "error: ".
+func checkOutcomes(t *testing.T, cases []chainCase) {
+	t.Helper()
+	for _, c := range cases {
+		out, err := runChain(t, c.chain, c.input)
+		if reason, fails := strings.CutPrefix(c.want, "error: "); fails {
+			if err == nil || !strings.Contains(err.Error(), reason) {
+				t.Errorf("%s, %.200q: got %q, %v; want an error with %q", c.chain, c.input, joinOutputs(out), err, reason)
+			}
+		} else if got := strings.NewReplacer("\r", "", "\n", "").Replace(joinOutputs(out)); err != nil || got != c.want {
+			t.Errorf("%s, %.200q: got %q, %v; want %q", c.chain, c.input, got, err, c.want)
+		}
+	}
+}
+
+func TestAFirstRowOfValuesIsNoHeader(t *testing.T) {
+	const payments, sizes, refused = "4711,ACME\n4712,Bolt\n", "sku,38\nA,1\n", "error: line 1: this line has a number or date"
+	checkOutcomes(t, []chainCase{
+		{splitTable, payments, refused},
+		{csvToLines, payments, refused},
+		{csvToLines, "4711\n4712\n", refused},
+		{"validate format: csv", payments, refused},
+		{"extract format: csv, properties: {a: '4711'}", payments, refused},
+		{splitTable + ", header: false", payments, "4711,ACME4712,Bolt"},
+		{splitTable + ", header: true > " + csvToLines, sizes, `{"sku":"A","38":"1"}`},
+		{"validate format: csv, header: true > " + csvToLines, sizes, `{"sku":"A","38":"1"}`},
+		{csvToLines + ", fields: [{name: sku}]", sizes, `{"sku":"A","38":"1"}`},
+		{"extract format: csv, properties: {a: SKU}", sizes, "sku,38A,1"},
+		{csvToLines, "sku,2026,2027-01-04\nA,1,2\n", `{"sku":"A","2026":"1","2027-01-04":"2"}`},
+	})
+}
+
+func TestJoinedCSVFiles(t *testing.T) {
+	const bom = "\ufeff"
+	checkOutcomes(t, []chainCase{
+		{csvToLines, strings.Repeat(bom+"a;b\r\n1;2\r\n", 2), `{"a":"1","b":"2"}{"a":"1","b":"2"}`},
+		{splitTable + ", size: 9", strings.Repeat(bom+`"a","b"`+"\n1,2\n", 2), `"a","b"1,21,2`},
+		{splitTable + ", header: false", strings.Repeat(bom+"1,2\n", 2), "1,21,2"},
+		{csvToLines, "a,b\n1,2\n" + bom + "b,a\n2,1\n", "error: line 3: another file starts here"},
+	})
+}
+
+func TestRecordsThatDisagreeSetNoProperty(t *testing.T) {
+	const byColumn, byPath = "extract format: csv, properties: {c: c}", "extract format: xml, properties: {c: /r/c}"
+	checkOutcomes(t, []chainCase{
+		{byColumn, "c,n\na,1\na,2\nb,3\n", "error: line 4: column c differs"},
+		{byColumn, "c,n\na,1\na,2\nb,3,\n", "error: line 4: column c differs"},
+		{byColumn, "c,n\na,1\na,2\na\n", "c,na,1a,2a"},
+		{byColumn + ", head_only: true", "c,n\na,1\nb,2\n", "c,na,1b,2"},
+		{splitTable + " > " + byColumn, "c,n\na,1\nb,2\n", "c,na,1c,nb,2"},
+		{byPath, "<r><c>a</c><c>b</c></r>", "error: several nodes with different values"},
+		{byPath, "<r><c>a</c><c>a</c></r>", "<r><c>a</c><c>a</c></r>"},
+		{"extract format: xml, properties: {c: '(/r/c)[1]'}", "<r><c>a</c><c>b</c></r>", "<r><c>a</c><c>b</c></r>"},
+	})
+}
