@@ -47,6 +47,14 @@ func ParsePath(expression string) (Path, error) {
 	return path, nil
 }
 
+// Keys returns the path with the given keys or array indexes.
+func Keys(keys ...string) (path Path) {
+	for _, key := range keys {
+		path = append(path, newLevel(key))
+	}
+	return path
+}
+
 // String returns the path in the form order.lines[0].sku, without quoting any key.
 func (p Path) String() string {
 	var b []byte
@@ -58,6 +66,14 @@ func (p Path) String() string {
 		}
 	}
 	return strings.TrimPrefix(string(b), ".")
+}
+
+// Rooted is like String, in the form $.order.lines[0].sku.
+func (p Path) Rooted() string {
+	if len(p) > 0 && p[0].index < 0 {
+		return "$." + p.String()
+	}
+	return "$" + p.String()
 }
 
 func newLevel(key string) level {
@@ -72,13 +88,15 @@ type Matcher struct {
 	Path Path
 	// current and deepest count the levels that match: now, and at most so far.
 	current, deepest int
+	// base is the depth at which the path starts.
+	base int
 }
 
 // Match reports whether the scanner's current token starts the selected value. Call it for every
 // Value token. A key on the path that appears twice is an error, because programs disagree on which
 // value counts.
 func (m *Matcher) Match(s *Scanner) (bool, error) {
-	depth := s.token.Depth
+	depth := s.token.Depth - m.base
 	if depth == 0 {
 		return len(m.Path) == 0, nil
 	}

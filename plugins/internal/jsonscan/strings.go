@@ -33,11 +33,20 @@ func (s *Scanner) ReadString(maxBytes int) (string, error) {
 			return "", s.in.At(0, fmt.Errorf("a string exceeds the limit of %d MiB", maxBytes>>20))
 		}
 	}
+	text, err := UnquoteExactly(raw)
+	if err != nil {
+		return "", s.in.At(0, err)
+	}
+	return text, nil
+}
+
+// UnquoteExactly is like [Unquote], but fails instead of replacing a character.
+func UnquoteExactly(raw []byte) (string, error) {
 	text := Unquote(raw)
 	if len(text) != len(raw)-2 && strings.Contains(text, "\ufffd") {
 		escapes := strings.ToLower(strings.ReplaceAll(string(raw), `\\`, ""))
 		if strings.Count(text, "\ufffd") > strings.Count(escapes, "\ufffd")+strings.Count(escapes, `\ufffd`) {
-			return "", s.in.At(0, errHalfSurrogate)
+			return "", errHalfSurrogate
 		}
 	}
 	return text, nil

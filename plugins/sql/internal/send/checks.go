@@ -157,10 +157,13 @@ func (p *plan) describe() string {
 	for _, name := range p.statement.Names {
 		param := p.parameters[name]
 		source := param.template.String()
-		if param.body {
+		switch {
+		case param.body:
 			source = "the body"
-		} else if param.path != nil {
-			source = param.path.String()
+		case param.path != nil:
+			source = param.path.Rooted()
+		case param.constant != nil:
+			source = "a constant"
 		}
 		sources = append(sources, fmt.Sprintf(":%s from %s", name, source))
 	}

@@ -13,15 +13,44 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/invopop/jsonschema"
+
+	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
+// Source is an entry of parameters: a string, or a constant in the form {value: JSON}.
+type Source struct{ json.RawMessage }
+
+// constant returns the JSON of a constant. Without a value, it is null, because a table leaves out
+// an optional column.
+func (s Source) constant() (raw []byte, ok bool) {
+	var members map[string]json.RawMessage
+	if json.Unmarshal(s.RawMessage, &members) != nil || members == nil {
+		return nil, false
+	}
+	if len(members) == 0 {
+		return []byte("null"), true
+	}
+	return members["value"], len(members) == 1 && members["value"] != nil
+}
+
+// JSONSchema allows both forms.
+func (Source) JSONSchema() *jsonschema.Schema {
+	constant := &jsonschema.Schema{Type: "object", Properties: jsonschema.NewProperties(), AdditionalProperties: jsonschema.FalseSchema}
+	constant.Properties.Set("value", &jsonschema.Schema{Description: "Constant to bind. Default: NULL."})
+	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{{Type: "string"}, constant}}
+}
+
 // parameter describes where a statement's parameter gets its value: from the body, from the JSON
-// field at path, or else from the template.
+// field at path, from a constant, or else from the template.
 type parameter struct {
-	body     bool
-	path     jsonPath
+	body bool
+	path jsonscan.Path
+	// field is the index of path in the plan's fields.
+	field    int
+	constant *database.Value
 	template sdk.Template
 
 	// kind is the declared type, or Null if the value keeps its own.
@@ -43,17 +72,25 @@ func (p Properties) parameter(name string) (param parameter, err error) {
 			return param, sdk.PropertyErrorf("types", "%s is %q; use one of: %s", name, declared, strings.Join(slices.Sorted(maps.Keys(types)), ", "))
 		}
 	}
-	switch source, listed := p.Parameters[name]; {
+	source, listed := p.Parameters[name]
+	constant, isConstant := source.constant()
+	var text string
+	_ = json.Unmarshal(source.RawMessage, &text) // anything else gets the error below
+	switch {
 	case !listed:
-		param.path = jsonPath{name}
-	case source == "body":
+		param.path = jsonscan.Keys(name)
+	case isConstant:
+		var v database.Value
+		v, err = param.fromJSON(constant)
+		param.constant = &v
+	case text == "body":
 		param.body = true
-	case strings.HasPrefix(source, "$"):
-		param.path, err = parsePath(source)
-	case strings.Contains(source, "{{"):
-		param.template, err = sdk.ParseTemplate(source)
+	case strings.HasPrefix(text, "$"):
+		param.path, err = parsePath(text)
+	case strings.Contains(text, "{{"):
+		param.template, err = sdk.ParseTemplate(text)
 	default: // most likely a field or property without its markers
-		err = errors.New("use body, a JSON path such as $.amount, or a property such as {{custom.order}}; write constants in the statement")
+		err = errors.New("use body, a JSON path such as $.amount, a property such as {{custom.order}}, or a constant such as {value: EUR}")
 	}
 	if err != nil {
 		return param, sdk.PropertyErrorf("parameters", "%s: %v", name, err)
@@ -65,7 +102,8 @@ func (p Properties) parameter(name string) (param parameter, err error) {
 type row struct {
 	message *sdk.Message
 	body    []byte
-	fields  *document
+	// fields has the JSON at each of the plan's fields, or nil.
+	fields [][]byte
 }
 
 // errMissing is wrapped by the error for a field that does not exist.
@@ -96,7 +134,9 @@ func (p parameter) value(r row) (database.Value, error) {
 	case p.body:
 		return convert(string(r.body), p.kind)
 	case p.path != nil:
-		return p.fieldValue(r.fields)
+		return p.fieldValue(r.fields[p.field])
+	case p.constant != nil:
+		return *p.constant, nil
 	}
 	received, err := time.Parse(time.RFC3339Nano, r.message.Context["fairlead.received_at"])
 	if err != nil {
@@ -112,13 +152,18 @@ func (p parameter) value(r row) (database.Value, error) {
 	return database.Value{}, fmt.Errorf("a property in %s %w", p.template, errMissing)
 }
 
-func (p parameter) fieldValue(fields *document) (database.Value, error) {
-	raw, err := fields.find(p.path)
+func (p parameter) fieldValue(raw []byte) (database.Value, error) {
 	switch {
-	case errors.Is(err, errMissing) && p.optional:
+	case raw != nil:
+		return p.fromJSON(raw)
+	case p.optional:
 		return database.Value{}, nil
-	case err != nil:
-		return database.Value{}, err
+	}
+	return database.Value{}, fmt.Errorf("field %s %w", p.path.Rooted(), errMissing)
+}
+
+func (p parameter) fromJSON(raw []byte) (database.Value, error) {
+	switch {
 	case string(raw) == "null":
 		return database.Value{}, nil
 	case p.kind == database.JSON:

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -18,7 +19,7 @@ type Properties struct {
 	database.Connection
 
 	Statement  string            `json:"statement" destination:"true" jsonschema:"required,minLength=1" jsonschema_description:"Statement or procedure call to run for each message or row, with parameters written as :name."`
-	Parameters map[string]string `json:"parameters,omitempty" jsonschema_description:"Source of each parameter: body, a JSON path such as $.payment.amount, or text with properties such as {{custom.order}}. A parameter that is not listed takes the JSON field of the same name."`
+	Parameters map[string]Source `json:"parameters,omitempty" jsonschema_description:"Source of each parameter: body, a JSON path such as $.payment.amount, text with properties such as {{custom.order}}, or a constant such as {value: EUR}. A parameter that is not listed takes the JSON field of the same name."`
 	Types      map[string]string `json:"types,omitempty" jsonschema_description:"Type of each parameter that needs a conversion, or whose type the server cannot deduce: binary (the raw body, or base64 from elsewhere), instant (RFC 3339 with a zone), integer, decimal, boolean, json, xml or text."`
 	Optional   []string          `json:"optional,omitempty" jsonschema_description:"Parameters that are NULL if their field or property is missing. If any other is missing, the message is suspended."`
 	Rows       string            `json:"rows,omitempty" jsonschema_description:"JSON path of an array, such as $ or $.lines. The statement runs once for each element, all in one transaction, and the parameters' paths start at the element."`
@@ -43,11 +44,12 @@ type plan struct {
 	statement  *database.Statement
 	parameters map[string]parameter
 	// rows is the path of the array, or nil if the message is one row.
-	rows       jsonPath
+	rows       jsonscan.Path
 	maxRowSize int64
-	// readsBody and readsFields say what the parameters need.
-	readsBody, readsFields bool
-	ifNoRows               string
+	// readsBody and fields say what the parameters need.
+	readsBody bool
+	fields    []jsonscan.Path
+	ifNoRows  string
 	// needsRows means that the statement must match a row. returning means that the statement returns the rows it matches.
 	needsRows, returning bool
 }
@@ -86,8 +88,11 @@ func (p Properties) compile() (*plan, error) {
 			continue
 		}
 		declared[name] = param.kind
+		if param.path != nil {
+			param.field, c.fields = len(c.fields), append(c.fields, param.path)
+		}
 		c.parameters[name] = param
-		c.readsBody, c.readsFields = c.readsBody || param.body, c.readsFields || param.path != nil
+		c.readsBody = c.readsBody || param.body
 	}
 	statement.Declare(declared)
 	if c.readsBody && p.Rows != "" {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/sqltest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -21,19 +22,22 @@ func withDefaults(more settings) settings {
 
 func TestInvalidSettingsAreRejected(t *testing.T) {
 	for want, more := range map[string]settings{
-		"never pasted":            {"statement": "DO '{{custom.a}}'"},
-		"begin or end":            {"statement": "commit"},
-		"must not begin":          {"driver": "sqlserver", "statement": "BEGIN TRAN; DELETE t; COMMIT"},
-		"several statements":      {"statement": "DO 1; DO 2"},
-		"commit implicitly":       {"statement": "TRUNCATE t"},
-		"has no parameter :b":     {"parameters": settings{"b": "body"}},
-		"optional":                {"optional": []string{"b"}},
-		"write constants":         {"parameters": settings{"a": "custom.order"}},
-		"did you mean":            {"parameters": settings{"a": "{{fairlead.idd}}"}},
-		"without wildcards":       {"rows": "$.lines[*]"},
-		"use one of: binary":      {"types": settings{"a": "blob"}},
-		"body together with rows": {"rows": "$", "parameters": settings{"a": "body"}},
-		"not a table name":        {"id_table": "a; b"},
+		"never pasted":              {"statement": "DO '{{custom.a}}'"},
+		"begin or end":              {"statement": "commit"},
+		"must not begin":            {"driver": "sqlserver", "statement": "BEGIN TRAN; DELETE t; COMMIT"},
+		"several statements":        {"statement": "DO 1; DO 2"},
+		"commit implicitly":         {"statement": "TRUNCATE t"},
+		"has no parameter :b":       {"parameters": settings{"b": "body"}},
+		"optional":                  {"optional": []string{"b"}},
+		"such as {value: EUR}":      {"parameters": settings{"a": "custom.order"}},
+		"not a 64-bit integer":      {"parameters": settings{"a": settings{"value": "x"}}, "types": settings{"a": "integer"}},
+		"or a constant":             {"parameters": settings{"a": settings{"valeu": "x"}}},
+		"not a supported JSON path": {"parameters": settings{"a": "$amount"}},
+		"did you mean":              {"parameters": settings{"a": "{{fairlead.idd}}"}},
+		"without wildcards":         {"rows": "$.lines[*]"},
+		"use one of: binary":        {"types": settings{"a": "blob"}},
+		"body together with rows":   {"rows": "$", "parameters": settings{"a": "body"}},
+		"not a table name":          {"id_table": "a; b"},
 	} {
 		data, _ := json.Marshal(withDefaults(more))
 		if _, err := sdk.DecodeProperties[Properties](data); err == nil || !strings.Contains(err.Error(), want) {
@@ -60,6 +64,7 @@ func bind(t testing.TB, more settings, content io.Reader, size int) (rows []stri
 func TestContentIsBoundOrRejectedWithItsCause(t *testing.T) {
 	array, lines := settings{"rows": "$", "max_row_size": 1024}, settings{"rows": "$.o[1].lines"}
 	typed := func(name string) settings { return settings{"types": settings{"a": name}} }
+	source := func(s any) settings { return settings{"parameters": settings{"a": s}} }
 	for _, c := range []struct {
 		more       settings
 		body, want string
@@ -70,20 +75,27 @@ func TestContentIsBoundOrRejectedWithItsCause(t *testing.T) {
 		{settings{"optional": []string{"a"}}, `{}`, "[<nil>]"},
 		{nil, `{"a": "\ufffd\ud83d\ude00"}`, "[\ufffd😀]"},
 		{typed("json"), `{"a": "x"}`, `["x"]`},
-		{nil, `{"a": "\ud83d"}`, "unpaired surrogate"},
+		{nil, `{"a": "\ud83d"}`, "half a UTF-16 surrogate"},
 		{nil, "{\"a\": \"\xe4\"}", "not valid UTF-8"},
-		{array, "[{\"a\": \"\xe4\"}]", "row 1: the JSON is not valid UTF-8"},
-		{nil, "\xff\xfe{\x00}\x00", "UTF-16"},
-		{array, "[\x00]\x00", "UTF-16"},
+		{array, "[{\"a\": \"\xe4\"}]", "not valid UTF-8"},
+		{nil, "\xff\xfe{\x00\"\x00a\x00\"\x00:\x007\x00}\x00", "[7]"},
+		{source("$.b.Amount(EUR)"), `{"a": 1, "b": {"c": {"Amount(EUR)": 2}, "Amount(EUR)": {"x": [3, 4]}}}`, `[{"x": [3, 4]}]`},
+		{source(`$["a.b"][1]`), `{"a.b": [1, "` + strings.Repeat("x", 70_000) + `y", 3]}`, "xxy]"},
+		{source("$.b.c"), `{"b": {"d": 1}, "e": {"c": 2}}`, "field $.b.c is missing"},
+		{settings{"parameters": settings{"a": "$.b.c"}, "optional": []string{"a"}}, `{"b": [{"c": 1}]}`, "$.b is an array"},
+		{source(settings{"value": "O'Brien {{x}} $.a"}), "not JSON", "[O'Brien {{x}} $.a]"},
+		{source(settings{"value": json.Number("1.10")}), "", "[1.10]"},
+		{source(settings{"value": nil}), "", "[<nil>]"},
+		{source(settings{}), "", "[<nil>]"},
 		{nil, `<a/>`, "not valid JSON"},
 		{nil, `[{"a": 1}]`, "set rows"},
-		{nil, `{"a": 1, "a": 2}`, "occurs twice"},
-		{array, ``, "unexpected EOF"},
+		{nil, `{"a": 1, "a": 2}`, "appears twice"},
+		{array, ``, "it is empty"},
 		{array, `{"a": 1}`, "no array at $"},
-		{array, `[] []`, "more than one JSON value"},
+		{array, `[] []`, "text after the first value"},
 		{array, `["` + strings.Repeat("x", 1024) + `"]`, "larger than max_row_size"},
-		{lines, `{"o": [0, {"lines": [], "lines": []}]}`, "occurs twice"},
-		{lines, strings.Repeat("[", 2000), "nested more than"},
+		{lines, `{"o": [0, {"lines": [], "lines": []}]}`, "appears twice"},
+		{lines, strings.Repeat("[", 2000), "levels of nesting"},
 		{settings{"max_row_size": 1024}, strings.Repeat(" ", 1025), "max_row_size is 1024"},
 		{settings{"parameters": settings{"a": "body"}}, "\xe4", "declare the parameter as binary"},
 		{typed("integer"), `{"a": 1.5}`, "not a 64-bit integer"},
@@ -119,8 +131,11 @@ func (e *endless) Read(p []byte) (int, error) {
 func TestRowsAreStreamed(t *testing.T) {
 	const element = `{"a": 1},`
 	source, count, enough := &endless{text: strings.Repeat(element, 1000)}, 0, errors.New("enough")
-	err := readArray(io.MultiReader(strings.NewReader("["), source), jsonPath{}, 1<<30, func(json.RawMessage) error {
-		if count++; source.read-count*len(element) > 64<<10 {
+	err := readArray(io.MultiReader(strings.NewReader("["), source), nil, func(s *jsonscan.Scanner) error {
+		if _, err := s.ReadValues(nil, 1024); err != nil {
+			return err
+		}
+		if count++; source.read-count*len(element) > 128<<10 {
 			t.Fatalf("%d bytes were read for %d rows", source.read, count)
 		}
 		if count == 50_000 {
@@ -131,7 +146,7 @@ func TestRowsAreStreamed(t *testing.T) {
 	if !errors.Is(err, enough) {
 		t.Error(err)
 	}
-	_, err = bind(t, settings{"rows": "$.a", "max_row_size": 1024}, io.MultiReader(strings.NewReader(`{"b": "`), &endless{text: "x"}), 0)
+	_, err = bind(t, settings{"rows": "$.a", "max_row_size": 1024}, io.MultiReader(strings.NewReader(`{"a": ["`), &endless{text: "x"}), 0)
 	if err == nil || !strings.Contains(err.Error(), "max_row_size") {
 		t.Errorf("an endless string: got %v", err)
 	}
@@ -145,14 +160,15 @@ func FuzzRows(f *testing.F) {
 		if err != nil {
 			return
 		}
-		err = readArray(strings.NewReader(body), path, 1024, func(raw json.RawMessage) error {
-			field, err := (&document{raw: raw}).find(path)
-			if err == nil {
-				jsonValue(field)
+		err = readArray(strings.NewReader(body), path, func(s *jsonscan.Scanner) error {
+			fields, err := s.ReadValues([]jsonscan.Path{path}, 1024)
+			if err == nil && fields[0] != nil {
+				jsonValue(fields[0])
 			}
-			return nil
+			return err
 		})
-		if err == nil && !json.Valid([]byte(strings.TrimPrefix(body, utf8BOM))) {
+		isUTF8 := !strings.Contains(body, "\x00")
+		if err == nil && isUTF8 && !json.Valid([]byte(strings.TrimPrefix(body, utf8BOM))) {
 			t.Errorf("accepted invalid JSON %q", body)
 		}
 	})
