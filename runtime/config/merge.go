@@ -241,7 +241,7 @@ func (t *tree) node() *yaml.Node {
 		n.SetString(fmt.Sprint(t.value))
 	}
 	if t.written != "" && t.value != nil {
-		n.Value, n.Tag = t.written, "" // preserves spellings such as 0640 and 1e3
+		n.Value, n.Tag, n.Style = t.written, "", 0 // preserves spellings such as 0640 and 1e3
 	}
 	return n
 }

@@ -278,3 +278,72 @@ func BenchmarkParseTable(b *testing.B) {
 		})
 	}
 }
+
+// expandCell returns the expansion of a port's settings for one cell, c, or its errors.
+func expandCell(cell, port string) string {
+	out, err := Expand("app.yaml", fmt.Appendf(nil, "tables: {t: {rows: {a: {c: %s}}}}\nsend_ports: {p: {for_each: t, %s}}", cell, port))
+	if err != nil {
+		return err.Error()
+	}
+	return string(out)
+}
+
+func TestCellReachesAnAdapterAsItWasTyped(t *testing.T) {
+	for cell, want := range map[string]string{
+		"+4930123456": `"+4930123456"`, "12E3": `"12E3"`, "0x1F": `"0x1F"`, "1_000": `"1_000"`, "007": `"007"`,
+		"40123450000091234567890": `"40123450000091234567890"`, "[+49, {a: 1.10}]": `["+49",{"a":1.10}]`,
+		"1.10": "1.10", "0.1234567890123456789": "0.1234567890123456789", "-5": "-5", "2.5": "2.5", "9007199254740993": "9007199254740993", "true": "true",
+	} {
+		d := mustParse(t, fmt.Sprintf(`
+tables: {t: {rows: {a: {c: %s}}}}
+receive_locations: {in: {adapter: ftp, endpoint: {address: a}, to: [out-a]}}
+send_ports: {out: {for_each: t, adapter: file, endpoint: {v: "${row:c}"}}}`, cell))
+		if got := asJSON(t, d.SendPorts["out-a"].Endpoint["v"]); got != want {
+			t.Errorf("%s: got %s, want %s", cell, got, want)
+		}
+	}
+	if got := expandCell("1.10", `endpoint: {v: "${row:c}"}`); !strings.Contains(got, "v: 1.10\n") {
+		t.Errorf("the expansion has another value:\n%s", got)
+	}
+}
+
+func TestCellStaysOneValueInAQuery(t *testing.T) {
+	for _, c := range []struct{ url, cell, want string }{
+		{"https://h/in?buyer=${row:c}&x=1", `"C&A+B #1; 5%"`, "https://h/in?buyer=C%26A%2BB%20%231%3B%205%25&x=1"},
+		{"${env:BASE}&buyer=a-${row:c}", "C&A", "&buyer=a-C%26A"},
+		{"https://h/?a=${row:c}", `"a@b.example/c:d"`, "?a=a@b.example/c:d"},
+		{"https://h/?a=${row:c}", `"${secret:key}+{{ custom.id }}"`, "?a=${secret:key}%2B{{ custom.id }}"},
+		{"https://h/?a=${row:c}", "C%26A", "write the value itself"},
+		{"https://h/?${row:c}", "a=1&b=C%26A", "?a=1&b=C%26A"},
+		{"https://h/${row:c}?a=1", "C&A/in", "/C&A/in?a=1"},
+	} {
+		if got := expandCell(c.cell, fmt.Sprintf("endpoint: {url: %q}", c.url)); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+func TestCellNeverBecomesSQL(t *testing.T) {
+	const refused = `set parameters: {name: {value: "${row:COLUMN}"}}`
+	for _, c := range []struct{ setting, sql, cell, want string }{
+		{"statement", "VALUES ('${row:c}')", "O'Brien Ltd", "VALUES ('O''Brien Ltd')"},
+		{"query", "WHERE a = 'it''s ${row:c}'", "O'Brien", "'it''s O''Brien'"},
+		{"statement", "INSERT INTO shop.orders_${row:c} VALUES (1)", "eu_2", "shop.orders_eu_2 "},
+		{"statement", `INSERT INTO "${row:c}" VALUES (1)`, "Order Lines", `"Order Lines"`},
+		{"statement", "VALUES (10 - ${row:c})", "-5.5", "10 - -5.5"},
+		{"statement", "VALUES (10-${row:c})", "-5", refused},
+		{"statement", "VALUES (${row:c})", `"1,5"`, refused},
+		{"statement", "-- the partner's row\nVALUES (${row:c}, 'a')", "1 OR 2", refused},
+		{"statement", "VALUES ('${row:c}')", `'a\'`, refused},
+		{"statement", "VALUES (1) /* ${row:c} */", `"a */ b"`, refused},
+		{"query", "SELECT * FROM orders_${row:c}", "acme-eu", "make the whole query a column"},
+		{"query", "${row:c}", "SELECT * FROM a WHERE b = 'c'", "SELECT * FROM a WHERE b = 'c'"},
+	} {
+		if got := expandCell(c.cell, fmt.Sprintf("adapter: sql, endpoint: {%s: %q}", c.setting, c.sql)); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+	if got := expandCell("a b", `adapter: http, endpoint: {query: "x ${row:c}"}`); !strings.Contains(got, "x a b") {
+		t.Errorf("another adapter's query: got %s", got)
+	}
+}

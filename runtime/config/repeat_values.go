@@ -11,13 +11,9 @@ import (
 
 var (
 	// rowUse matches ${row} and ${row:COLUMN}, and their escaped forms with a second dollar sign.
-	rowUse = regexp.MustCompile(`\$?\$\{row(?::[^${}]*)?\}`)
-	// celText matches the comments and string literals of a CEL expression. Its group matches a raw string.
-	celText = regexp.MustCompile(`(?s)//[^\n]*` +
-		`|(\b[bB]?[rR](?:""".*?"""|'''.*?'''|"[^"\n]*"|'[^'\n]*'))` +
-		`|"""(?:\\.|[^\\])*?"""|'''(?:\\.|[^\\])*?'''|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'`)
-	leadingZero = regexp.MustCompile(`^0[0-9]+$`)
-	celEscaper  = strings.NewReplacer(`\`, `\\`, `"`, `\"`, `'`, `\'`, "\n", `\n`, "\r", `\r`)
+	rowUse       = regexp.MustCompile(`\$?\$\{row(?::[^${}]*)?\}`)
+	leadingZero  = regexp.MustCompile(`^0[0-9]+$`)
+	plainDecimal = regexp.MustCompile(`^-?(0|[1-9][0-9]*)\.[0-9]+$`)
 )
 
 // scalar returns a copy of a scalar with a row's values. It is nil if the row lacks an optional column.
@@ -38,17 +34,44 @@ func (r *repeater) scalar(written *tree, p keyPath, row *tableRow) *tree {
 		if cell == nil || isEmpty(cell) {
 			return nil
 		}
-		return cell.copyTo(written.key, written.at)
+		value := cell.copyTo(written.key, written.at)
+		value.keepSpelling(p)
+		return value
 	}
 	out.written = r.text(text, p, row)
 	out.value = out.written
 	return &out
 }
 
+// keepSpelling changes the numbers that an adapter or step would not get as they were typed. A decimal
+// such as 1.10 keeps its digits. Any other, such as +4930123456 or 12E3, becomes text.
+func (t *tree) keepSpelling(p keyPath) {
+	for key, field := range t.fields {
+		field.keepSpelling(p.with(key))
+	}
+	for _, item := range t.items {
+		item.keepSpelling(p)
+	}
+	switch t.value.(type) {
+	case int64, uint64, float64:
+		encoded, _ := json.Marshal(t.value) // it is finite
+		switch {
+		case !isPluginSetting(p), t.text() == string(encoded):
+		case plainDecimal.MatchString(t.written):
+			t.value = json.Number(t.written)
+		default:
+			t.value = t.text()
+		}
+	}
+}
+
+func isPluginSetting(p keyPath) bool {
+	return len(p) > 2 && (slices.Contains(p[2:], "endpoint") || slices.Contains(p[2:], "with"))
+}
+
 // isExpression reports whether a path leads to one of the deployment's own CEL expressions.
 func isExpression(p keyPath) bool {
-	isPluginSetting := len(p) > 2 && (slices.Contains(p[2:], "endpoint") || slices.Contains(p[2:], "with"))
-	return !isPluginSetting && (p[len(p)-1] == "when" || p[len(p)-1] == "order_by")
+	return !isPluginSetting(p) && (p[len(p)-1] == "when" || p[len(p)-1] == "order_by")
 }
 
 // cell returns the value that a use stands for, or nil after an error.
@@ -77,7 +100,7 @@ func (r *repeater) cell(use string, p keyPath, row *tableRow) *tree {
 // text replaces the uses within a longer text.
 func (r *repeater) text(text string, p keyPath, row *tableRow) string {
 	var out strings.Builder
-	format := formatterOf(text, p)
+	format := r.formatterOf(text, p)
 	end := 0
 	for _, at := range rowUse.FindAllStringIndex(text, -1) {
 		use := text[at[0]:at[1]]
@@ -90,72 +113,18 @@ func (r *repeater) text(text string, p keyPath, row *tableRow) string {
 		if cell == nil {
 			continue
 		}
-		value, ok := format(cell, at[0])
+		value, refusal := format(cell, at[0])
 		switch {
 		case isEmpty(cell):
 			r.refuse(p, row, `give it a value, such as ""`, "%s is null and cannot be part of a string", use)
-		case !ok && cell.kind != scalarKind:
+		case cell.kind != scalarKind && (refusal != nil || !isExpression(p)):
 			r.refuse(p, row, "use it as the whole value", "%s is %s and cannot be part of a string", use, describe(cell.plain(), ""))
-		case !ok:
-			r.refuse(p, row, "remove that character, or use the column only as a whole value", "%s contains a quote, backslash or line break, which could end a quoted part of this text", use)
+		case refusal != nil:
+			r.refuse(p, row, refusal.remedy, "%s %s", use, refusal.problem)
 		}
 		out.WriteString(value)
 	}
 	return out.String() + text[end:]
-}
-
-// formatter returns the text for a value at an offset, and false if it would not stay one value there.
-// Its calls must have increasing offsets.
-type formatter func(cell *tree, offset int) (string, bool)
-
-func formatterOf(text string, p keyPath) formatter {
-	if isExpression(p) {
-		return celFormatter(text)
-	}
-	// The text may be in any language, so a value cannot be escaped.
-	var unsafe string
-	for _, quote := range []string{`"`, "'", "`"} {
-		if strings.Contains(text, quote) {
-			unsafe += quote + "\\\r\n"
-		}
-	}
-	return func(cell *tree, _ int) (string, bool) {
-		return cell.text(), cell.kind == scalarKind && !strings.ContainsAny(cell.text(), unsafe)
-	}
-}
-
-// celFormatter escapes a value within a string literal, and writes it as a literal elsewhere.
-func celFormatter(expression string) formatter {
-	literals := celText.FindAllStringSubmatchIndex(expression, -1)
-	return func(cell *tree, offset int) (string, bool) {
-		for len(literals) > 0 && literals[0][1] <= offset {
-			literals = literals[1:]
-		}
-		if len(literals) == 0 || literals[0][0] > offset {
-			return celLiteral(cell), true
-		}
-		escaped := celEscaper.Replace(cell.text())
-		isRaw := literals[0][2] >= 0
-		return escaped, cell.kind == scalarKind && (!isRaw || escaped == cell.text())
-	}
-}
-
-func celLiteral(t *tree) string {
-	if text, isText := t.value.(string); isText {
-		return `"` + celEscaper.Replace(text) + `"`
-	}
-	switch t.kind {
-	case listKind:
-		var items []string
-		for _, item := range t.items {
-			items = append(items, celLiteral(item))
-		}
-		return "[" + strings.Join(items, ", ") + "]"
-	case mapKind:
-		data, _ := json.Marshal(t.plain()) // it came from a file
-		return string(data)
-	}
-	return t.text()
 }
 
 // text returns a scalar as the user typed it.

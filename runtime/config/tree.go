@@ -35,7 +35,7 @@ type tree struct {
 	keys    []string // of a map, in the file's order
 	fields  map[string]*tree
 	items   []*tree
-	value   any // of a scalar: string, bool, int64, uint64, float64 or nil
+	value   any // of a scalar: string, bool, int64, uint64, float64, nil, or json.Number from a table
 	// written is the original spelling of a value that is not a string, such as 0640 for 416.
 	written string
 	// movedFrom is the path in the file of a value that a table or batch has put elsewhere.
