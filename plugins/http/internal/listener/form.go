@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/fairlead-io/fairlead/plugins/http/internal/inspect"
+	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 	"github.com/fairlead-io/fairlead/plugins/internal/mimebase64"
 )
 
@@ -91,7 +91,7 @@ func readForm(r io.Reader, boundary string, b *body) (*form, error) {
 }
 
 func (f *form) add(p *multipart.Part, b *body) error {
-	params := inspect.Disposition(p.Header.Get("Content-Disposition"))
+	params := parts.Disposition(p.Header.Get("Content-Disposition"))
 	field, contentType := params["name"], p.Header.Get("Content-Type")
 	name, isFile := params["filename"]
 	switch label := field + " " + name + " " + contentType; {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/plugins/http/internal/inspect"
+	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -102,7 +103,7 @@ func (f *fetcher) fileName(r *response) string {
 	if extension := path.Ext(name); len(extension) < 2 || len(extension) > 8 {
 		name = "document"
 	}
-	params := inspect.Disposition(r.Header.Get("Content-Disposition"))
+	params := parts.Disposition(r.Header.Get("Content-Disposition"))
 	return itemcontext.PathElement(cmp.Or(params["filename"], name))
 }
 

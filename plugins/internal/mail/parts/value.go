@@ -41,6 +41,16 @@ func parseValue(field string) (value string, params map[string]param) {
 	}
 }
 
+// Disposition returns the decoded parameters of a Content-Disposition header, by lower-case name.
+func Disposition(field string) map[string]string {
+	_, params := parseValue(field)
+	decoded := map[string]string{}
+	for name, p := range params {
+		decoded[name] = p.decode("")
+	}
+	return decoded
+}
+
 // skipSeparators skips the whitespace, separators and comments before a value.
 func skipSeparators(s string) string {
 	for {
