@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -51,7 +51,7 @@ func (e Env) SavePosition(ctx context.Context, data []byte, position string) err
 	if len(data) > MaxCheckpoint {
 		return fmt.Errorf("the checkpoint has %d bytes; the limit is %d", len(data), MaxCheckpoint)
 	}
-	position = strings.ToValidUTF8(position[:min(len(position), protocol.MaxPosition)], "")
+	position = plaintext.Cut(position, protocol.MaxPosition)
 	_, err := e.checkpoints.askCheckpoint(ctx, &adapterpb.Checkpoint{Save: true, Data: data, Position: position})
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -129,11 +130,7 @@ func wireError(err error) *adapterpb.Error {
 }
 
 func errorText(err error) string {
-	text := escapeInvalid(err.Error())
-	if len(text) <= maxErrorBytes {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxErrorBytes], "") + "..."
+	return plaintext.Shorten(escapeInvalid(err.Error()), maxErrorBytes)
 }
 
 // sdkMessage converts a protocol message for a sink. g tracks the part that is still being read

@@ -10,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 // print writes v as JSON or YAML, or calls table to render it as text.
@@ -158,7 +160,7 @@ func (p *page) fit(text string, width int) string {
 	if !p.terminal || p.wide {
 		return text
 	}
-	return truncate(text, width)
+	return plaintext.Fit(text, width)
 }
 
 // section writes a title and a table under it, with an empty line before it.

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 const (
@@ -76,7 +77,7 @@ func (c *cli) startProgress(ctx context.Context, label string, detail func(conte
 				text = detail(ctx)
 			}
 			line := fmt.Sprintf("%s (%s)%s", label, time.Since(start).Truncate(time.Second), withReason(text))
-			fmt.Fprint(out, eraseLine+truncate(sanitize(line), width))
+			fmt.Fprint(out, eraseLine+plaintext.Fit(sanitize(line), width))
 			if !pause.For(ctx, progressInterval) {
 				return
 			}

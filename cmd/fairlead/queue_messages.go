@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -61,7 +62,7 @@ func renderQueueMessages(p *page, messages []api.QueueMessage) {
 	var rows [][]cell
 	for _, m := range messages {
 		rows = append(rows, []cell{{fmt.Sprint(m.Sequence), bold}, {text: localTime(&m.Stored)}, {text: fmt.Sprint(m.Size)},
-			{text: truncate(sanitize(string(m.Data)), previewWidth)}})
+			{text: plaintext.Fit(sanitize(string(m.Data)), previewWidth)}})
 	}
 	p.section("MESSAGES", []string{"SEQUENCE", "STORED", "BYTES", "CONTENT"}, rows)
 }

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/fairlead-io/fairlead/internal/lib/errtext"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 const (
@@ -44,7 +45,7 @@ func narrow(header []string, rows [][]cell, limit int) ([]string, [][]cell) {
 	}
 	if lineWidth(widthsOf(header, rows), minCellWidth) > limit {
 		for i, width := range widthsOf(make([]string, len(header)), rows) {
-			header[i] = truncate(header[i], max(width, minHeaderWidth))
+			header[i] = plaintext.Fit(header[i], max(width, minHeaderWidth))
 		}
 	}
 	truncateCells(rows, widthsOf(header, rows), limit)
@@ -67,16 +68,9 @@ func truncateCells(rows [][]cell, width []int, limit int) {
 	}
 	for _, row := range rows {
 		for i := range row {
-			row[i].text = truncate(row[i].text, width[i])
+			row[i].text = plaintext.Fit(row[i].text, width[i])
 		}
 	}
-}
-
-func truncate(text string, width int) string {
-	if letters := []rune(text); len(letters) > width {
-		return string(letters[:width-1]) + "…"
-	}
-	return text
 }
 
 // widthsOf returns the width of each column, in characters.
@@ -135,7 +129,7 @@ func truncateErrors(header []string, rows [][]cell) (errs []rowError) {
 		for _, row := range rows {
 			if row[i].text != "-" {
 				errs = append(errs, rowError{row[0].text, row[i].text})
-				row[i].text = truncate(row[i].text, maxErrorWidth)
+				row[i].text = plaintext.Fit(row[i].text, maxErrorWidth)
 			}
 		}
 	}

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/cms"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/plugins/as2/internal/keys"
 	"github.com/fairlead-io/fairlead/plugins/as2/internal/smime"
-	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -96,7 +96,7 @@ func (s *sink) pack(m *sdk.Message, a attempt, scratch *smime.Scratch) (*outgoin
 	}
 	out.body = entity.Body
 	out.header = newHeader(s.props.ID, s.props.Partner.ID, out.id, entity)
-	out.header.Set("Subject", mime.QEncoding.Encode("utf-8", parts.OneLine(a.subject)))
+	out.header.Set("Subject", mime.QEncoding.Encode("utf-8", plaintext.OneLine(a.subject)))
 	if s.props.MDN != none {
 		out.header.Set("Disposition-Notification-To", "as2@fairlead.invalid") // required, but never used as an address
 	}

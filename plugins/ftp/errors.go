@@ -10,6 +10,7 @@ import (
 	ftpclient "github.com/jlaffaye/ftp"
 
 	"github.com/fairlead-io/fairlead/internal/contract/logins"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
@@ -180,7 +181,5 @@ func truncateError(err error) error {
 
 type truncatedError struct{ err error }
 
-func (b *truncatedError) Error() string {
-	return strings.ToValidUTF8(b.err.Error()[:errorMax], "") + "..."
-}
+func (b *truncatedError) Error() string { return plaintext.Shorten(b.err.Error(), errorMax) }
 func (b *truncatedError) Unwrap() error { return b.err }

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"strings"
-	"unicode"
-
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/plugins/internal/hl7"
 )
 
@@ -66,10 +64,5 @@ func (h header) properties() map[string]string { return hl7.Header(h).Properties
 
 // printable converts a peer's text to one short line of valid UTF-8.
 func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, text[:min(len(text), maxValueBytes)])
+	return plaintext.OneLine(text[:min(len(text), maxValueBytes)])
 }

@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	gomail "github.com/emersion/go-message/mail"
 	"github.com/emersion/go-message/textproto"
@@ -23,6 +22,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/tracecontext"
 	"github.com/fairlead-io/fairlead/internal/lib/filename"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -197,14 +197,7 @@ func parseAddresses(text string) ([]*gomail.Address, error) {
 }
 
 // oneLine replaces control characters, which prevents header injection.
-func oneLine(s string) string {
-	return strings.TrimSpace(strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, s))
-}
+func oneLine(s string) string { return strings.TrimSpace(plaintext.OneLine(s)) }
 
 // measure computes the exact size, unless the content alone exceeds limit. This matters for
 // text, which is often much smaller than size estimates.

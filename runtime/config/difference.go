@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/lib/linediff"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -286,11 +287,7 @@ func displayed(v any, indent string) string {
 
 // brief formats a value for a sentence, truncating long ones.
 func brief(v any) string {
-	text := cmp.Or(displayed(v, ""), "empty")
-	if runes := []rune(text); len(runes) > longestValue {
-		return string(runes[:longestValue-1]) + "…"
-	}
-	return text
+	return plaintext.Fit(cmp.Or(displayed(v, ""), "empty"), longestValue)
 }
 
 func unionKeys(a, b map[string]any) []string {

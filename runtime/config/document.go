@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 // document holds a file during validation: its tree, its value and the findings.
@@ -241,12 +242,7 @@ func (d *document) failed() bool { return d.errors > 0 }
 
 // quoted returns text for a message: in quotes, escaped, shortened, and without a URL's credentials.
 func quoted(s string) string {
-	s = credential.HideURLs(s)
-	const most = 60
-	if r := []rune(s); len(r) > most {
-		s = string(r[:most]) + "..."
-	}
-	return strconv.Quote(s)
+	return strconv.Quote(plaintext.Shorten(credential.HideURLs(s), 63))
 }
 
 // describe returns a value's type and text for a message, a number as the user typed it.

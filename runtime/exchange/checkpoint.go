@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 	"sync"
 	"sync/atomic"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -81,7 +81,7 @@ func (c *checkpointStore) save(ctx context.Context, next *pb.Checkpoint) error {
 		return fmt.Errorf("the checkpoint has %d bytes; the limit is %d", len(next.GetData()), protocol.MaxCheckpoint)
 	}
 	if len(next.GetPosition()) > protocol.MaxPosition {
-		next.Position = strings.ToValidUTF8(next.GetPosition()[:protocol.MaxPosition], "")
+		next.Position = plaintext.Cut(next.GetPosition(), protocol.MaxPosition)
 	}
 	if err := c.committer.Commit(ctx, &pb.FateChange{Location: c.record, Change: &pb.FateChange_Checkpoint{Checkpoint: next}}); err != nil {
 		return fmt.Errorf("commit the checkpoint: %w", err)

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -205,9 +206,7 @@ func (i *instance) explain(err error, exited *ExitError) error {
 		stray = i.proc.firstStray
 	default:
 	}
-	if len(stray) > 80 {
-		stray = strings.ToValidUTF8(stray[:80], "") + "..."
-	}
+	stray = plaintext.Shorten(stray, 80)
 	onlyStrays := handshake == "" && stray != ""
 	exitedItself := exited != nil && !i.proc.killedByUs()
 	crashed := exitedItself && exited.Code != 0

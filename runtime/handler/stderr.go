@@ -16,6 +16,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 const (
@@ -160,10 +161,7 @@ type tail struct {
 }
 
 func (t *tail) add(line []byte) {
-	s := mask.Text(printable(line))
-	if len(s) > tailWidth {
-		s = strings.ToValidUTF8(s[:tailWidth], "") + "..."
-	}
+	s := plaintext.Shorten(mask.Text(printable(line)), tailWidth)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.panicked && (strings.HasPrefix(s, "panic: ") || strings.HasPrefix(s, "fatal error: ")) {

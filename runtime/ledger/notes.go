@@ -2,9 +2,10 @@ package ledger
 
 import (
 	"fmt"
-	"strings"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 // Kinds of notes. A note records an operator's command, or an incident, that leaves no other trace in the ledger.
@@ -28,9 +29,7 @@ const (
 const maxNote = 1000
 
 // TruncateNote shortens text to the length that a note may have.
-func TruncateNote(text string) string {
-	return strings.ToValidUTF8(text[:min(len(text), maxNote)], "")
-}
+func TruncateNote(text string) string { return plaintext.Cut(text, maxNote) }
 
 // note records an operator's command as an event. Polls and queue puts go to the item events, so
 // that a busy script does not evict the ownership history.

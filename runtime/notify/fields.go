@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 // maxBrief is Slack's limit for one text. Even if every byte is escaped, it also fits Teams's 28 KB.
@@ -68,7 +70,7 @@ func (r Report) brief() string {
 	const minShare = 80
 	share := max(minShare, maxBrief/len(lines)-1)
 	for i := range lines {
-		lines[i] = shorten(lines[i], share)
+		lines[i] = plaintext.Shorten(lines[i], share)
 	}
-	return shorten(strings.Join(lines, "\n"), maxBrief)
+	return plaintext.Shorten(strings.Join(lines, "\n"), maxBrief)
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 // Report is the content of one email or webhook request.
@@ -62,19 +64,10 @@ func NewReport(cluster, node string, begun, over []Line) Report {
 func withTitles(lines []Line) []Line {
 	out := make([]Line, len(lines))
 	for i, l := range lines {
-		l.Title = shorten(cmp.Or(l.Title, l.Text), maxTitle)
+		l.Title = plaintext.Shorten(cmp.Or(l.Title, l.Text), maxTitle)
 		out[i] = l
 	}
 	return out
-}
-
-// shorten cuts text to at most limit bytes.
-func shorten(text string, limit int) string {
-	const ellipsis = "..."
-	if len(text) <= limit {
-		return text
-	}
-	return strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
 }
 
 // oneLine keeps a file name from adding lines to a report.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"unicode"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -102,12 +102,7 @@ func displayName(claims map[string]any) string {
 	if called := text("preferred_username"); email == "" && called != "" {
 		name = called + " (" + name + ")"
 	}
-	name = strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return '_'
-		}
-		return r
-	}, name)
+	name = plaintext.Printable(name, '_')
 	if letters := []rune(name); len(letters) > maxName {
 		name = string(letters[:maxName])
 	}

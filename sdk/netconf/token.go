@@ -21,6 +21,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -292,5 +293,5 @@ func (t Tokens) clean(text string) string {
 		}
 	}
 	text = credential.Hide(text, secrets...)
-	return strings.ToValidUTF8(text[:min(len(text), textMax)], "")
+	return plaintext.Cut(text, textMax)
 }

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 // properties holds the adapter-specific settings of one endpoint. Reading a setting marks it as
@@ -135,13 +137,7 @@ func (p *properties) interval(name, unit string) time.Duration {
 }
 
 // shortened reduces text to one short line, for use in a comment or message.
-func shortened(text string) string {
-	text = oneLine(text)
-	if letters := []rune(text); len(letters) > 120 {
-		return string(letters[:119]) + "…"
-	}
-	return text
-}
+func shortened(text string) string { return plaintext.Fit(oneLine(text), 120) }
 
 // oneLine keeps text from breaking out of a comment.
 func oneLine(text string) string {

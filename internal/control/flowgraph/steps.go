@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -65,6 +66,6 @@ func (b *box) writeSteps(out *strings.Builder, indent float64, border string) {
 	fmt.Fprintf(out, `<path class="rule" d="M0 %dh%.0f" stroke="%s"/>`, boxHeight, b.w, border)
 	for i, line := range b.stepLines() {
 		fmt.Fprintf(out, `<text class="detail" x="%.0f" y="%d" fill="%s" font-size="11">%s</text>`,
-			indent, boxHeight+1+stepLineHeight*(i+1), dimColor, escape(shorten(line, 26)))
+			indent, boxHeight+1+stepLineHeight*(i+1), dimColor, escape(plaintext.Fit(line, 26)))
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 // Colors are attributes, so that a saved file needs no style sheet. The console overrides them by
@@ -91,7 +92,7 @@ func (b *box) write(out *strings.Builder) {
 	fmt.Fprintf(out, `<g class="box %s %s" transform="translate(%.0f %.0f)"><title>%s</title>`, b.Kind, b.Health.Level, b.x, top, escape(strings.Join(b.lines(), "\n")))
 	fmt.Fprintf(out, `<rect width="%.0f" height="%.0f" rx="%d" fill="%s" stroke="%s"/>`, b.w, b.h, radius, colors.fill, colors.border)
 	text := func(class string, x, y float64, color, attributes, content string, room int) {
-		fmt.Fprintf(out, `<text class="%s" x="%.0f" y="%.0f" fill="%s"%s>%s</text>`, class, x, y, color, attributes, escape(shorten(content, room)))
+		fmt.Fprintf(out, `<text class="%s" x="%.0f" y="%.0f" fill="%s"%s>%s</text>`, class, x, y, color, attributes, escape(plaintext.Fit(content, room)))
 	}
 	const bold, middle = ` font-weight="600" font-size="13"`, ` text-anchor="middle"`
 	if b.h == pillHeight {
@@ -197,13 +198,6 @@ func (p path) writeLine(out *strings.Builder) {
 	}
 	fmt.Fprintf(out, `<g class="edge %s"><title>%s</title><path class="line" d="%s" fill="none" stroke="%s" stroke-width="1.5"%s/><path class="arrow" d="M%.0f %.0fl%d -4v8z" fill="%[4]s"/></g>`+"\n",
 		class, escape(strings.Join(tooltip, ", ")), d.String(), color, dashes, x, y, back)
-}
-
-func shorten(text string, room int) string {
-	if runes := []rune(text); len(runes) > room {
-		return string(runes[:room-1]) + "…"
-	}
-	return text
 }
 
 // escape makes text safe in XML, which does not allow most control characters even if escaped.

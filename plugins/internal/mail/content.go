@@ -13,6 +13,7 @@ import (
 	"github.com/emersion/go-message/charset"
 
 	"github.com/fairlead-io/fairlead/internal/lib/filename"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -49,7 +50,7 @@ func (d PartOptions) Open(r io.ReadCloser, content, uid string) (*sdk.Content, e
 	if err != nil {
 		out, openErr := openRaw(m, uid)
 		if openErr == nil {
-			out.Context["mail.parse_error"] = cut(parts.OneLine(err.Error()), valueMax)
+			out.Context["mail.parse_error"] = plaintext.Cut(plaintext.OneLine(err.Error()), valueMax)
 		}
 		return out, openErr
 	}
@@ -122,7 +123,7 @@ func openRaw(r io.ReadCloser, uid string) (*sdk.Content, error) {
 func contextOf(m *parts.Mail, uid string) map[string]string {
 	context := properties(m.Header, uid)
 	if len(m.Remarks) > 0 {
-		context["mail.remarks"] = cut(parts.OneLine(strings.Join(m.Remarks, "; ")), valueMax)
+		context["mail.remarks"] = plaintext.Cut(plaintext.OneLine(strings.Join(m.Remarks, "; ")), valueMax)
 	}
 	return context
 }
@@ -130,7 +131,7 @@ func contextOf(m *parts.Mail, uid string) map[string]string {
 // part returns one part of a message, converted to UTF-8 if necessary.
 func (d PartOptions) part(m *parts.Mail, i int) sdk.Part {
 	p := m.Parts[i]
-	out := sdk.Part{Name: filename.Shorten(fileName(p.Name), "", nameMax), ContentType: cut(p.ContentType, valueMax), Reader: m.Open(i)}
+	out := sdk.Part{Name: filename.Shorten(fileName(p.Name), "", nameMax), ContentType: plaintext.Cut(p.ContentType, valueMax), Reader: m.Open(i)}
 	if !d.converts(p) {
 		return out
 	}

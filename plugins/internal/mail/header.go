@@ -7,11 +7,11 @@ import (
 	"mime"
 	netmail "net/mail"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/emersion/go-message/charset"
 
 	"github.com/fairlead-io/fairlead/internal/contract/tracecontext"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 )
 
@@ -49,14 +49,14 @@ func readHead(r *bufio.Reader) ([]byte, error) {
 }
 
 // text decodes a field's value to a single line of at most valueMax bytes.
-func text(value string) string { return cut(parts.Text(value), valueMax) }
+func text(value string) string { return plaintext.Cut(parts.Text(value), valueMax) }
 
 var words = mime.WordDecoder{CharsetReader: charset.Reader}
 
 // addresses returns the bare addresses, or the decoded text if it cannot be parsed.
 func addresses(value string) string {
 	parser := netmail.AddressParser{WordDecoder: &words}
-	list, err := parser.ParseList(cut(value, fieldMax))
+	list, err := parser.ParseList(value[:min(len(value), fieldMax)])
 	if err != nil || len(list) == 0 {
 		return text(value)
 	}
@@ -64,7 +64,7 @@ func addresses(value string) string {
 	for i, a := range list {
 		all[i] = a.Address
 	}
-	return cut(parts.OneLine(strings.Join(all, ", ")), valueMax)
+	return plaintext.Cut(plaintext.OneLine(strings.Join(all, ", ")), valueMax)
 }
 
 // properties returns the context properties of an email.
@@ -104,21 +104,10 @@ const identityMax = 200
 func identity(header parts.Header) map[string]string {
 	props := map[string]string{}
 	if from := addresses(header.Get("From")); from != "" {
-		props["mail.from"] = cut(from, identityMax)
+		props["mail.from"] = plaintext.Cut(from, identityMax)
 	}
 	if subject := text(header.Get("Subject")); subject != "" {
-		props["mail.subject"] = cut(subject, identityMax)
+		props["mail.subject"] = plaintext.Cut(subject, identityMax)
 	}
 	return props
-}
-
-// cut truncates s to at most n bytes, at a rune boundary.
-func cut(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	for n > 0 && !utf8.RuneStart(s[n]) {
-		n--
-	}
-	return s[:n]
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/lib/filename"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 )
 
@@ -97,7 +98,7 @@ func uniqueName(l *leaf, taken map[string]bool) string {
 
 // mailName returns the file name for an email that split delivers whole.
 func mailName(subject string) string {
-	name := cut(strings.TrimLeft(fileName(subject), "."), attachmentMax-len(".eml"))
+	name := plaintext.Cut(strings.TrimLeft(fileName(subject), "."), attachmentMax-len(".eml"))
 	if name == "" {
 		name = "mail"
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -39,7 +40,7 @@ type leaf struct {
 func (l *leaf) part() parts.Part { return l.mail.Parts[l.index] }
 
 func (l *leaf) label() string {
-	return l.number + " " + cut(parts.OneLine(cmp.Or(l.part().Name, l.part().MediaType)), nameMax)
+	return l.number + " " + plaintext.Cut(plaintext.OneLine(cmp.Or(l.part().Name, l.part().MediaType)), nameMax)
 }
 
 // selection holds the decisions about all parts of an email.

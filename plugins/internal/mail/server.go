@@ -20,7 +20,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/lib/maillogin"
-	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
@@ -193,7 +193,7 @@ func (s Server) Clean(text string) string {
 		}
 		text = credential.Hide(text, maillogin.Responses(s.User, secret)...)
 	}
-	return cut(parts.OneLine(text), textMax)
+	return plaintext.Cut(plaintext.OneLine(text), textMax)
 }
 
 // Ended adds the cancellation cause to err if ctx is done.

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -337,7 +338,7 @@ func (d *splitSource) parse(text *bufferedMail) (parseResult, error) {
 		return parseResult{}, err
 	}
 	if err != nil {
-		return parseResult{why: parts.OneLine(err.Error())}, nil
+		return parseResult{why: plaintext.OneLine(err.Error())}, nil
 	}
 	return parseResult{mail: mail, selection: selected}, nil
 }
@@ -449,7 +450,7 @@ func openWhole(text *bufferedMail, uid, why string) (*sdk.Content, error) {
 		return nil, errors.Join(err, text.Close())
 	}
 	out.Close = text.Close
-	out.Context["mail.parse_error"] = cut(why, valueMax)
+	out.Context["mail.parse_error"] = plaintext.Cut(why, valueMax)
 	out.Context["mail.attachment"] = mailName(out.Context["mail.subject"])
 	return out, nil
 }
@@ -466,7 +467,7 @@ func (d *splitSource) openPart(taken parseResult, number string, mail sdk.Item) 
 	p := d.part(l.mail, l.index)
 	properties := contextOf(taken.mail, mail.Context["mail.uid"])
 	if dropped := strings.Join(taken.summary(), "; "); dropped != "" {
-		properties["mail.dropped_parts"] = cut(dropped, droppedMax)
+		properties["mail.dropped_parts"] = plaintext.Cut(dropped, droppedMax)
 		if len(dropped) > droppedMax {
 			d.log.Warn("too many dropped parts to list in mail.dropped_parts", "mail", mail.Key, "parts", dropped)
 		}

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/window"
 )
@@ -194,9 +195,4 @@ func (s *Scanner) closeElement() {
 }
 
 // short abbreviates a name for an error message.
-func short(name []byte) string {
-	if r := []rune(string(name)); len(r) > 60 {
-		return string(r[:60]) + "..."
-	}
-	return string(name)
-}
+func short(name []byte) string { return plaintext.Shorten(string(name), 64) }

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 const (
@@ -131,5 +132,5 @@ func (e *exporter) redact(text string) string {
 	for _, value := range e.cfg.Headers {
 		text = credential.Hide(text, strings.Fields(value)...)
 	}
-	return text[:min(len(text), maxErrorBytes)]
+	return plaintext.Cut(text, maxErrorBytes)
 }

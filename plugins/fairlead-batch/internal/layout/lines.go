@@ -5,17 +5,13 @@ import (
 	"errors"
 	"io"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
 )
 
-func newline(s batchconfig.Settings) string {
-	if s.LineEndings == "crlf" {
-		return "\r\n"
-	}
-	return "\n"
-}
+func newline(s batchconfig.Settings) string { return plaintext.LineEnding(s.LineEndings) }
 
 // endsLine reports whether c, which was just read, is an LF or starts a CRLF. It consumes the rest.
 func endsLine(c byte, in *bufio.Reader) bool {

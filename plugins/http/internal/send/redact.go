@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -108,10 +109,7 @@ func (s *sink) redact(text string, sent []string) string {
 // excerpt returns the start of a server's text as one line without secrets.
 func (s *sink) excerpt(text string, sent []string) string {
 	text = strings.Join(strings.Fields(s.redact(text, sent)), " ")
-	if len(text) > excerptBytes {
-		text = text[:excerptBytes] + "..."
-	}
-	return strings.ToValidUTF8(text, "")
+	return plaintext.Shorten(strings.ToValidUTF8(text, ""), excerptBytes)
 }
 
 // redactedError replaces the text of an error and keeps its kind.

@@ -5,6 +5,8 @@ import (
 	"io"
 	"path"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 // Scratch stores decoded content so that it can be read at random. The caller owns the storage.
@@ -127,7 +129,7 @@ var typesByExtension = map[string]string{
 
 // file returns a part for a file from a container that need not declare types.
 func file(name, mediaType string, from, to int64) Part {
-	p := Part{Name: OneLine(name), Attached: true, from: from, to: to}
+	p := Part{Name: plaintext.OneLine(name), Attached: true, from: from, to: to}
 	if p.MediaType, _ = parseValue(Text(mediaType)); !strings.Contains(p.MediaType, "/") || p.MediaType == UnknownType {
 		p.Guessed = true
 		if p.MediaType = typesByExtension[strings.ToLower(path.Ext(p.Name))]; p.MediaType == "" {

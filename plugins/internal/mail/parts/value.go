@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 // parseValue parses a field such as Content-Type into its lower-case value and its parameters,
@@ -160,10 +162,10 @@ func (p param) decode(charset string) string {
 	}
 	value := b.String()
 	if !encoded && strings.Contains(value, "=?") {
-		return OneLine(decodeWords(value))
+		return plaintext.OneLine(decodeWords(value))
 	}
 	text, _ := ToUTF8([]byte(value), charset)
-	return OneLine(text)
+	return plaintext.OneLine(text)
 }
 
 // unescape decodes %XX escapes and leaves invalid ones unchanged.

@@ -5,15 +5,16 @@ import (
 	"encoding/base64"
 	"io"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/emersion/go-message/charset"
+
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 // Text decodes a field, including RFC 2047 encoded words, to a single line of UTF-8.
 func Text(value string) string {
-	return strings.TrimSpace(OneLine(decodeWords(value[:min(len(value), fieldMax)])))
+	return strings.TrimSpace(plaintext.OneLine(decodeWords(value[:min(len(value), fieldMax)])))
 }
 
 // ToUTF8 converts text from the named charset. If the charset is missing or wrong, the text is
@@ -140,14 +141,4 @@ func decodeWords(s string) string {
 	}
 	flush()
 	return b.String()
-}
-
-// OneLine returns s as valid UTF-8, with control characters replaced by spaces.
-func OneLine(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, strings.ToValidUTF8(s, "\uFFFD"))
 }

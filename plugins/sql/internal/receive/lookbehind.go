@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -42,7 +43,7 @@ func (c *cursor) checked(what string, err error) {
 // reportGap raises an alert that lasts until an operator sets the position.
 func (c *cursor) reportGap(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	if text = strings.ToValidUTF8(text[:min(len(text), 1000)], ""); slices.Contains(c.saved.Gaps, text) {
+	if text = plaintext.Cut(text, 1000); slices.Contains(c.saved.Gaps, text) {
 		return
 	}
 	c.env.Log.Error("the cursor may have skipped rows", "reason", text)

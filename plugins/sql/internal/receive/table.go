@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -237,11 +238,7 @@ func preview(data []byte) string {
 	if !utf8.Valid(data) {
 		return fmt.Sprintf("%d bytes of binary data", len(data))
 	}
-	text := strings.Join(strings.Fields(strings.ToValidUTF8(string(data[:min(len(data), previewBytes)]), "")), " ")
-	if len(data) > previewBytes {
-		text += "..."
-	}
-	return text
+	return strings.Join(strings.Fields(plaintext.Shorten(string(data), previewBytes)), " ")
 }
 
 // examine connects, and shows the rows that the selection would pick up.

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/text/transform"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
@@ -150,12 +151,7 @@ func (s *step) contentType(old string) string {
 	return mime.FormatMediaType(mediaType, parameters)
 }
 
-func (s *step) lineEnding() string {
-	if s.LineEndings == "crlf" {
-		return "\r\n"
-	}
-	return "\n"
-}
+func (s *step) lineEnding() string { return plaintext.LineEnding(s.LineEndings) }
 
 func (s *step) copyText(w io.Writer, r io.Reader) error {
 	if s.LineEndings != "keep" {

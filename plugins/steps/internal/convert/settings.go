@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
@@ -110,12 +111,7 @@ func (s settings) separator() string {
 	return "."
 }
 
-func (s settings) lineEnding() string {
-	if s.LineEndings == "crlf" {
-		return "\r\n"
-	}
-	return "\n"
-}
+func (s settings) lineEnding() string { return plaintext.LineEnding(s.LineEndings) }
 
 func (s settings) recordLength() (n int) {
 	for _, f := range s.Fields {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"sync"
 	"unicode"
+
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 )
 
 // TailBytes is how much of a program's error output goes into a reason.
@@ -37,7 +39,7 @@ func (t *Tail) Explain(text string) error {
 	}
 	var lines []string
 	for line := range strings.Lines(last) {
-		if line = strings.TrimSpace(strings.Map(printable, line)); line != "" {
+		if line = strings.TrimSpace(plaintext.Printable(line, ' ')); line != "" {
 			lines = append(lines, line)
 		}
 	}
@@ -45,11 +47,4 @@ func (t *Tail) Explain(text string) error {
 		return errors.New(text)
 	}
 	return errors.New(text + ": " + strings.Join(lines, " | "))
-}
-
-func printable(r rune) rune {
-	if unicode.IsPrint(r) {
-		return r
-	}
-	return ' '
 }

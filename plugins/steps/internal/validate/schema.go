@@ -18,6 +18,7 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -145,10 +146,4 @@ func describe(k jsonschema.ErrorKind) string {
 
 func decimal(f float64, _ bool) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 
-func shorten(s string) string {
-	const limit = 200
-	if len(s) <= limit {
-		return s
-	}
-	return strings.ToValidUTF8(s[:limit], "") + "..."
-}
+func shorten(s string) string { return plaintext.Shorten(s, 200) }

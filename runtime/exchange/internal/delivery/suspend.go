@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/internal/outcome"
@@ -194,12 +195,7 @@ func boundedContext(all map[string]string) map[string]string {
 }
 
 // shortened truncates external text to the length that the ledger stores.
-func shortened(value string) string {
-	if len(value) > maxSuspendedValue {
-		return strings.ToValidUTF8(value[:maxSuspendedValue], "") + "..."
-	}
-	return value
-}
+func shortened(value string) string { return plaintext.Shorten(value, maxSuspendedValue) }
 
 // suspensionOf builds the suspension for an item on which some ports gave up. Ports that are no
 // longer deployed are replaced by the item's ports under the current deployment.

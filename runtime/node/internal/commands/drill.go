@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -199,7 +200,7 @@ func summarize(d *api.Drill) {
 func (rn *Runner) recordDrill(ctx context.Context, d *api.Drill, group string) (recorded bool, err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
 	defer cancel()
-	summary := strings.ToValidUTF8(d.Summary[:min(len(d.Summary), ledger.MaxDrillSummary)], "")
+	summary := plaintext.Cut(d.Summary, ledger.MaxDrillSummary)
 	err = rn.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_RecordDrill{RecordDrill: &pb.RecordDrill{
 		Host: d.Host, Group: group, Passed: d.Passed, Summary: summary,
 	}}})

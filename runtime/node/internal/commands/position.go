@@ -3,9 +3,9 @@ package commands
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/internal/peererr"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -49,7 +49,7 @@ func (rn *Runner) SetPosition(ctx context.Context, name, position string) (*api.
 	if !reply.GetAsked() {
 		return nil, api.Conflict("cannot set the position of %s: %s", name, reply.GetError())
 	}
-	short := func(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxNotedPosition)], "") }
+	short := func(s string) string { return plaintext.Cut(s, maxNotedPosition) }
 	note := &pb.Note{Kind: ledger.NotePosition, Text: fmt.Sprintf("%s, from %s to %s", name, short(l.Position), short(position))}
 	note.Subject = &pb.Subject{Kind: "location", Name: name}
 	if reply.GetError() != "" {
