@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/lib/errtext"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -174,7 +175,7 @@ func withReason(reason string) string {
 	return ": " + errtext.Readable(reason)
 }
 
-func plural(n int, noun string) string { return alerts.Count(n, noun) }
+func plural(n int, noun string) string { return humanize.Plural(n, noun) }
 
 // state returns a cell with a state name in its color.
 func state(s string) cell { return cell{s, stateStyle(s)} }

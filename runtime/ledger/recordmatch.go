@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -201,7 +202,7 @@ func (m *Machine) rename(d *pb.Deploy, inherited map[string]string) {
 		if holder := holders[was]; m.s.Groups[holder].GetOwner() != "" || holder == Shared {
 			m.s.Holders[location] = holder
 		}
-		m.event(&pb.Event{Kind: "location-moved", Subject: aboutLocation(location), GapMs: -1, Text: fmt.Sprintf("location %s was renamed to %s, with %s", was, location, countOf(len(m.s.Locations[key].GetFates()), "known item"))})
+		m.event(&pb.Event{Kind: "location-moved", Subject: aboutLocation(location), GapMs: -1, Text: fmt.Sprintf("location %s was renamed to %s, with %s", was, location, humanize.Plural(len(m.s.Locations[key].GetFates()), "known item"))})
 	}
 	if len(to) == 0 {
 		return

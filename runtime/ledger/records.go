@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -155,7 +156,7 @@ func (m *Machine) pruneRecords() {
 		}
 		if ended > 0 {
 			m.event(&pb.Event{Kind: "fates-ended", Subject: aboutLocation(r.Location), GapMs: -1, Text: fmt.Sprintf(
-				"location %s: %s of %s forgotten: none of the last %d deployments reads that source", r.Location, countOf(ended, "item"), r.Source, retainedDeployments)})
+				"location %s: %s of %s forgotten: none of the last %d deployments reads that source", r.Location, humanize.Plural(ended, "item"), r.Source, retainedDeployments)})
 		}
 		if len(m.s.Locations[key].GetFates()) == 0 {
 			delete(m.s.Records, key)
@@ -174,13 +175,6 @@ func recordsWhere(s *pb.State, match func(key string, r *pb.Record) bool) (keys 
 	}
 	slices.Sort(keys)
 	return keys
-}
-
-func countOf(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }
 
 // confirmSource records the hash of a source's identity once the owner has resolved its references.
@@ -251,7 +245,7 @@ func (m *Machine) inheritResolved(key string) {
 	}
 	was := m.s.Records[earlier]
 	m.event(&pb.Event{Kind: "location-moved", Subject: aboutLocation(r.Location), GapMs: -1, Text: fmt.Sprintf(
-		"location %s took over the source of location %s, with %s", r.Location, was.Location, countOf(len(m.s.Locations[earlier].GetFates()), "known item"))})
+		"location %s took over the source of location %s, with %s", r.Location, was.Location, humanize.Plural(len(m.s.Locations[earlier].GetFates()), "known item"))})
 	if was.Location != r.Location {
 		if at := m.s.StoppedLocations[was.Location]; at != 0 && m.s.Version >= versionOfRenames {
 			m.s.StoppedLocations[r.Location] = at

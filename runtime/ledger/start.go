@@ -6,6 +6,8 @@ import (
 	"time"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 )
 
 // A location with start: new is put on hold by the same entry that creates its record, so no poll
@@ -89,7 +91,7 @@ func (m *Machine) skippedText(o *pb.ReleaseLocation) string {
 			skipped++
 		}
 	}
-	text := fmt.Sprintf("skipped %s because of start: new", countOf(skipped, "existing item"))
+	text := fmt.Sprintf("skipped %s because of start: new", humanize.Plural(skipped, "existing item"))
 	if rest := o.GetNotSkipped(); rest != "" {
 		text += "; not skipped, and will be delivered when ready: " + rest
 	}

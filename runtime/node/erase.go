@@ -10,7 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
-	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/internal/erasure"
@@ -120,7 +120,7 @@ func (b *backend) recordErase(ctx context.Context, plan *erasure.Plan) error {
 		counts[location]++
 	}
 	for _, location := range slices.Sorted(maps.Keys(counts)) {
-		text := fmt.Sprintf("location %s: erased the content and properties of %s", location, alerts.Count(counts[location], "message"))
+		text := fmt.Sprintf("location %s: erased the content and properties of %s", location, humanize.Plural(counts[location], "message"))
 		if err := b.node.peers.NoteAbout(ctx, ledger.NoteQueuePurged, &pb.Subject{Kind: "location", Name: location}, text); err != nil {
 			return err
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 )
 
 // Explain returns one line per node, sorted by name, that explains why the node does or does not
@@ -119,13 +121,6 @@ func (b *assignment) misplaced(g, n int) string {
 	return ""
 }
 
-func count(groups int) string {
-	if groups == 1 {
-		return "1 group"
-	}
-	return fmt.Sprintf("%d groups", groups)
-}
-
 // merits lists the reasons for and against a node that can own the group.
 func (b *assignment) merits(g, n int) string {
 	group := b.groups[g]
@@ -135,7 +130,7 @@ func (b *assignment) merits(g, n int) string {
 	} else if i := slices.Index(group.Preferred, name); i >= 0 {
 		merits = append(merits, fmt.Sprintf("preferred owner number %d", i+1))
 	}
-	merits = append(merits, "has "+count(b.load[n]))
+	merits = append(merits, "has "+humanize.Plural(b.load[n], "group"))
 	if other := b.softAt(g, n); other != "" {
 		merits = append(merits, "including "+other+" (soft anti-affinity)")
 	}

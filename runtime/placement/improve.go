@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 )
 
 // prefer moves groups to nodes that are better by anti-affinity and preferred owners.
@@ -82,6 +84,6 @@ func (m *moves) improvement(g int, now, then weight) departure {
 	case then.rank < now.rank:
 		return departure{CauseFailback, m.groups[g].Failback.when(), ""}
 	default:
-		return departure{CauseBalance, fmt.Sprintf("%s: has %s", from, count(m.load[m.at[g]])), ""}
+		return departure{CauseBalance, fmt.Sprintf("%s: has %s", from, humanize.Plural(m.load[m.at[g]], "group")), ""}
 	}
 }

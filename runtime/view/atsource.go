@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -56,7 +56,7 @@ func describeWaiting(locations []api.LocationStatus, selects func(location strin
 		return nil
 	}
 	if more := len(counts) - maxNamedSources; more > 0 {
-		counts = append(counts[:maxNamedSources], "more at "+alerts.Count(more, "other location"))
+		counts = append(counts[:maxNamedSources], "more at "+humanize.Plural(more, "other location"))
 	}
 	return []string{fmt.Sprintf("items that are waiting at their source have no properties to search yet: %s; see `fairlead location show %s`",
 		strings.Join(counts, ", "), names[0])}

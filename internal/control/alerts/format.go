@@ -75,17 +75,6 @@ func dateTime(t *time.Time, zone *time.Location) string {
 	return t.In(zone).Format(time.DateTime)
 }
 
-// Count formats a number with its noun, such as "2 items".
-func Count(n int, noun string) string {
-	switch {
-	case n == 1:
-		return "1 " + noun
-	case strings.HasSuffix(noun, "ry"):
-		return fmt.Sprintf("%d %sies", n, strings.TrimSuffix(noun, "y"))
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 func because(reason string) string {
 	if reason == "" {
 		return ""

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 )
 
 // ShortHistory describes a node's message history whose size limit cuts its period short.
@@ -83,7 +85,7 @@ func binarySize(bytes int64) string {
 
 func period(d time.Duration) string {
 	if hours := int(d.Hours()); hours%24 != 0 {
-		return Count(hours, "hour")
+		return humanize.Plural(hours, "hour")
 	}
-	return Count(int(d.Hours())/24, "day")
+	return humanize.Plural(int(d.Hours())/24, "day")
 }

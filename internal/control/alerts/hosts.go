@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -116,7 +117,7 @@ func (l *list) startingHosts(starting []*api.HostStatus) {
 	h := starting[0]
 	title := "host " + h.Name + " is still starting"
 	if more := len(starting) - 1; more > 0 {
-		title = "host " + h.Name + " and " + Count(more, "other host") + " are still starting"
+		title = "host " + h.Name + " and " + humanize.Plural(more, "other host") + " are still starting"
 	}
 	l.addHostAlert(alert{
 		typ: typeHostStarting, title: title, cause: hostReason(h, l.zone),

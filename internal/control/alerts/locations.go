@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -61,7 +62,7 @@ func (l *list) location(s *api.LocationStatus) {
 	if g := s.NotRemoved; g != nil {
 		l.add(of, alert{
 			typ: typeItemsNotRemoved, id: "not removed", since: &g.Since,
-			title:  name + " still lists " + Count(g.Count, "delivered item"),
+			title:  name + " still lists " + humanize.Plural(g.Count, "delivered item"),
 			cause:  "the source confirmed the removal of " + example(g) + ", but it was put back or never removed; it is not delivered again",
 			action: "to send a file again, give it a new name or modification time; if it was not put back, check that this account may delete or move items, and that these are the delivered ones before you remove them; for details", command: show,
 		})
@@ -82,7 +83,7 @@ func (l *list) messages(s *api.LocationStatus) {
 	if s.Suspended > 0 {
 		l.suspended(s, suspended)
 	}
-	inDoubt := name + " has " + Count(s.InDoubt, "message") + " in doubt"
+	inDoubt := name + " has " + humanize.Plural(s.InDoubt, "message") + " in doubt"
 	if s.InDoubt > 0 {
 		l.add(of, alert{
 			typ: typeMessagesInDoubt, id: "in doubt", title: inDoubt,
@@ -94,7 +95,7 @@ func (l *list) messages(s *api.LocationStatus) {
 	for _, node := range slices.Sorted(maps.Keys(s.KeptOn)) {
 		if node == s.Node || slices.Contains(s.Nodes, node) {
 			l.add(of, alert{
-				typ: typeContentStranded, id: "kept on " + node, title: name + " has " + Count(s.KeptOn[node], "undelivered message") + " that cannot fail over",
+				typ: typeContentStranded, id: "kept on " + node, title: name + " has " + humanize.Plural(s.KeptOn[node], "undelivered message") + " that cannot fail over",
 				cause:  "the only copy of the content is on the disk of node " + node,
 				action: "keep the host there, and fix the ports or resume or discard the messages", command: "fairlead message list --location " + s.Name,
 				symptomOf: l.attributeToSuspension(s, node),
@@ -112,14 +113,14 @@ func (l *list) messages(s *api.LocationStatus) {
 			action = "run `fairlead node uncordon " + node + "`, then move the host to that node"
 		}
 		l.add(of, alert{
-			typ: typeContentStranded, id: "kept on " + node, title: name + " cannot read " + Count(s.KeptOn[node], "undelivered message"),
+			typ: typeContentStranded, id: "kept on " + node, title: name + " cannot read " + humanize.Plural(s.KeptOn[node], "undelivered message"),
 			cause:  "the only copy of the content is on the disk of node " + node,
 			action: action, command: command,
 		})
 	}
 	if s.Held > 0 {
 		l.add(of, alert{
-			typ: typeItemsHeld, id: "held back", title: name + " has " + Count(s.Held, "item") + " held behind a suspended message",
+			typ: typeItemsHeld, id: "held back", title: name + " has " + humanize.Plural(s.Held, "item") + " held behind a suspended message",
 			cause:  "the location delivers in order",
 			action: "resume or discard the suspended message", command: suspended,
 		})
@@ -156,7 +157,7 @@ func (l *list) undelivered(s *api.LocationStatus) {
 		}
 	}
 	for key, n := range waiting {
-		l.addEffect(key, name+" has not delivered "+Count(n, "item"), nil)
+		l.addEffect(key, name+" has not delivered "+humanize.Plural(n, "item"), nil)
 	}
 	var symptomOf []string
 	if late.oldest == nil {
@@ -165,7 +166,7 @@ func (l *list) undelivered(s *api.LocationStatus) {
 	}
 	if oldest := late.oldest; oldest != nil {
 		l.add(of, alert{
-			typ: typeItemsUndelivered, id: "left", since: &oldest.Since, title: name + " has not delivered " + Count(late.count, "item"),
+			typ: typeItemsUndelivered, id: "left", since: &oldest.Since, title: name + " has not delivered " + humanize.Plural(late.count, "item"),
 			cause:  fmt.Sprintf("%s has been waiting since %s (%s)", example(oldest), clock(oldest.Since, l.zone), oldest.Reason),
 			action: "items are picked up automatically once the cause is fixed; for details", command: show,
 			symptomOf: symptomOf,
@@ -178,7 +179,7 @@ func (l *list) undelivered(s *api.LocationStatus) {
 		}
 		l.add(of, alert{
 			typ: typeItemsExcluded, id: "unwanted", since: &excluded.Since, title: title,
-			cause:  fmt.Sprintf("it skips %s, such as %s, because of %s", Count(excluded.Count, "item"), example(excluded), excluded.Reason),
+			cause:  fmt.Sprintf("it skips %s, such as %s, because of %s", humanize.Plural(excluded.Count, "item"), example(excluded), excluded.Reason),
 			action: "change that setting, or list the items under exclude; for details", command: show,
 		})
 	}
@@ -221,7 +222,7 @@ func SourceName(identity, folder string) string {
 func (l *list) formerSource(f api.FormerSource) {
 	l.add(subject{"location", f.Location}, alert{
 		typ: typeItemsOrphaned, id: "former " + f.Source,
-		title:  "location " + f.Location + " left " + Count(f.Undelivered, "undelivered item") + " behind",
+		title:  "location " + f.Location + " left " + humanize.Plural(f.Undelivered, "undelivered item") + " behind",
 		cause:  "no deployed location reads " + SourceName(f.Source, l.facts.FormerFolders[f]) + " anymore",
 		action: "deploy a location for that source again, or discard the items; to list them", command: "fairlead message list --location " + f.Location,
 	})

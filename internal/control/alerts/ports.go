@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -74,7 +75,7 @@ func (l *list) port(p *api.PortStatus) {
 	l.steps(of, p.Steps)
 	if p.Refused > 0 {
 		l.add(of, alert{
-			typ: typePortFailing, id: "refusing", title: "port " + p.Name + " has refused " + Count(p.Refused, "request") + " in a row", cause: p.LastError, eventAt: p.RefusedAt,
+			typ: typePortFailing, id: "refusing", title: "port " + p.Name + " has refused " + humanize.Plural(p.Refused, "request") + " in a row", cause: p.LastError, eventAt: p.RefusedAt,
 			action: "check the port's credentials and destination, and ask the senders to repeat their requests; for details", command: "fairlead port show " + p.Name,
 		})
 	}
@@ -164,26 +165,26 @@ func (l *list) notices(p *api.PortStatus) {
 		})
 	}
 	if n := p.PossibleDuplicates; n != nil {
-		add(typePossibleDuplicate, api.NoticePossibleDuplicate, n, "may have delivered "+Count(n.Messages, "message")+" twice",
+		add(typePossibleDuplicate, api.NoticePossibleDuplicate, n, "may have delivered "+humanize.Plural(n.Messages, "message")+" twice",
 			"check the destination for duplicates and partial copies")
 	}
 	if n := p.ReplacedFiles; n != nil {
-		add(typeFileReplaced, api.NoticeFileReplaced, n, "has overwritten "+Count(n.Messages, "unconsumed file"),
+		add(typeFileReplaced, api.NoticeFileReplaced, n, "has overwritten "+humanize.Plural(n.Messages, "unconsumed file"),
 			"check which files were lost and set if_exists or use unique names")
 	}
 	if n := p.InferredDeliveries; n != nil {
-		add(typeDeliveryInferred, api.NoticeDeliveryInferred, n, "has probably delivered "+Count(n.Messages, "message")+", but could not confirm it after an interruption",
+		add(typeDeliveryInferred, api.NoticeDeliveryInferred, n, "has probably delivered "+humanize.Plural(n.Messages, "message")+", but could not confirm it after an interruption",
 			"no action is needed, unless a person or a cleanup job removes temporary files at the destination")
 	}
 	if n := p.LostResponses; n != nil {
-		add(typeResponseLost, api.NoticeResponseLost, n, "has lost the response to "+Count(n.Messages, "message"),
+		add(typeResponseLost, api.NoticeResponseLost, n, "has lost the response to "+humanize.Plural(n.Messages, "message"),
 			"get the results from the destination, which has processed the messages")
 	}
 }
 
 // waitingFor describes how many messages wait for a port.
 func waitingFor(p *api.PortStatus) string {
-	text := Count(p.Waiting, "message")
+	text := humanize.Plural(p.Waiting, "message")
 	if p.BacklogUnknown {
 		return "at least " + text
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -82,7 +83,7 @@ func (e *exposure) String() string {
 		return fmt.Sprintf("if %s fails, the queue servers lose quorum", strings.Join(e.queueQuorum, " or "))
 	}
 	if more := len(e.others) - 1; more > 0 {
-		return fmt.Sprintf("%s (and %s)", e.others[0], Count(more, "more host"))
+		return fmt.Sprintf("%s (and %s)", e.others[0], humanize.Plural(more, "more host"))
 	}
 	return e.others[0]
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -25,7 +26,7 @@ type Failure struct {
 
 func (l *list) suspended(s *api.LocationStatus, command string) {
 	a := alert{
-		typ: typeMessagesSuspended, id: idSuspended, title: "location " + s.Name + " has " + Count(s.Suspended, "suspended message"),
+		typ: typeMessagesSuspended, id: idSuspended, title: "location " + s.Name + " has " + humanize.Plural(s.Suspended, "suspended message"),
 		cause:  "suspended messages are not retried",
 		action: "check the reason for each, then resume or discard it", command: command,
 	}
@@ -46,7 +47,7 @@ func (l *list) attributeToSuspension(s *api.LocationStatus, node string) []strin
 		return nil
 	}
 	key := subject{"location", s.Name}.key(idSuspended)
-	l.addEffect(key, "only node "+node+" has the stored responses for "+Count(s.KeptOn[node], "message")+" and can resume them", nil)
+	l.addEffect(key, "only node "+node+" has the stored responses for "+humanize.Plural(s.KeptOn[node], "message")+" and can resume them", nil)
 	return []string{key}
 }
 

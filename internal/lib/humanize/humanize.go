@@ -50,9 +50,13 @@ func Rate(perMinute float64) string {
 	return short(perMinute) + "/min"
 }
 
-// Plural formats a number with a regular noun, such as "1 port" or "2 ports".
+// Plural formats a number with a regular noun, such as "1 port" or "2 retries".
 func Plural(n int, noun string) string {
-	if n != 1 {
+	switch {
+	case n == 1:
+	case strings.HasSuffix(noun, "ry"):
+		noun = strings.TrimSuffix(noun, "y") + "ies"
+	default:
 		noun += "s"
 	}
 	return strconv.Itoa(n) + " " + noun

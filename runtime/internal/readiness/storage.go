@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
@@ -35,7 +35,7 @@ func (a *assessment) queues(failed string) (risks []api.Risk) {
 			if q.Replicas == 1 {
 				effect += ", and its messages are lost if the disk fails"
 			}
-			c := cause{text: "it has " + alerts.Count(q.Replicas, "replica"), remedy: "run queue servers on three nodes", reported: true}
+			c := cause{text: "it has " + humanize.Plural(q.Replicas, "replica"), remedy: "run queue servers on three nodes", reported: true}
 			if len(q.Missing) > 0 {
 				c.text = "its replica on " + strings.Join(q.Missing, ", ") + " is unavailable"
 				c.remedy = "start the queue server there; if that node was removed, wait until the replica has moved"
@@ -83,7 +83,7 @@ func (a *assessment) content(failed string) (risks []api.Risk) {
 				text: "the only copy is on this node's disk", reported: true,
 				remedy: "deliver or discard these messages (`fairlead message list --location " + l.Name + "`); `keep: cluster` replicates new content",
 			}
-			effect := fmt.Sprintf("location %s loses access to %s", l.Name, alerts.Count(count, "undelivered message"))
+			effect := fmt.Sprintf("location %s loses access to %s", l.Name, humanize.Plural(count, "undelivered message"))
 			risks = append(risks, c.risk(api.RiskContent, l.Name, effect))
 		}
 	}

@@ -2,8 +2,9 @@ package send
 
 import (
 	"regexp"
-	"strconv"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 )
 
 // statementHead matches the start of a statement up to the table or procedure that it names.
@@ -26,21 +27,14 @@ func (r *resultSets) answer() string {
 	}
 	switch {
 	case r.counted:
-		return "committed; " + rowCount(r.affected) + " affected"
+		return "committed; " + humanize.Plural(int(r.affected), "row") + " affected"
 	case returned > 0:
-		return "committed; " + rowCount(returned) + " returned"
+		return "committed; " + humanize.Plural(int(returned), "row") + " returned"
 	}
 	return "committed"
 }
 
 func (r *resultSets) count(affected int64) { r.affected, r.counted = r.affected+affected, true }
-
-func rowCount(n int64) string {
-	if n == 1 {
-		return "1 row"
-	}
-	return strconv.FormatInt(n, 10) + " rows"
-}
 
 // answer describes a message that an earlier attempt wrote.
 func (t *idTable) answer() string { return "already recorded in " + t.name }

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -183,7 +183,7 @@ func summarize(d *api.Drill) {
 	problems := problemsOf(d)
 	if d.Passed = len(problems) == 0; !d.Passed {
 		if d.Summary = problems[0]; len(problems) > 1 {
-			d.Summary += " (and " + alerts.Count(len(problems)-1, "more problem") + ")"
+			d.Summary += " (and " + humanize.Plural(len(problems)-1, "more problem") + ")"
 		}
 		return
 	}
