@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -23,6 +22,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/tracecontext"
 	"github.com/fairlead-io/fairlead/internal/lib/filename"
 	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
+	"github.com/fairlead-io/fairlead/plugins/internal/mimebase64"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -244,7 +244,7 @@ func (l *email) size() int64 {
 		case l.types[i].isMessage():
 			size += part.Size
 		default:
-			size += (part.Size+2)/3*4 + part.Size/57*2 + 2
+			size += (part.Size+2)/3*4 + part.Size/mimebase64.LineBytes*2 + 2
 		}
 	}
 	return size
@@ -313,15 +313,12 @@ func (l *email) writePart(parts *multipart.Writer, i int) error {
 	if t.isMessage() {
 		return copyPart(w, part)
 	}
-	lines := &base64Lines{w: w}
-	encoder := base64.NewEncoder(base64.StdEncoding, lines)
-	if err := copyPart(encoder, part); err != nil {
-		return err
+	r, err := part.Open()
+	if err != nil {
+		return fmt.Errorf("%w: %w", errContent, err)
 	}
-	if err := encoder.Close(); err != nil {
-		return err
-	}
-	return lines.end()
+	defer r.Close()
+	return mimebase64.Copy(w, contentReader{r})
 }
 
 func writeText(parts *multipart.Writer, contentType string, write func(io.Writer) error) error {
@@ -361,37 +358,4 @@ func (c contentReader) Read(p []byte) (int, error) {
 		err = fmt.Errorf("%w: %w", errContent, err)
 	}
 	return n, err
-}
-
-// base64Lines wraps lines at 76 characters, as RFC 2045, 6.8 requires.
-type base64Lines struct {
-	w    io.Writer
-	used int
-}
-
-const base64Width = 76
-
-// Write implements [io.Writer].
-func (b *base64Lines) Write(p []byte) (int, error) {
-	out := make([]byte, 0, len(p)+len(p)/base64Width*2+4)
-	for rest := p; len(rest) > 0; {
-		n := min(len(rest), base64Width-b.used)
-		out = append(out, rest[:n]...)
-		rest = rest[n:]
-		if b.used += n; b.used == base64Width {
-			out, b.used = append(out, "\r\n"...), 0
-		}
-	}
-	if _, err := b.w.Write(out); err != nil {
-		return 0, err
-	}
-	return len(p), nil
-}
-
-func (b *base64Lines) end() error {
-	if b.used == 0 {
-		return nil
-	}
-	_, err := b.w.Write([]byte("\r\n"))
-	return err
 }

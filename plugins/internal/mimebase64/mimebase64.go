@@ -1,4 +1,4 @@
-// Package mimebase64 decodes the base64 content of a MIME part, to which a gateway may have added text.
+// Package mimebase64 encodes and decodes the base64 content of a MIME part, to which a gateway may have added text.
 //
 // A word such as "Confidential" is valid base64, so encoding/base64 alone would append it to the
 // content. This package finds the line on which the data ends, and fails if that is uncertain.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/iotest"
 )
 
 func decode(text string, dropFooter bool) (data []byte, footer string, err error) {
@@ -92,6 +93,20 @@ func TestUncertainEndIsAnError(t *testing.T) {
 	} {
 		if got, _, err := decode(text, true); err == nil {
 			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+func TestCopyWritesFullLines(t *testing.T) {
+	for _, size := range []int{0, 1, LineBytes, 512 * LineBytes, 100_000} {
+		data := bytes.Repeat([]byte{0xfb}, size)
+		var want []byte
+		for line := range slices.Chunk([]byte(base64.StdEncoding.EncodeToString(data)), 76) {
+			want = append(append(want, line...), "\r\n"...)
+		}
+		var got bytes.Buffer
+		if err := Copy(&got, iotest.HalfReader(bytes.NewReader(data))); err != nil || !bytes.Equal(got.Bytes(), want) {
+			t.Errorf("%d bytes: got %.200q, %v", size, got.Bytes(), err)
 		}
 	}
 }

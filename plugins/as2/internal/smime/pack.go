@@ -3,19 +3,14 @@ package smime
 import (
 	"crypto"
 	"crypto/x509"
-	"encoding/base64"
 	"io"
-	"slices"
-	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/lib/cms"
+	"github.com/fairlead-io/fairlead/plugins/internal/mimebase64"
 )
 
-const (
-	signatureHeader = "Content-Type: application/pkcs7-signature; name=smime.p7s; smime-type=signed-data\r\n" +
-		"Content-Transfer-Encoding: base64\r\nContent-Disposition: attachment; filename=\"smime.p7s\"\r\n\r\n"
-	bytesPerBase64Line = 57
-)
+const signatureHeader = "Content-Type: application/pkcs7-signature; name=smime.p7s; smime-type=signed-data\r\n" +
+	"Content-Transfer-Encoding: base64\r\nContent-Disposition: attachment; filename=\"smime.p7s\"\r\n\r\n"
 
 // Evidence is content with all that is needed to verify it again. If the content is unsigned, the
 // other fields are zero.
@@ -33,12 +28,8 @@ func Sign(e Entity, id cms.Identity, hash crypto.Hash, algorithm string) (Entity
 	if err != nil {
 		return Entity{}, Evidence{}, err
 	}
-	var part strings.Builder
-	part.WriteString(signatureHeader)
-	for line := range slices.Chunk(signature, bytesPerBase64Line) {
-		part.WriteString(base64.StdEncoding.EncodeToString(line) + "\r\n")
-	}
-	signed := NewMultipart(`multipart/signed; protocol="application/pkcs7-signature"; micalg=`+algorithm, e.Whole, Text(part.String()))
+	part := mimebase64.Append([]byte(signatureHeader), signature)
+	signed := NewMultipart(`multipart/signed; protocol="application/pkcs7-signature"; micalg=`+algorithm, e.Whole, Text(part))
 	return signed, Evidence{e.Whole, Text(signature), cms.Signature{Signer: id.Certificate, Hash: hash}}, nil
 }
 

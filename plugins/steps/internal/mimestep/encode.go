@@ -5,14 +5,13 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/rand"
-	"encoding/base64"
-	"errors"
 	"fmt"
 	"io"
 	"mime"
 	"mime/quotedprintable"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/mimebase64"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -74,7 +73,7 @@ func (s *step) writeEntity(w io.Writer, in *sdk.StepInput) error {
 		_, err := io.Copy(q, in.Content)
 		return cmp.Or(err, q.Close())
 	}
-	return writeBase64(w, bufio.NewReader(in.Content))
+	return mimebase64.Copy(w, bufio.NewReader(in.Content))
 }
 
 // isComposite reports whether a type must not be encoded (RFC 2045, 6.4).
@@ -98,20 +97,5 @@ func (s *step) writeSigned(w io.Writer, entity []byte) error {
 
 func writeCMS(w io.Writer, subtype string, data []byte) error {
 	fmt.Fprintf(w, "Content-Type: application/pkcs7-%s\r\nContent-Transfer-Encoding: base64\r\n\r\n", subtype)
-	return writeBase64(w, bytes.NewReader(data))
-}
-
-func writeBase64(w io.Writer, r io.Reader) error {
-	chunk, line := make([]byte, 57), make([]byte, 0, 78)
-	for {
-		n, err := io.ReadFull(r, chunk)
-		if errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
-			return err
-		}
-		if _, err := w.Write(append(base64.StdEncoding.AppendEncode(line, chunk[:n]), "\r\n"...)); err != nil {
-			return err
-		}
-	}
+	return mimebase64.Copy(w, bytes.NewReader(data))
 }
