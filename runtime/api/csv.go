@@ -13,6 +13,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/fairlead-io/fairlead/internal/lib/formula"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
@@ -178,24 +179,14 @@ func csvTime(t *time.Time) string {
 	return t.UTC().Format("2006-01-02T15:04:05.000Z")
 }
 
-// csvText makes untrusted text safe for a spreadsheet and a terminal. Control characters become
-// spaces, and an apostrophe precedes anything that could start a formula. That includes the text
-// after a semicolon or comma, because a spreadsheet may split cells at either, depending on its
-// locale, and then does not see the quotes as quotes.
+// csvText makes untrusted text safe for a spreadsheet and a terminal. Control characters become spaces.
 func csvText(text string) string {
-	var b strings.Builder
-	cellStart := true
-	for _, r := range text { // invalid UTF-8 becomes U+FFFD
-		switch {
-		case unicode.IsControl(r), unicode.In(r, unicode.Zl, unicode.Zp, unicode.Bidi_Control):
-			r = ' '
-		case cellStart && strings.ContainsRune("=+-@＝＋－＠", r):
-			b.WriteByte('\'')
+	return formula.Escape(strings.Map(func(r rune) rune { // invalid UTF-8 becomes U+FFFD
+		if unicode.IsControl(r) || unicode.In(r, unicode.Zl, unicode.Zp, unicode.Bidi_Control) {
+			return ' '
 		}
-		cellStart = r == ';' || r == ',' || cellStart && (r == '"' || unicode.IsSpace(r) || !unicode.IsGraphic(r))
-		b.WriteRune(r)
-	}
-	return b.String()
+		return r
+	}, text))
 }
 
 // Export is a CSV file that a node is sending. The caller must close it. Reading fails if it is cut off.

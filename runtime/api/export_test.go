@@ -11,7 +11,7 @@ import (
 
 func TestCSVTextCannotStartAFormula(t *testing.T) {
 	for text, want := range map[string]string{
-		"=1+1": "'=1+1", "+1": "'+1", "-1": "'-1", "@SUM(A1)": "'@SUM(A1)", "＝1": "'＝1",
+		"=1+1": "'=1+1", "+A1": "'+A1", "-1": "-1", "@SUM(A1)": "'@SUM(A1)", "＝1": "'＝1",
 		"\t=1": " '=1", "\r\n=1": "  '=1", "\u200b=1": "\u200b'=1", `"=1`: `"'=1`, "a;=1;b": "a;'=1;b", "a,=1": "a,'=1",
 		"order-1+2@example.com": "order-1+2@example.com", "Größe\xff\x1b[0m": "Größe\ufffd [0m",
 	} {

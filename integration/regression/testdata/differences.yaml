@@ -11,4 +11,10 @@
 # In a diff, "-" marks what only the release does, and "+" what only main does. "#2" is the position
 # of a delivery in an ordered flow, and "untouched" is an input file that is still in place.
 
-[]
+- case: json-to-fixed-null-text
+  corrects: A null in a number that is not optional was written as spaces, so an amount could go missing.
+  neighbor: out/full.txt
+  diff: |
+    - out/short.txt: "         Oslo \n"
+    + in/short.json: untouched
+    + location in: 1 suspended

@@ -139,8 +139,8 @@ func (b *stepBuilder) writeFlatFile(r *biztalk.Root, c *flatschema.Conversion, b
 		with["bom"] = true
 	}
 	b.addLayout(r.Name+"-out", c)
-	if c.Truncates {
-		b.warn("values that exceed their field's width are truncated without an error, as in BizTalk; remove truncate from the layout to fail such messages")
+	if c.HasWidths {
+		b.warn("a value that exceeds its field's width fails the message, whereas BizTalk truncated it; if recipients expect that, add truncate: true to the layout")
 	}
 	if encoding != "" || c.HasCodePage {
 		return

@@ -46,8 +46,8 @@ type Conversion struct {
 	MessageType string
 	// HasCodePage means that the document schema sets a code page, even if that is UTF-8.
 	HasCodePage bool
-	// Truncates means that the layout cuts long values to their field's width.
-	Truncates bool
+	// HasWidths means that some fields have a fixed width.
+	HasWidths bool
 	// PadsWithZeros means that a field has the pad character 0.
 	PadsWithZeros bool
 }
@@ -101,7 +101,7 @@ func Assembler(s Source) (*Conversion, error) {
 		with["output_encoding"] = s.Charset
 	}
 	// The assembler does not validate, so a missing field is an empty one.
-	return f.conversion(layout{OmitEmpty: true, Truncate: top.hasWidths(), Top: *top}, []Step{{"convert", with}})
+	return f.conversion(layout{OmitEmpty: true, Top: *top}, []Step{{"convert", with}})
 }
 
 // file holds the sections of a flat file. The header and the trailer may be nil.
@@ -217,5 +217,5 @@ func (f file) conversion(l layout, steps []Step) (*Conversion, error) {
 		return nil, fmt.Errorf("write the layout for %s: %w", f.document.name, err)
 	}
 	root := f.document.root
-	return &Conversion{text, steps, strings.TrimPrefix(root.Namespace+"#"+cmp.Or(root.XMLName, root.Name), "#"), f.document.info["codepage"] != "", l.Truncate, l.Top.padsWithZeros()}, nil
+	return &Conversion{text, steps, strings.TrimPrefix(root.Namespace+"#"+cmp.Or(root.XMLName, root.Name), "#"), f.document.info["codepage"] != "", l.Top.hasWidths(), l.Top.padsWithZeros()}, nil
 }

@@ -15,7 +15,6 @@ type layout struct {
 	Dialect   string `yaml:"dialect"`
 	WidthUnit string `yaml:"width_unit,omitempty"`
 	OmitEmpty bool   `yaml:"omit_empty,omitempty"`
-	Truncate  bool   `yaml:"truncate,omitempty"`
 	Top       entry  `yaml:",inline"`
 }
 

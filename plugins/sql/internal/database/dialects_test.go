@@ -67,7 +67,7 @@ func TestEncodingsKeepNullEmptyAndDigitsApart(t *testing.T) {
 			t.Errorf("%s: got %s, %v; want %s", f, got, err, want)
 		}
 	}
-	for f, text := range map[Format]string{FormatJSON: "\xff", FormatXML: "\x01"} {
+	for f, text := range map[Format]string{FormatJSON: "\xff", FormatXML: "\x01", FormatCSV: "=A1"} {
 		if _, err := f.EncodeRow([]string{"note"}, []Value{{Text, text}}); err == nil || !strings.Contains(err.Error(), "column note") {
 			t.Errorf("%s: got %v for %q, want an error that names the column", f, err, text)
 		}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/fairlead-io/fairlead/internal/lib/formula"
 )
 
 // Format is an encoding of rows: json, xml, csv or sets.
@@ -102,7 +104,7 @@ func (f Format) CheckColumns(set Set) error {
 	return set.CheckUnique(set.Columns...)
 }
 
-// check rejects text that the encoders would silently replace.
+// check rejects text that the encoders would silently replace, and formulas in CSV.
 func (f Format) check(columns []string, row []Value) error {
 	notXML := func(r rune) bool {
 		return r < ' ' && r != '\t' && r != '\n' && r != '\r' || r == 0xFFFE || r == 0xFFFF
@@ -112,6 +114,8 @@ func (f Format) check(columns []string, row []Value) error {
 		case v.Kind == Binary:
 		case !utf8.ValidString(v.Text):
 			return fmt.Errorf("column %s is not valid UTF-8; correct the value, or select it as binary", columns[i])
+		case f == FormatCSV && formula.IsActive(v.Text):
+			return fmt.Errorf("column %s would run as a formula in a spreadsheet; correct the value, or use format: json and a convert step to CSV with spreadsheet_safe", columns[i])
 		case f == FormatXML && strings.ContainsFunc(v.Text, notXML):
 			return fmt.Errorf("column %s contains a control character that XML cannot represent; correct the value, or use format: json", columns[i])
 		}

@@ -30,12 +30,16 @@ func TestMissingValuesDoNotBecomeSpaces(t *testing.T) {
 	}
 }
 
-func TestSpacePaddedFieldsMayBeBlank(t *testing.T) {
-	const fields = "fields: [{name: street, width: 2}, {name: discount, type: number, width: 2}, {name: id, width: 1}]"
+func TestTextAndOptionalNumbersMayBeBlank(t *testing.T) {
+	const fields = "fields: [{name: street, width: 2}, {name: discount, type: number, width: 2, optional: true}, {name: id, width: 1}]"
 	for from, content := range map[string]string{"json": `{"street":null,"discount":null,"id":1}`, "csv": "street,discount,id\n,,1\n"} {
 		out, err := run(t, "from: "+from+", to: fixed, "+fields, steptest.Input{Content: []byte(content)})
 		if string(out.Content) != "    1\n" {
 			t.Errorf("%s: got %q, %v", from, out.Content, err)
+		}
+		required := strings.Replace(fields, ", optional: true", "", 1)
+		if _, err = run(t, "from: "+from+", to: fixed, "+required, steptest.Input{Content: []byte(content)}); err == nil {
+			t.Errorf("%s: a required number was left blank", from)
 		}
 	}
 }

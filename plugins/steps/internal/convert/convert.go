@@ -91,6 +91,7 @@ func (s settings) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepO
 	if _, err := text.Lookup(s.Encoding); err != nil { // the name may come from another plugin
 		return err
 	}
+	s.fromSheet = in.Context[csvfile.SheetProperty] != ""
 	csvfile.ClearRows(in, out)
 	if s.Settings = s.WithFormat(s.From, in.Format).WithRows(in); s.From == "csv" && !s.HasNames() {
 		s.Header = new(false) // the output does not get a header of invented names

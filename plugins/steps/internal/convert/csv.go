@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/formula"
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/fixedfile"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -107,8 +107,9 @@ type csvFormatter struct {
 	header                       []value
 	delimiter, separator, ending string
 	// special holds the characters for which a value is quoted.
-	special string
-	safe    bool
+	special  string
+	formulas formula.Policy
+	columns  []column
 }
 
 func (s settings) outputDelimiter() (rune, error) {
@@ -133,11 +134,15 @@ func (s settings) newCSVFormatter(columns []column) (*csvFormatter, error) {
 	delimiter, err := s.outputDelimiter()
 	f := &csvFormatter{
 		delimiter: string(delimiter), separator: s.separator(), ending: s.lineEnding(),
-		special: string(delimiter) + "\"\r\n", safe: s.SpreadsheetSafe,
+		special: string(delimiter) + "\"\r\n", formulas: formula.PolicyOf(s.SpreadsheetSafe), columns: columns,
 	}
 	if s.HasHeader() {
-		for _, c := range columns {
-			f.header = append(f.header, value{kindString, c.Name})
+		for i, c := range columns {
+			name, err := f.formulas.Apply(c.Name)
+			if err != nil {
+				return nil, fmt.Errorf("the name of column %d %w", i+1, err)
+			}
+			f.header = append(f.header, value{kindString, name})
 		}
 	}
 	return f, err
@@ -150,9 +155,14 @@ func (f *csvFormatter) begin(b []byte) []byte {
 	return f.appendLine(b, f.header)
 }
 
-func (f *csvFormatter) record(b []byte, values []value) ([]byte, error) {
+func (f *csvFormatter) record(b []byte, values []value) (_ []byte, err error) {
 	if len(values) == 0 {
 		return nil, errors.New("no record has any fields; check record or path")
+	}
+	for i, v := range values {
+		if values[i].text, err = f.formulas.Apply(v.text); err != nil {
+			return nil, fmt.Errorf("field %q %w", f.columns[i].Name, err)
+		}
 	}
 	return f.appendLine(b, values), nil
 }
@@ -168,39 +178,10 @@ func (f *csvFormatter) appendLine(b []byte, values []value) []byte {
 			b = append(b, f.delimiter...)
 		}
 		text := v.flat(f.separator)
-		if f.safe {
-			text = defuseFormulas(text)
-		}
 		if strings.ContainsAny(text, f.special) || i == 0 && quoteFirst {
 			text = `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
 		}
 		b = append(b, text...)
 	}
 	return append(b, f.ending...)
-}
-
-// defuseFormulas puts an apostrophe before anything that a spreadsheet could run as a formula. That
-// includes text after any common delimiter, because Excel splits lines at its region's delimiter
-// instead of the file's.
-func defuseFormulas(text string) string {
-	if !strings.ContainsAny(text, formulaStarts) || isSignedNumber(text) {
-		return text
-	}
-	var out strings.Builder
-	atStart := true
-	for _, r := range text {
-		if atStart && strings.ContainsRune(formulaStarts, r) {
-			out.WriteByte('\'')
-		}
-		out.WriteRune(r)
-		atStart = strings.ContainsRune(",;\t\r\n", r) || atStart && (r == ' ' || r == '"')
-	}
-	return out.String()
-}
-
-// formulaStarts includes the full-width forms that East Asian versions of Excel accept.
-const formulaStarts = "=+-@＝＋－＠"
-
-func isSignedNumber(text string) bool {
-	return fixedfile.IsNumber(strings.Replace(text, ",", ".", 1))
 }

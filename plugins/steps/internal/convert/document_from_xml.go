@@ -207,8 +207,11 @@ func (r *elementReader) attribute(e *element, a xmlscan.Attr) error {
 		}
 	}
 	kind := ruleFor(r.settings.Types, e.key, key)
-	if !isScalarType(kind) && e.declared != nil {
-		kind = e.declared.Attributes[expandedName(a.Name)]
+	if e.declared != nil {
+		declared := e.declared.Attributes[expandedName(a.Name)]
+		if text = declared.Normalize(text); declared != nil && !isScalarType(kind) {
+			kind = declared.Text
+		}
 	}
 	json, err := r.scalar(key, kind, text)
 	e.attributes = append(e.attributes, member{key: key, json: json})

@@ -36,6 +36,10 @@ var orderSchemas = map[string][]byte{
 		</x:choice></x:complexType></x:element>
 		<x:element name="many"><x:complexType><x:group ref="ab" maxOccurs="9"/></x:complexType></x:element>
 		<x:element name="text"><x:complexType mixed="true"><x:group ref="ab" minOccurs="0"/></x:complexType></x:element>
+		<x:element name="spaces"><x:complexType><x:sequence>
+			<x:element name="d" type="x:date"/><x:element name="s" type="x:string"/><x:element name="n" type="x:normalizedString"/>
+			<x:element name="f"><x:simpleType><x:restriction base="x:string"><x:whiteSpace value="collapse"/></x:restriction></x:simpleType></x:element>
+		</x:sequence><x:attribute name="t" type="x:token"/></x:complexType></x:element>
 		<x:element name="list"><x:simpleType><x:list itemType="x:int"/></x:simpleType></x:element>
 		<x:element name="open"><x:complexType><x:sequence><x:any processContents="lax" maxOccurs="9"/></x:sequence></x:complexType></x:element>
 		<x:element name="head" type="x:double" abstract="true"/><x:element name="member" substitutionGroup="head"/>
@@ -64,6 +68,7 @@ var validOrders = []conversion{
 	{"", `<many><a>1</a></many>`, `{"many":{"#content":[{"a":1}]}}`},
 	{"types: {many: object}", `<many><a>1</a></many>`, `{"many":{"a":[1],"b":[]}}`},
 	{"", `<text>hi</text>`, `{"text":{"#content":["hi"]}}`},
+	{"root: spaces", "<spaces t=' a  b '><d>\n 2027-01-04\n</d><s> a </s><n> a\tb</n><f> a \n b\u00a0</f></spaces>", `{"@t":"a b","d":"2027-01-04","s":" a ","n":" a b","f":"a b` + "\u00a0" + `"}`},
 	{"", `<list>1</list>`, `{"list":"1"}`},
 	{"", `<bare>1</bare>`, `{"bare":1}`},
 	{"", `<group><member>1E3</member></group>`, `{"group":{"member":[1E3]}}`},

@@ -105,7 +105,7 @@ func (r *elementReader) shape(e *element) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := r.scalar(e.key, e.textKind(), string(e.text))
+	text, err := r.scalar(e.key, e.textKind(), e.declared.Normalize(string(e.text)))
 	members := append(e.attributes, children...)
 	if err != nil || len(members) == 0 && e.form != alwaysObject {
 		return text, err

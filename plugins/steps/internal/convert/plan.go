@@ -35,6 +35,7 @@ func (s settings) plan(names []string) ([]column, error) {
 	var listed, columns []column
 	sources := map[string]bool{}
 	for _, f := range s.Fields {
+		f.times, _ = f.cell().TimeFormat(f.Format) // Validate has checked it
 		index, ok := indexes[f.source()]
 		if !ok || f.Name == "" {
 			index = -1
@@ -99,8 +100,8 @@ func (v value) isBlank() bool {
 	return v.kind == kindNull || v.kind == kindString && strings.TrimSpace(v.text) == ""
 }
 
-// checkBlank keeps a zero-padded or not_blank field from becoming spaces in a fixed-width file. A
-// zero-padded field may stay blank if it is optional, or was blank in the file that was read.
+// checkBlank keeps a number or a not_blank field from becoming spaces in a fixed-width file. A
+// number may stay blank if it is optional, or was blank in the file that was read.
 func (s settings) checkBlank(f field, v value) error {
 	isNumber := f.cell().Numeric() || f.Pad == "0"
 	if s.From == "fixed" && (v.kind == kindNull || isNumber) {
@@ -112,7 +113,7 @@ func (s settings) checkBlank(f field, v value) error {
 	if f.NotBlank {
 		return fmt.Errorf("field %q is null or empty, but has not_blank; add its value to the record", f.Name)
 	}
-	if f.Pad != "0" || f.Optional {
+	if !isNumber || f.Optional {
 		return nil
 	}
 	if s.blanks.Take(f.Name) || s.blanks.Take(f.source()) {

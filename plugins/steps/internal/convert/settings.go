@@ -18,11 +18,12 @@ import (
 )
 
 type settings struct {
-	From             string  `json:"from" jsonschema:"required,enum=csv,enum=fixed,enum=flat,enum=json,enum=xml,enum=x12,enum=edifact,enum=hl7" jsonschema_description:"Format of the input."`
-	To               string  `json:"to" jsonschema:"required,enum=csv,enum=fixed,enum=flat,enum=json,enum=xml,enum=x12,enum=edifact,enum=hl7" jsonschema_description:"Format of the output."`
-	Fields           []field `json:"fields,omitempty" jsonschema_description:"Names, types and widths of fields. Required for fixed. For fixed input and CSV input without a header, list every field in order."`
-	OtherFields      string  `json:"other_fields,omitempty" jsonschema:"enum=keep,enum=drop,enum=fail" jsonschema_description:"What happens to input fields that are not listed in fields. Default: keep, or fail if the output is fixed or has no header."`
-	DecimalSeparator string  `json:"decimal_separator" jsonschema:"enum=point,enum=comma,default=point" jsonschema_description:"Decimal separator of numbers in CSV and fixed-width files."`
+	From               string  `json:"from" jsonschema:"required,enum=csv,enum=fixed,enum=flat,enum=json,enum=xml,enum=x12,enum=edifact,enum=hl7" jsonschema_description:"Format of the input."`
+	To                 string  `json:"to" jsonschema:"required,enum=csv,enum=fixed,enum=flat,enum=json,enum=xml,enum=x12,enum=edifact,enum=hl7" jsonschema_description:"Format of the output."`
+	Fields             []field `json:"fields,omitempty" jsonschema_description:"Names, types and widths of fields. Required for fixed. For fixed input and CSV input without a header, list every field in order."`
+	OtherFields        string  `json:"other_fields,omitempty" jsonschema:"enum=keep,enum=drop,enum=fail" jsonschema_description:"What happens to input fields that are not listed in fields. Default: keep, or fail if the output is fixed or has no header."`
+	DecimalSeparator   string  `json:"decimal_separator" jsonschema:"enum=point,enum=comma,default=point" jsonschema_description:"Decimal separator of numbers in CSV and fixed-width files."`
+	ThousandsSeparator string  `json:"thousands_separator,omitempty" jsonschema:"enum=point,enum=comma,enum=space,enum=apostrophe" jsonschema_description:"Separator that numbers in CSV and fixed-width input may have between groups of three digits. The output has none."`
 
 	OnEmpty        string   `json:"on_empty,omitempty" jsonschema:"enum=fail,enum=drop,enum=keep" jsonschema_description:"Whether a table without records fails, is dropped, or is converted. Default: fail for X12, EDIFACT and HL7, and for CSV input without fields or without its header; otherwise keep."`
 	IgnoreElements []string `json:"ignore_elements,omitempty" jsonschema_description:"For XML input with record, and JSON input with path: elements or keys outside the records to discard, such as Header, or * for all. Without it, only plain values such as a batch number are discarded, and other content fails the message."`
@@ -31,7 +32,7 @@ type settings struct {
 
 	csvfile.Settings
 	OutputDelimiter string `json:"output_delimiter,omitempty" jsonschema_description:"Field delimiter of CSV output. Default: delimiter, or a comma."`
-	SpreadsheetSafe bool   `json:"spreadsheet_safe,omitempty" jsonschema_description:"In CSV output, put an apostrophe before values that a spreadsheet would run as formulas."`
+	SpreadsheetSafe *bool  `json:"spreadsheet_safe,omitempty" jsonschema_description:"For CSV output: true puts an apostrophe before text that a spreadsheet could run as a formula, and false writes it unchanged. By default, a formula fails the message."`
 
 	Unterminated  bool `json:"unterminated,omitempty" jsonschema_description:"Fixed-width records have no line endings."`
 	PadShortLines bool `json:"pad_short_lines,omitempty" jsonschema_description:"Accept fixed-width lines whose trailing spaces were removed. A truncated file can then go unnoticed."`
@@ -41,6 +42,8 @@ type settings struct {
 	widthCharset *text.Charset
 	// blanks belongs to the current message.
 	blanks flatfile.Blanks
+	// fromSheet means that the current message comes from a workbook.
+	fromSheet bool
 
 	Layout string `json:"layout,omitempty" jsonschema_description:"Layout of a flat file with several record types. It must be listed under the step's files."`
 
@@ -64,13 +67,16 @@ type settings struct {
 type field struct {
 	Name     string `json:"name,omitempty" jsonschema_description:"Name of the field. A field without a name is a filler: it is skipped in the input, and padded in fixed-width output."`
 	Source   string `json:"source,omitempty" jsonschema_description:"Name of the field in the input, such as address.city or lines[0].sku for a nested value. Default: name."`
-	Type     string `json:"type,omitempty" jsonschema:"enum=string,enum=number,enum=integer,enum=boolean" jsonschema_description:"Type that the value must have. By default, values are not changed."`
+	Type     string `json:"type,omitempty" jsonschema:"enum=string,enum=number,enum=integer,enum=boolean,enum=date,enum=time,enum=datetime" jsonschema_description:"Type that the value must have. By default, values are not changed."`
+	Format   string `json:"format,omitempty" jsonschema_description:"Format of a date or time in CSV and fixed-width files, such as dd.MM.yyyy. JSON and XML have ISO 8601, which is also the default."`
 	Optional bool   `json:"optional,omitempty" jsonschema_description:"The input may lack this field."`
 	NotBlank bool   `json:"not_blank,omitempty" jsonschema_description:"Fail the message instead of writing only spaces to this field of a fixed-width record. Use it for account numbers."`
 	Width    int    `json:"width,omitempty" jsonschema:"minimum=1" jsonschema_description:"Width in a fixed-width record; see width_unit."`
 	Align    string `json:"align,omitempty" jsonschema:"enum=left,enum=right" jsonschema_description:"Alignment in a fixed-width record. Default: right for numbers and with zero padding, otherwise left."`
 	Pad      string `json:"pad,omitempty" jsonschema_description:"Padding character in a fixed-width record, such as \"0\". Default: a space."`
 	Decimals int    `json:"decimals,omitempty" jsonschema:"minimum=0,maximum=30" jsonschema_description:"Number of implied decimal places of a number in a fixed-width record: with 2, 12.50 is 1250."`
+
+	times fixedfile.TimeFormat // set by plan
 }
 
 func (f field) source() string { return cmp.Or(f.Source, f.Name) }
@@ -147,6 +153,7 @@ func (p *problems) add(property string, err error) {
 func (s settings) Validate() error {
 	p := problems{s.Settings.Validate()}
 	p.addIf(s.From == s.To && (s.To == "json" || s.To == "xml"), "to", "must differ from the format of the input; to reshape JSON, use a transform step")
+	p.addIf(s.ThousandsSeparator != "" && s.ThousandsSeparator == s.DecimalSeparator, "thousands_separator", "must differ from decimal_separator")
 	_, err := csvfile.ParseDelimiter(s.OutputDelimiter)
 	p.add("output_delimiter", err)
 	_, err = jsonscan.ParsePath(s.Path)
@@ -187,12 +194,13 @@ func (s settings) checkApplicable(p *problems) {
 		scope        string
 	}{
 		{"delimiter", s.Delimiter != "", s.uses("csv"), "CSV"},
+		{"thousands_separator", s.ThousandsSeparator != "", s.From == "csv" || s.From == "fixed", "CSV and fixed-width input"},
 		{"loose_quotes", s.LooseQuotes, s.From == "csv", "CSV input"},
 		{"literal_quotes", s.LiteralQuotes, s.From == "csv", "CSV input"},
 		{"ignore_elements", len(s.IgnoreElements) > 0, s.From == "xml" && s.Record != "" || s.From == "json" && s.Path != "", "XML input with record, or JSON input with path"},
 		{"skip_lines", s.SkipLines > 0, s.From == "csv" || s.From == "fixed" && !s.Unterminated, "CSV and fixed-width input with lines"},
 		{"output_delimiter", s.OutputDelimiter != "", s.To == "csv", "CSV output"},
-		{"spreadsheet_safe", s.SpreadsheetSafe, s.To == "csv", "CSV output"},
+		{"spreadsheet_safe", s.SpreadsheetSafe != nil && *s.SpreadsheetSafe, s.To == "csv", "CSV output"},
 		{"width_unit", s.WidthUnit != "", s.uses("fixed"), "fixed-width files; a layout has its own"},
 		{"unterminated", s.Unterminated, s.uses("fixed"), "fixed-width files"},
 		{"pad_short_lines", s.PadShortLines, s.From == "fixed" && !s.Unterminated, "fixed-width input with lines"},
@@ -223,7 +231,10 @@ func (s settings) checkFields(p *problems) {
 		names[f.Name] = f.Name != ""
 		p.addIf(f.Name == "" && (f.Source != "" || f.Type != "" || !s.positional() && s.To != "fixed"), at+"name", "is required")
 		p.addIf(f.Source != "" && s.positional(), at+"source", "does not apply, because the input has no field names")
-		p.addIf(!slices.Contains([]string{"", "string", "number", "integer", "boolean"}, f.Type), at+"type", "must be string, number, integer or boolean")
+		p.addIf(f.Type != "" && !isScalarType(f.Type) && !f.cell().IsTime(), at+"type", "must be string, number, integer, boolean, date, time or datetime")
+		p.addIf(f.Format != "" && !f.cell().IsTime(), at+"format", "requires type date, time or datetime")
+		_, err := f.cell().TimeFormat(f.Format)
+		p.add(at+"format", err)
 		if !s.uses("fixed") {
 			p.addIf(f.Width != 0 || f.Align != "" || f.Pad != "" || f.Decimals != 0, at+"width", "width, align, pad and decimals apply only to fixed-width files")
 			continue

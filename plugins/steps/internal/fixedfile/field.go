@@ -60,7 +60,7 @@ func (f Field) Parse(text, separator string) (string, error) {
 	implied := separator != "" && f.Decimals > 0
 	switch {
 	case !ok && separator != "":
-		return "", fmt.Errorf("is not a number like -1234%s5; check decimal_separator, and remove thousands separators and currency signs", separator)
+		return "", fmt.Errorf("is not a number like -1234%s5; check decimal_separator and thousands_separator, and remove currency signs", separator)
 	case !ok:
 		return "", errors.New("is not a number like -1234.5; correct the value, or remove the field's type")
 	case implied && (n.fraction != "" || n.exponent != ""):

@@ -2,6 +2,7 @@ package fixedfile
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 )
 
@@ -54,8 +55,21 @@ func (n number) scaled(decimals int) (number, bool) {
 	return number{sign: n.sign, whole: n.whole + fraction + strings.Repeat("0", decimals-len(fraction))}, true
 }
 
-// IsNumber reports whether text is a number with a decimal point or none.
-func IsNumber(text string) bool {
-	_, ok := parseNumber(text, ".")
-	return ok
+// groupedNumber matches a number whose digits are grouped with _.
+var groupedNumber = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}(_\d{3})+([.,]\d*)?[-+]?$`)
+
+// thousandsSeparators has the characters that each value of thousands_separator stands for.
+var thousandsSeparators = map[string]*strings.Replacer{
+	"point":      strings.NewReplacer(".", "_"),
+	"comma":      strings.NewReplacer(",", "_"),
+	"space":      strings.NewReplacer(" ", "_", "\u00a0", "_", "\u202f", "_"),
+	"apostrophe": strings.NewReplacer("'", "_", "’", "_"),
+}
+
+// Ungroup removes the named thousands separators, but only if they all are in their places.
+func Ungroup(text, name string) string {
+	if r := thousandsSeparators[name]; r != nil && !strings.Contains(text, "_") && groupedNumber.MatchString(r.Replace(text)) {
+		return strings.ReplaceAll(r.Replace(text), "_", "")
+	}
+	return text
 }

@@ -126,8 +126,6 @@ var bizTalkCases = map[string]struct {
 		"1,2,3\r\n", `<R.1 xmlns="urn:r"><l a="1" xmlns=""><a xmlns="urn:t">2</a><b xmlns="urn:t">3</b></l></R.1>`, ""},
 	"zeros": {rootSchema(`default_pad_char="0" pad_char_type="char"`, positional, xsdField("a", `pos_length="4" justification="right"`), xsdField("b", `pos_length="2"`)),
 		"0-7010000000", "<R><a>-70</a><b>1</b></R>\n<R><a></a><b></b></R>", ""},
-	"truncation": {rootSchema(`count_positions_by_byte="true"`, positional, xsdField("a", `pos_length="3" justification="right"`), xsdField("b", `pos_length="3"`), xsdField("c", `pos_length="1"`)),
-		"", "<R><a>äöü</a><b>äöü</b></R>", " üä  "},
 	"early termination": {rootSchema(`allow_early_termination="true"`, eachLine, xsdRecord("l", positional, xsdField("a", `pos_length="3"`))),
 		"1\r\n", "<R><l><a>1</a></l></R>", "1  \r\n"},
 	"wrap and escape": {rootSchema(`default_wrap_char="#" wrap_char_type="char"`, commas+`escape_char_type="char" escape_char="?"`, fieldA, xsdField("b", `wrap_char_type="none" min_length_with_pad="4"`)),
@@ -143,6 +141,24 @@ var bizTalkCases = map[string]struct {
 	"default": {rootSchema("", commas, xsdField(`a default="x"`, ""), fieldB), ",2", "<R><a>x</a><b>2</b></R>", "x,2"},
 	"missing field before a record": {rootSchema("", commas, fieldA, xsdField(`b minOccurs="0"`, ""), xsdRecord("l", `tag_name="L"`, fieldA)),
 		"1,L2", "<R><a>1</a><l><a>2</a></l></R>", ""},
+}
+
+func TestLongValuesAreCutOnlyOnRequest(t *testing.T) {
+	const document = "<R><a>äöü</a><b>äöü</b></R>"
+	source := rootSchema(`count_positions_by_byte="true"`, positional, xsdField("a", `pos_length="3" justification="right"`), xsdField("b", `pos_length="3"`))
+	if got, err := runComponent(t, flatschema.Assembler, source, document); err == nil || !strings.Contains(err.Error(), "its width is 3") {
+		t.Errorf("wrote %q, %v; want an error", got, err)
+	}
+	truncating := func(s flatschema.Source) (*flatschema.Conversion, error) {
+		c, err := flatschema.Assembler(s)
+		if err == nil {
+			c.Layout = append(c.Layout, "truncate: true\n"...)
+		}
+		return c, err
+	}
+	if got, err := runComponent(t, truncating, source, document); strings.Join(got, "") != " üä " {
+		t.Errorf("with truncate: wrote %q, %v", got, err)
+	}
 }
 
 func TestBizTalkSchemas(t *testing.T) {

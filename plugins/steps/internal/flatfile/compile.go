@@ -128,9 +128,11 @@ func (c *compiler) resolveSyntax(n *node) {
 	report(slices.Contains(n.stops, n.Quote) || slices.Contains(n.stops, n.Escape), "quote and escape", "must differ from the delimiters")
 	report(n.AlwaysQuote && n.Quote == "", "always_quote", "requires quote")
 	report(n.Unsigned && !n.Numeric(), "unsigned", "requires type number or integer")
-	var ok bool
-	n.timeLayout, ok = timeLayout(n.Format)
-	report(!ok, "format", "must consist of yyyy, yy, MMM, MM, M, dd, d, HH, mm, ss, .fff, T, spaces and the separators - / . : and comma")
+	var err error
+	if n.times, err = n.TimeFormat(n.Format); err != nil {
+		report(true, "format", err.Error())
+	}
+	n.times.BizTalk = c.bizTalk()
 }
 
 func (c *compiler) resolveNames(n *node) {

@@ -4,11 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 )
-
-// lastTwoDigitYear is the last year that yy stands for in the .NET Framework.
-const lastTwoDigitYear = 2029
 
 // bizTalk reports whether values follow the rules of BizTalk's flat-file components.
 func (l *Layout) bizTalk() bool { return l.file.Dialect == "biztalk" }
@@ -54,14 +50,6 @@ func (x *syntax) truncate(n *node, text string) string {
 // fillsIn reports whether an empty value stands for the field's default, as in XML Schema.
 func (l *Layout) fillsIn(n *node, value string) bool {
 	return value == "" && n.Default != nil && l.bizTalk()
-}
-
-func (l *Layout) parseTime(n *node, text string) (time.Time, error) {
-	t, err := time.Parse(n.timeLayout, text)
-	if l.bizTalk() && t.Year() > lastTwoDigitYear && !strings.Contains(n.Format, "yyyy") {
-		t = t.AddDate(-100, 0, 0)
-	}
-	return t, err
 }
 
 // dropsDelimiter reports whether a missing field leaves no empty slot, because a record follows it.

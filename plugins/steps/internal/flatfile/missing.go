@@ -50,7 +50,7 @@ func (w *writer) valueOf(n *node, it item) (string, error) {
 		return value, nil
 	case n.NotBlank:
 		return "", fmt.Errorf("%s is null or empty, but has not_blank; add its value to the document", n)
-	case n.Pad == "0" || n.summed:
+	case n.Pad == "0" || n.summed || n.Numeric() && n.Width > 0:
 		return "", fmt.Errorf(`%s is null or empty; add its value to the document, or give the field a default in the layout (default: "" writes a blank)`, n)
 	}
 	return it.text, nil

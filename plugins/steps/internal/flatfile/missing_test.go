@@ -14,7 +14,7 @@ func TestMissingValues(t *testing.T) {
 		{"", "", "[  ]", "[  ]"},
 		{"", "not_blank: true", fails, fails},
 		{"", "pad: '0'", fails, fails},
-		{"", "type: number", "[  ]", "[  ]"},
+		{"", "type: number", fails, fails},
 		{"", "type: number, pad: '0'", fails, fails},
 		{"", "type: date, format: dd", "[  ]", "[  ]"},
 		{"", "type: number, default: 7", "[ 7]", "[ 7]"},

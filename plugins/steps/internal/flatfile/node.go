@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/fixedfile"
 )
 
 type kind uint8
@@ -55,8 +57,8 @@ type node struct {
 	// lastAttribute is the ID of the last member that is an XML attribute.
 	lastAttribute int
 
-	timeLayout string
-	program    func() []instruction
+	times   fixedfile.TimeFormat
+	program func() []instruction
 
 	// total is the value of a control field. Totals start anew with the node that has them in
 	// resets, and terms are added when the node that has them ends.

@@ -138,5 +138,5 @@ func (s *spec) checkField(report reporter) {
 	report(min(s.Width, s.MinWidth) < 0 || max(s.Width, s.MinWidth) > fixedfile.MaxLength, "width", "must be from 1 to "+strconv.Itoa(fixedfile.MaxLength))
 	report(s.Width > 0 && (s.MinWidth > 0 || s.AlwaysQuote), "width", "cannot be combined with min_width or always_quote")
 	report(s.Decimals < 0 || s.Decimals > 30, "decimals", "must be from 0 to 30")
-	report((s.Format != "") != (isoLayouts[s.Type] != ""), "format", "is required for the types date, time and datetime, and applies only to them")
+	report((s.Format != "") != s.IsTime(), "format", "is required for the types date, time and datetime, and applies only to them")
 }

@@ -2,6 +2,7 @@ package jq
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -162,4 +163,22 @@ func (p *Program) addColumns(v any, names []string, own, other map[string]bool) 
 		return p.refuse(errColumnOrder)
 	}
 	return v
+}
+
+// guardFormulas prepares a row for @csv or @tsv.
+func (p *Program) guardFormulas(v any, _ []any) any {
+	row, ok := v.([]any)
+	if !ok {
+		return v
+	}
+	row = slices.Clone(row)
+	for i, cell := range row {
+		if text, ok := cell.(string); ok {
+			var err error
+			if row[i], err = p.options.Formulas.Apply(text); err != nil {
+				return p.refuse(fmt.Errorf("column %d %w", i+1, err))
+			}
+		}
+	}
+	return row
 }

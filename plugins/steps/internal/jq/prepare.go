@@ -40,6 +40,9 @@ func (p *Program) prepare(query *gojq.Query) {
 			if n.Object != nil && len(n.Object.KeyVals) > 1 {
 				replace(n, p.orderedLiteral(n.Object.KeyVals))
 			}
+			if isRowFormat(n) && n.Str == nil {
+				replace(n, pipe(call("_cells"), withoutSuffixes(n)))
+			}
 			rewriteIteration(n, "_each")
 		}
 	})

@@ -19,6 +19,7 @@ import (
 
 	"github.com/itchyny/gojq"
 
+	"github.com/fairlead-io/fairlead/internal/lib/formula"
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
 )
 
@@ -38,6 +39,8 @@ var (
 type Options struct {
 	// Review makes the program look for a [Program.Note].
 	Review bool
+	// Formulas applies to @csv and @tsv.
+	Formulas formula.Policy
 }
 
 // Program is a compiled program. It is not safe for concurrent use.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/formula"
 	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/jq"
@@ -25,6 +26,8 @@ type settings struct {
 	Input    string `json:"input,omitempty" jsonschema:"enum=document,enum=lines,enum=array" jsonschema_description:"What the program runs on: the whole document, each value of JSON Lines, or each item of an array. Default: lines if the content type or file extension indicates JSON Lines, otherwise document."`
 	Output   string `json:"output,omitempty" jsonschema:"enum=document,enum=lines,enum=array,enum=text,enum=base64" jsonschema_description:"How results are written: exactly one as a document, as JSON Lines, as an array, strings as lines of text, or exactly one base64 string as the bytes that it encodes. Default: the same as input."`
 	Encoding string `json:"encoding,omitempty" jsonschema_description:"Character set of the input. The output is always UTF-8. Default: UTF-8, or as detected."`
+
+	SpreadsheetSafe *bool `json:"spreadsheet_safe,omitempty" jsonschema_description:"For @csv and @tsv: true puts an apostrophe before text that a spreadsheet could run as a formula, and false writes it unchanged. By default, a formula fails the message."`
 
 	OnNoOutput string `json:"on_no_output" jsonschema:"enum=fail,enum=skip,default=fail" jsonschema_description:"Whether a record without a result fails the message, or is skipped and counted. A message is dropped if all its records are skipped."`
 	OnEmpty    string `json:"on_empty" jsonschema:"enum=fail,enum=drop,enum=keep,default=fail" jsonschema_description:"Whether a message without records fails, is dropped with a reason in its history, or continues without records."`
@@ -58,7 +61,7 @@ func (s settings) ValidateFiles(files map[string][]byte) error {
 
 // setup checks and returns what a worker needs.
 func (s settings) setup(files map[string][]byte) (setup, error) {
-	options := jq.Options{Review: os.Getenv(checkwarning.TrialEnv) != ""}
+	options := jq.Options{Review: os.Getenv(checkwarning.TrialEnv) != "", Formulas: formula.PolicyOf(s.SpreadsheetSafe)}
 	c := setup{Program: s.Program, Options: options, Tables: map[string][]byte{}, Skip: s.OnNoOutput == "skip", MaxMemory: s.MaxMemory, RecordTimeout: time.Duration(s.RecordTimeout)}
 	property := "program"
 	if s.ProgramFile != "" {

@@ -9,12 +9,13 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
+	"github.com/fairlead-io/fairlead/internal/lib/formula"
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 // writeCSV writes the table with the same number of fields in every record.
 func (t *table) writeCSV(to io.Writer) error {
-	r := &recordReader{table: t, displayed: map[int]bool{}, record: make([]string, len(t.columns))}
+	r := &recordReader{table: t, displayed: map[int]bool{}, merged: map[int]mergedCell{}, record: make([]string, len(t.columns))}
 	if len(t.AsDisplayed) > 0 {
 		var err error
 		if r.display, err = newDisplay(t.book); err != nil {
@@ -27,8 +28,12 @@ func (t *table) writeCSV(to io.Writer) error {
 		}
 	}
 	w := csv.NewWriter(to)
-	err := t.book.eachRow(t.sheet, func(row int, cells []cell) error {
+	_, err := t.book.eachRow(t.sheet, func(row int, cells []cell) error {
 		if row <= t.SkipRows {
+			return nil
+		}
+		r.noteMerged(row, cells)
+		if cells = t.withoutHidden(row, cells); countFilled(cells) == 0 {
 			return nil
 		}
 		err := r.read(row, cells)
@@ -49,24 +54,47 @@ func (t *table) writeCSV(to io.Writer) error {
 type recordReader struct {
 	*table
 	display   *display
-	displayed map[int]bool // by column
+	displayed map[int]bool       // by column
+	merged    map[int]mergedCell // by column
 	record    []string
 }
 
-func (r *recordReader) read(row int, cells []cell) (err error) {
-	clear(r.record)
-	size := 0
+// mergedCell is the first cell of a range that spans several rows.
+type mergedCell struct {
+	cell
+	firstRow, lastRow int
+}
+
+func (r *recordReader) noteMerged(row int, cells []cell) {
 	for _, c := range cells {
-		i, used := slices.BinarySearch(r.columns, c.column)
-		if !used {
-			continue
+		isDropped := c.hiddenColumn && r.HiddenCells == "drop" // a hidden row's value shows in the rest of its range
+		if last := r.layout.merges[cellAddress{row, c.column}]; last > 0 && c.filled && !isDropped && r.MergedCells != "first" {
+			r.merged[c.column] = mergedCell{c, row, last}
+		}
+	}
+}
+
+func (r *recordReader) read(row int, cells []cell) (err error) {
+	size := 0
+	for i, column := range r.columns {
+		var c cell
+		if at, ok := slices.BinarySearchFunc(cells, column, func(c cell, column int) int { return c.column - column }); ok {
+			c = cells[at]
+		}
+		if m := r.merged[column]; !c.filled && m.firstRow < row && row <= m.lastRow {
+			if c = m.cell; r.MergedCells != "repeat" {
+				return atCell(r.sheet, row, column, errMerged)
+			}
 		}
 		r.record[i], err = r.value(c)
 		if size += len(r.record[i]); size > maxRowBytes {
 			err = errLongRow
 		}
 		if err != nil {
-			return atCell(r.sheet, row, c.column, err)
+			return atCell(r.sheet, row, column, err)
+		}
+		if r.record[i], err = formula.PolicyOf(r.SpreadsheetSafe).Apply(r.record[i]); err != nil {
+			return atCell(r.sheet, row, column, fmt.Errorf("the text %w", err))
 		}
 	}
 	return nil

@@ -24,6 +24,7 @@ type cell struct {
 	value         string
 	// filled means that the cell has more than white space, or a formula whose result is unknown.
 	filled, formula, uncalculated bool
+	hiddenRow, hiddenColumn       bool
 	// streamed means that the row has the layout of Apache POI's streaming writer: a line break before
 	// its cells, or no shared texts. Only that writer stores 0.0 for a formula without a result.
 	streamed bool
@@ -41,9 +42,9 @@ func atCell(sheet string, row, column int, err error) error {
 }
 
 // eachRow calls visit for each row of a sheet that has a filled cell. Rows count from 1.
-func (b *workbook) eachRow(sheet string, visit func(row int, cells []cell) error) error {
-	s := &rowScanner{texts: b.texts}
-	return b.scan(b.sheets[strings.ToLower(sheet)], func(t *xmlscan.Token, depth int) error {
+func (b *workbook) eachRow(sheet string, visit func(row int, cells []cell) error) (layout, error) {
+	s := &rowScanner{texts: b.texts, layout: layout{map[int]int{}, map[cellAddress]int{}}}
+	return s.layout, b.scan(b.sheets[strings.ToLower(sheet)], func(t *xmlscan.Token, depth int) error {
 		complete, err := s.add(t, depth)
 		if err != nil {
 			return sdk.At(fmt.Sprintf("%s, row %d", sheetPosition(sheet), s.row), err)
@@ -80,14 +81,20 @@ type rowScanner struct {
 	row, size              int
 	cells                  []cell
 	content                cellText
+	layout                 layout
+	hiddenRow              bool
+	hiddenColumns          []bool
 }
 
 // add handles a token, and reports whether it ends a row.
 func (s *rowScanner) add(t *xmlscan.Token, depth int) (bool, error) {
 	if t.Kind == xmlscan.Start && depth == dataDepth {
-		s.inData = starts(t, "sheetData")
+		if s.inData = starts(t, "sheetData"); s.inData && s.hiddenColumns == nil {
+			s.hiddenColumns = s.layout.hiddenColumns()
+		}
 	}
 	if !s.inData {
+		s.layout.note(t)
 		return false, nil
 	}
 	if s.inCell {
@@ -101,7 +108,7 @@ func (s *rowScanner) add(t *xmlscan.Token, depth int) (bool, error) {
 	case !s.inCell && string(t.Raw) == "\n":
 		s.lineBreak = true
 	case starts(t, "row"):
-		s.lineBreak = false
+		s.lineBreak, s.hiddenRow = false, isHidden(t)
 		return false, s.startRow(attribute(t, "r"))
 	case starts(t, "c"):
 		return false, s.startCell(t)
@@ -142,6 +149,7 @@ func (s *rowScanner) startCell(t *xmlscan.Token) (err error) {
 	if err != nil || c.column <= previous || c.column > excelize.MaxColumns || c.style < 0 {
 		return damaged(errors.New("a cell is invalid or out of order"))
 	}
+	c.hiddenRow, c.hiddenColumn = s.hiddenRow, s.hiddenColumns[c.column]
 	s.cells = append(s.cells, c)
 	s.inCell = true
 	s.stored = false

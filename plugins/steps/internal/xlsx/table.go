@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -17,8 +18,14 @@ type table struct {
 	settings
 	book  *workbook
 	sheet string
+	// isHiddenSheet is false for the sheet that the settings name.
+	isHiddenSheet bool
 	// skipped and rows count the rows with data above and below skip_rows.
 	skipped, rows int64
+	// dropped counts the rows that hidden_cells leaves out, and hidden is its error.
+	dropped int64
+	hidden  error
+	layout  layout
 	// columns lists the columns of the output.
 	columns []int
 	// numbers lists the rows of the output.
@@ -36,11 +43,17 @@ type sheetRow struct {
 // survey reads a whole sheet to find its columns.
 func survey(book *workbook, sheet string, s settings) (*table, error) {
 	t, used := &table{settings: s, book: book, sheet: sheet}, map[int]bool{}
-	err := book.eachRow(sheet, func(row int, cells []cell) error {
+	t.isHiddenSheet = book.hidden[sheet] && !strings.EqualFold(sheet, s.Sheet)
+	var err error
+	t.layout, err = book.eachRow(sheet, func(row int, cells []cell) error {
 		if row <= s.SkipRows {
 			t.skipped++
 			t.above = t.above[:min(len(t.above), csvfile.SampleRecords)] // the first rows, and the last
 			t.above = append(t.above, sheetRow{row, slices.Clone(cells)})
+			return nil
+		}
+		if cells = t.withoutHidden(row, cells); countFilled(cells) == 0 {
+			t.dropped++
 			return nil
 		}
 		for _, c := range cells {
@@ -63,6 +76,19 @@ func survey(book *workbook, sheet string, s settings) (*table, error) {
 	}
 	t.columns = slices.Sorted(maps.Keys(used))
 	return t, err
+}
+
+// withoutHidden applies hidden_cells to a row.
+func (t *table) withoutHidden(row int, cells []cell) []cell {
+	isHidden := func(c cell) bool { return c.filled && (c.hiddenRow || c.hiddenColumn || t.isHiddenSheet) }
+	switch i := slices.IndexFunc(cells, isHidden); {
+	case i < 0, t.HiddenCells == "keep":
+	case t.HiddenCells == "drop":
+		return slices.DeleteFunc(cells, isHidden)
+	case t.hidden == nil:
+		t.hidden = atCell(t.sheet, row, cells[i].column, errHidden)
+	}
+	return cells
 }
 
 func (t *table) records() int64 {

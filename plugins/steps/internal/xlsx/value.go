@@ -15,6 +15,7 @@ const (
 	maxSerial = 2958466
 	// floatDigits is the number of digits that a writer needs to preserve a float.
 	floatDigits = 17
+	excelDigits = 15
 )
 
 var errBadDate = errors.New("the cell is formatted as a date or time, but its number is not a valid one; correct the cell or its format")
@@ -49,12 +50,15 @@ func (b *workbook) exactValue(c cell) (string, error) {
 	return format.sectionFor(number).mask.apply(decimal(c.value, number)), nil
 }
 
-// decimal removes the noise of binary storage, as in 19.899999999999999. Integers, and numbers that
-// never were floats, keep all their digits.
+// decimal removes the noise of binary storage, as in 59.699999999999996, by rounding to Excel's 15
+// digits. Integers, and numbers that never were floats, keep all their digits.
 func decimal(stored string, number float64) string {
 	digits := strings.Trim(strings.Replace(stored, ".", "", 1), "-0")
 	if isDigits(digits) && (!strings.Contains(stored, ".") || len(digits) > floatDigits) {
 		return stored
+	}
+	if math.Abs(number) < 1e15 {
+		number, _ = strconv.ParseFloat(strconv.FormatFloat(number, 'g', excelDigits, 64), 64)
 	}
 	return strconv.FormatFloat(number, 'f', -1, 64)
 }

@@ -22,7 +22,8 @@ type workbook struct {
 	names []string // of the sheets, in order
 	// sheets holds each sheet's part by lowercase name.
 	sheets map[string]string
-	texts  []string // the shared strings
+	hidden map[string]bool // by sheet name
+	texts  []string        // the shared strings
 	styles []numberFormat
 	// recalculates means that the writer asked Excel to calculate all formulas when it opens the file.
 	// manual means that it saved the file without calculating.
@@ -30,7 +31,7 @@ type workbook struct {
 }
 
 func openWorkbook(c *container) (*workbook, error) {
-	b := &workbook{container: c, sheets: map[string]string{}}
+	b := &workbook{container: c, sheets: map[string]string{}, hidden: map[string]bool{}}
 	root, err := b.relationshipsOf("")
 	if err != nil {
 		return nil, err
@@ -114,6 +115,7 @@ func (b *workbook) readSheetList(key string, related relationships) error {
 			used[part] = true
 			b.sheets[strings.ToLower(name)] = part
 			b.names = append(b.names, name)
+			b.hidden[name] = cmp.Or(attribute(t, "state"), "visible") != "visible"
 		}
 		return err
 	})

@@ -5,6 +5,7 @@
 package xlsx
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,9 @@ type settings struct {
 	AsDisplayed      []string `json:"as_displayed,omitempty" jsonschema_description:"Columns to read as Excel displays them, which may round numbers. Use their names, or their letters with header: false."`
 	ErrorCells       string   `json:"error_cells" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a cell with an error such as #N/A fails the workbook, or is passed on as text, so that a later step can reject only its record."`
 	ZeroFormulas     string   `json:"zero_formulas" jsonschema:"enum=fail,enum=keep,default=fail" jsonschema_description:"Whether a sheet fails if all its formulas are 0 and come from a library that stores 0 for a formula without a result. Use keep only if the sender calculates them."`
+	HiddenCells      string   `json:"hidden_cells" jsonschema:"enum=fail,enum=keep,enum=drop,default=fail" jsonschema_description:"Whether data in hidden or filtered rows, hidden columns and hidden sheets fails the workbook, is read, or is left out."`
+	MergedCells      string   `json:"merged_cells" jsonschema:"enum=fail,enum=repeat,enum=first,default=fail" jsonschema_description:"Whether a value in cells that are merged across records fails the workbook, is repeated in each record, or is only in the first."`
+	SpreadsheetSafe  *bool    `json:"spreadsheet_safe,omitempty" jsonschema_description:"For text cells: true puts an apostrophe before text that a spreadsheet could run as a formula, and false writes it unchanged. By default, a formula fails the message."`
 	OnEmpty          string   `json:"on_empty" jsonschema:"enum=fail,enum=drop,default=fail" jsonschema_description:"Whether a workbook without records fails, or is dropped with a reason in its history."`
 	MaxUnpackedBytes int64    `json:"max_unpacked_bytes" jsonschema:"minimum=1,default=268435456" jsonschema_description:"Maximum unpacked size of a workbook in bytes. Its texts are held in memory."`
 }
@@ -117,17 +121,15 @@ func (s *step) selectTables(book *workbook, out *sdk.StepOutput) (tables []*tabl
 		if err != nil {
 			return nil, err
 		}
-		if all := t.skipped + t.rows; all == 0 || s.ignores(name) {
-			out.Count(sdk.RecordCounts{In: all, Skipped: all})
+		if all := t.skipped + t.rows; all == 0 || s.ignores(name) || t.isHiddenSheet && s.HiddenCells == "drop" {
+			out.Count(sdk.RecordCounts{In: all + t.dropped, Skipped: all + t.dropped})
 			continue
 		}
+		t.skipped += t.dropped
 		if chosen != "" && !strings.EqualFold(name, chosen) && !s.SplitSheets {
 			return nil, fmt.Errorf("sheet %q has data that would be lost by reading only %q; list a sheet in ignore_sheets if it has only notes, or use split_sheets to deliver the records of both", name, chosen)
 		}
-		if err := t.checkZeros(); err != nil {
-			return nil, err
-		}
-		if err := t.check(); err != nil {
+		if err := cmp.Or(t.hidden, t.checkZeros(), t.check()); err != nil {
 			return nil, err
 		}
 		out.Count(sdk.RecordCounts{In: t.skipped + t.records(), Out: t.records(), Skipped: t.skipped})

@@ -156,7 +156,7 @@ func (c *compiler) typeOf(n *node) *Type {
 // compile returns the type that a simpleType or complexType defines.
 func (c *compiler) compile(n *node) *Type {
 	if c.compiled[n] == nil {
-		t := &Type{Attributes: map[xml.Name]string{}}
+		t := &Type{Attributes: map[xml.Name]*Type{}}
 		c.apply(t, n)
 		c.compiled[n] = t
 		c.unlinked = append(c.unlinked, t)
@@ -177,11 +177,16 @@ func (c *compiler) apply(t *Type, n *node) {
 	case "attribute":
 		c.addAttribute(t, n)
 		return
-	case "list", "union":
+	case "list":
+		t.Text, t.whiteSpace = "string", "collapse"
+		return
+	case "union": // its white space depends on the member that matches
 		t.Text = "string"
 		return
+	case "whiteSpace":
+		t.whiteSpace = n.attributes["value"]
 	case "anyAttribute":
-		t.Attributes[anyName] = "string"
+		t.Attributes[anyName] = stringType
 	case "attributeGroup":
 		n = c.resolve(n, "ref", n.kind)
 	case "extension", "restriction":
@@ -203,7 +208,7 @@ func (c *compiler) inherit(t *Type, derivation *node) {
 		base = &Type{Mixed: true, Content: Content{Children: []Child{{Name: anyName, Repeats: true, declaration: derivation}}}}
 	}
 	c.work += len(base.Attributes) + len(base.Children)
-	t.Text = base.Text
+	t.Text, t.whiteSpace = base.Text, base.whiteSpace
 	maps.Copy(t.Attributes, base.Attributes)
 	if derivation.kind == "extension" {
 		t.Mixed = t.Mixed || base.Mixed
@@ -219,7 +224,7 @@ func (c *compiler) addAttribute(t *Type, use *node) {
 	} else if name.Space != xmlscan.XMLNamespace { // schemas often import xml:lang without a location
 		declaration = c.resolve(use, "ref", use.kind)
 	}
-	t.Attributes[name] = cmp.Or(c.typeOf(declaration), stringType).Text
+	t.Attributes[name] = cmp.Or(c.typeOf(declaration), stringType)
 	if use.attributes["use"] == "prohibited" {
 		delete(t.Attributes, name)
 	}

@@ -24,8 +24,9 @@ type Schema struct {
 type Type struct {
 	// Text is string, number, integer or boolean. It is empty if the element holds no simple value.
 	Text string
-	// Attributes has the Text of each attribute.
-	Attributes map[xml.Name]string
+	// whiteSpace is the value of that facet. By default, white space is preserved.
+	whiteSpace string
+	Attributes map[xml.Name]*Type
 	// Mixed means that text can occur between the children.
 	Mixed bool
 	Content
@@ -36,6 +37,20 @@ var anyName = xml.Name{Local: "*"}
 
 // IsScalar reports whether the element has neither attributes nor children.
 func (t *Type) IsScalar() bool { return t.Text != "" && len(t.Attributes) == 0 }
+
+// Normalize applies the type's whiteSpace facet to a value.
+func (t *Type) Normalize(text string) string {
+	switch {
+	case t == nil:
+	case t.whiteSpace == "replace":
+		return toSpaces.Replace(text)
+	case t.whiteSpace == "collapse":
+		return strings.Join(strings.FieldsFunc(toSpaces.Replace(text), func(r rune) bool { return r == ' ' }), " ")
+	}
+	return text
+}
+
+var toSpaces = strings.NewReplacer("\t", " ", "\r", " ", "\n", " ")
 
 // Global returns the type of a top-level element.
 func (s *Schema) Global(name xml.Name) (*Type, bool) {
@@ -79,9 +94,11 @@ func (s *Schema) Child(parent *Type, name xml.Name) (Child, bool) {
 
 var (
 	stringType  = &Type{Text: "string"}
-	numberType  = &Type{Text: "number"}
-	integerType = &Type{Text: "integer"}
-	booleanType = &Type{Text: "boolean"}
+	lineType    = &Type{Text: "string", whiteSpace: "replace"}
+	tokenType   = &Type{Text: "string", whiteSpace: "collapse"}
+	numberType  = &Type{Text: "number", whiteSpace: "collapse"}
+	integerType = &Type{Text: "integer", whiteSpace: "collapse"}
+	booleanType = &Type{Text: "boolean", whiteSpace: "collapse"}
 
 	integerNames = strings.Fields(`integer long int short byte unsignedLong unsignedInt unsignedShort unsignedByte
 		positiveInteger negativeInteger nonPositiveInteger nonNegativeInteger`)
@@ -91,6 +108,10 @@ func builtIn(name string) *Type {
 	switch name {
 	case "anyType":
 		return nil
+	case "string", "anySimpleType":
+		return stringType
+	case "normalizedString":
+		return lineType
 	case "boolean":
 		return booleanType
 	case "decimal", "float", "double":
@@ -99,5 +120,5 @@ func builtIn(name string) *Type {
 	if slices.Contains(integerNames, name) {
 		return integerType
 	}
-	return stringType
+	return tokenType
 }
