@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 )
@@ -32,13 +33,13 @@ func FindJSON(r io.Reader, names []string) (string, error) {
 }
 
 // FindXML returns the text of an element, or "" if it is absent. It ignores namespaces, and follows
-// the first element with each name.
-func FindXML(r io.Reader, names []string) (string, error) {
-	s, err := xmlscan.New(r)
+// the first element with each name. charset overrides the declaration unless it is nil.
+func FindXML(r io.Reader, charset *text.Charset, names []string) (string, error) {
+	s, err := xmlscan.NewWithCharset(r, charset)
 	if err != nil {
 		return "", err
 	}
-	var text []byte
+	var value []byte
 	for matched := 0; ; {
 		switch t, err := s.Next(); {
 		case err != nil:
@@ -48,9 +49,9 @@ func FindXML(r io.Reader, names []string) (string, error) {
 		case t.Kind == xmlscan.Start && s.Depth() == matched+1 && string(t.Name.Local) == names[matched]:
 			matched++
 		case t.Kind == xmlscan.Text && matched == len(names):
-			text = t.AppendText(text)
+			value = t.AppendText(value)
 		case t.Kind == xmlscan.Start && matched == 0, t.Kind == xmlscan.End && s.Depth() < matched:
-			return string(bytes.TrimSpace(text)), nil
+			return string(bytes.TrimSpace(value)), nil
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/http/internal/inspect"
 )
 
@@ -37,7 +38,10 @@ func (in *incoming) field(path string) (string, error) {
 	case bytes.IndexAny(start, "{[") == 0:
 		return inspect.FindJSON(r, names)
 	case bytes.HasPrefix(start, []byte("<")):
-		return inspect.FindXML(io.LimitReader(in.body.reader(), maxScanned), names)
+		if value, err := inspect.FindXML(io.LimitReader(in.body.reader(), maxScanned), nil, names); err == nil {
+			return value, nil
+		}
+		return inspect.FindXML(r, text.UTF8, names) // a key is ASCII, so a wrong declaration does not affect it
 	case mediaType(in.Header) != "application/x-www-form-urlencoded" || in.body.size > maxScanned:
 		return "", inspect.ErrNoValue
 	}
