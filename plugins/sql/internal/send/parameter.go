@@ -36,11 +36,9 @@ func (s Source) constant() (raw []byte, ok bool) {
 	return members["value"], len(members) == 1 && members["value"] != nil
 }
 
-// JSONSchema allows both forms.
+// JSONSchema leaves the check to Validate, whose error lists the forms.
 func (Source) JSONSchema() *jsonschema.Schema {
-	constant := &jsonschema.Schema{Type: "object", Properties: jsonschema.NewProperties(), AdditionalProperties: jsonschema.FalseSchema}
-	constant.Properties.Set("value", &jsonschema.Schema{Description: "Constant to bind. Default: NULL."})
-	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{{Type: "string"}, constant}}
+	return &jsonschema.Schema{Description: `body, a JSON path, text with properties, or a constant such as {"value": "EUR"}.`}
 }
 
 // parameter describes where a statement's parameter gets its value: from the body, from the JSON

@@ -33,6 +33,7 @@ func TestInvalidSettingsAreRejected(t *testing.T) {
 		"not a 64-bit integer":      {"parameters": settings{"a": settings{"value": "x"}}, "types": settings{"a": "integer"}},
 		"or a constant":             {"parameters": settings{"a": settings{"valeu": "x"}}},
 		"not a supported JSON path": {"parameters": settings{"a": "$amount"}},
+		"a: use body":               {"parameters": settings{"a": 5}},
 		"did you mean":              {"parameters": settings{"a": "{{fairlead.idd}}"}},
 		"without wildcards":         {"rows": "$.lines[*]"},
 		"use one of: binary":        {"types": settings{"a": "blob"}},
