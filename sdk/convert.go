@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
+	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -37,23 +38,7 @@ func wireKey(key string) string {
 	return wire
 }
 
-// escapeInvalid replaces each byte that is not valid UTF-8 with %XX.
-func escapeInvalid(s string) string {
-	if utf8.ValidString(s) {
-		return s
-	}
-	var b strings.Builder
-	for len(s) > 0 {
-		r, n := utf8.DecodeRuneInString(s)
-		if r == utf8.RuneError && n == 1 {
-			fmt.Fprintf(&b, "%%%02X", s[0])
-		} else {
-			b.WriteString(s[:n])
-		}
-		s = s[n:]
-	}
-	return b.String()
-}
+func escapeInvalid(s string) string { return errtext.EscapeInvalid(s) }
 
 // unescape decodes every %XX sequence.
 func unescape(s string) string {

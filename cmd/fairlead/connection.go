@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/lib/bom"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -136,7 +137,7 @@ func (c *cli) authenticate(client *api.Client, to connection) error {
 		if err != nil {
 			return fmt.Errorf("read the token file: %w", err)
 		}
-		if client.Token = strings.TrimSpace(string(data)); client.Token == "" {
+		if client.Token = strings.TrimSpace(string(bom.Strip(data))); client.Token == "" {
 			return fmt.Errorf("token file %s is empty", to.TokenFile)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/lib/bom"
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 func newDeployCommand(c *cli) *cobra.Command {
@@ -148,5 +148,5 @@ func (c *cli) readInput(path string, limit int64) (name string, data []byte, err
 	if int64(len(data)) > limit {
 		return "", nil, &usageError{fmt.Errorf("%s is larger than the limit of %d bytes", name, limit)}
 	}
-	return name, config.UTF8(data), nil
+	return name, bom.Strip(data), nil
 }

@@ -121,6 +121,21 @@ func TestFullServerUsesNoAttempts(t *testing.T) {
 	}
 }
 
+func TestInvalidBytesInANameSurviveTheCharacterSet(t *testing.T) {
+	names, err := connection{Encoding: "windows-1252"}.names()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const name = "Gr\xf6\x81e.csv"
+	listed, err := io.ReadAll(names.listing(strings.NewReader(name)))
+	if string(listed) != "Grö\x81e.csv" || names.Decode(name) != string(listed) || err != nil {
+		t.Fatalf("listed as %q, %v", listed, err)
+	}
+	if sent, ok := names.Encode(listed); string(sent) != name || !ok {
+		t.Errorf("sent as %q, want %q", sent, name)
+	}
+}
+
 func TestNamesInTheServersCharacterSet(t *testing.T) {
 	t.Parallel()
 	const latin1 = "Gr\xf6\xdfe.csv"

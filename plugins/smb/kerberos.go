@@ -16,6 +16,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/config"
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
+	"github.com/fairlead-io/fairlead/internal/lib/bom"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/proxy"
 )
@@ -64,7 +65,7 @@ func newKerberos(c connection) (*kerberos, error) {
 // parseKeytab decodes a keytab in base64. The library's errors are dropped, because they contain
 // the keys.
 func parseKeytab(text string) (table *keytab.Keytab, err error) {
-	data, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(strings.TrimPrefix(text, "\ufeff")), ""))
+	data, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(string(bom.Strip([]byte(text)))), ""))
 	if err != nil {
 		return nil, errors.New("is not in base64; encode the keytab file with: base64 FILE.keytab")
 	}

@@ -73,7 +73,6 @@ func checkChains(t *testing.T, cases []chainCase) {
 }
 
 func TestContentIsDecodedOnce(t *testing.T) {
-	// Ł alone is not recognized as UTF-8 in place of Windows-1252, so only the format can help.
 	const polish, western = ", encoding: cp1250", ", encoding: cp1252"
 	const toTable = western + ", to: csv, output_encoding: utf-8"
 	checkChains(t, []chainCase{
@@ -85,10 +84,40 @@ func TestContentIsDecodedOnce(t *testing.T) {
 		{"charset to: ibm273 > validate format: csv > " + csvToLines, "a\nü\n", "{a:ü}"},
 		{"validate format: json" + polish + " > split format: json", "[\"\xa3\"]", "Ł"},
 		{"validate format: csv" + western + " > " + csvToLines + polish, "a\n\xa3\n", "{a:Ł}"},
-		{csvToLines + western, "a\nMüller\n", "{a:Müller}"},
+		{csvToLines + western + "/unchecked", "a\nü\n", "{a:Ã¼}"},
+		{csvToLines + ", encoding: gbk", "a\n\xc4\xa3\xca\xbd\xd7\xb4\xcc\xac\n", "{a:模式状态}"},
+		{"charset to: cp1252 > validate format: csv > split format: csv", "a\nü\n", "aü"},
+		{"charset to: cp1252 > " + csvToLines, "a\nÃ¼\n", "{a:Ã¼}"},
 		{csvToLines + western, "a\nCAF\xc9\x92S\n", "{a:CAFÉ’S}"},
-		{"charset from: cp1252, to: cp1252 > " + csvToLines, "a\nü\n", "{a:ü}"},
+		{"charset from: cp1252, to: cp1252 > " + csvToLines + ", encoding: utf-8", "a\nü\n", "{a:ü}"},
 	})
+}
+
+func TestContradictingContentIsRefusedUntilEncodingIsSet(t *testing.T) {
+	const (
+		latinXML = `<?xml version="1.0" encoding="ISO-8859-1"?>`
+		envelope = `<Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/"><Body><a>%s</a></Body></Envelope>`
+		edifact  = "UNB+UNOC:3+%s+B+260101:1200+1'UNH+1+ORDERS'UNT+2+1'UNZ+1+1'"
+		hl7      = "MSH|^~\\&|%s||||||ADT^A01|17|P|2.5\r"
+	)
+	for _, c := range []struct{ step, input, refusal, encoding, then, want string }{
+		{"split format: xml", latinXML + "<r><a>Müller</a></r>", "UTF-8, not ISO-8859-1", "utf-8", "", "Müller"},
+		{"disassemble bom: false", latinXML + "<a>5 \x80</a>", "0x80 is not valid ISO-8859-1", "windows-1252", "", "5 €"},
+		{"assemble bom: false", latinXML + "<a>Michał</a>", "UTF-8, not ISO-8859-1", "utf-8", "", "Michał"},
+		{"soap action: unwrap", latinXML + fmt.Sprintf(envelope, "Müller"), "UTF-8, not ISO-8859-1", "utf-8", "", "Müller"},
+		{"split format: edifact", fmt.Sprintf(edifact, "Müller"), "UTF-8, not ISO-8859-1", "utf-8", " > convert from: edifact, to: json", "Müller"},
+		{"split format: edifact, acknowledge: true", fmt.Sprintf(edifact, "O\x92B"), "0x92 is not valid ISO-8859-1", "windows-1252", "", "O\x92B"},
+		{"split format: hl7", fmt.Sprintf(hl7, "Wa\xb3\xeasa"), "0xB3 is not valid UTF-8", "windows-1250", " > convert from: hl7, to: json", "Wałęsa"},
+		{"extract format: hl7", fmt.Sprintf(hl7, "O\x92B"), "0x92 is not valid UTF-8", "windows-1252", " > convert from: hl7, to: json", "O’B"},
+	} {
+		if _, err := runChain(t, c.step, c.input); err == nil || !strings.Contains(err.Error(), c.refusal+"; set encoding") {
+			t.Errorf("%s: got %v, want %q", c.step, err, c.refusal)
+		}
+		outputs, err := runChain(t, c.step+", encoding: "+c.encoding+c.then, c.input)
+		if got := joinOutputs(outputs); err != nil || !strings.Contains(got, c.want) {
+			t.Errorf("%s with %s: got %q, %v; want %q", c.step, c.encoding, got, err, c.want)
+		}
+	}
 }
 
 func TestTheDialectIsDeterminedOnce(t *testing.T) {

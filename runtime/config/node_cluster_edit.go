@@ -77,7 +77,7 @@ func (v ClusterValues) editLayers(d *document, s *schema, e ClusterEdit) (map[st
 	}
 	var file map[string]any
 	if e.File != nil {
-		if d.parse(UTF8(e.File)); d.root != nil {
+		if d.parse(e.File); d.root != nil {
 			d.root.fill(s.raw)
 			file = d.root.plain().(map[string]any)
 		}

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,7 +16,8 @@ import (
 	"github.com/knadh/koanf/providers/posflag"
 	"github.com/knadh/koanf/v2"
 	"github.com/spf13/pflag"
-	"golang.org/x/text/encoding/unicode"
+
+	"github.com/fairlead-io/fairlead/internal/lib/bom"
 )
 
 const (
@@ -342,7 +342,7 @@ func readFile(path string) ([]byte, error) {
 		data, err = os.ReadFile(path)
 	}
 	if err == nil {
-		return UTF8(data), nil
+		return bom.Strip(data), nil
 	}
 	f := Finding{Severity: Error, File: path, Problem: "cannot be read: " + plainError(err)}
 	switch {
@@ -364,17 +364,4 @@ func plainError(err error) string {
 		return pe.Err.Error()
 	}
 	return err.Error()
-}
-
-// UTF8 converts UTF-16 data with a byte order mark, as some Windows editors save it, to UTF-8.
-// It returns other data unchanged.
-func UTF8(data []byte) []byte {
-	if !bytes.HasPrefix(data, []byte("\xff\xfe")) && !bytes.HasPrefix(data, []byte("\xfe\xff")) {
-		return data
-	}
-	converted, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Bytes(data)
-	if err != nil {
-		return data // the parser reports the mistake
-	}
-	return converted
 }

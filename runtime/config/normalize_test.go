@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 	"unicode/utf16"
+
+	"github.com/fairlead-io/fairlead/internal/lib/bom"
 )
 
 func TestAlternativeSpellingsAreNormalized(t *testing.T) {
@@ -74,10 +76,10 @@ func TestUTF16IsRead(t *testing.T) {
 	for _, unit := range utf16.Encode([]rune("hosts: {} # größer")) {
 		wide = append(wide, byte(unit), byte(unit>>8))
 	}
-	if got := string(UTF8(wide)); got != "hosts: {} # größer" {
+	if got := string(bom.Strip(wide)); got != "hosts: {} # größer" {
 		t.Errorf("got %q", got)
 	}
-	if got := string(UTF8([]byte("hosts: {}"))); got != "hosts: {}" {
+	if got := string(bom.Strip([]byte("hosts: {}"))); got != "hosts: {}" {
 		t.Errorf("got %q", got)
 	}
 }

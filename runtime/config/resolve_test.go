@@ -14,7 +14,7 @@ func TestReferencesAreResolved(t *testing.T) {
 	t.Setenv("TEST_HOST", "queue.example")
 	dir := t.TempDir()
 	secret := filepath.Join(dir, "secret")
-	if err := os.WriteFile(secret, []byte("pass \"word\"\n\r\n"), 0o600); err != nil {
+	if err := os.WriteFile(secret, []byte("\ufeffpass \"word\"\n\r\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	got, err := Resolver{}.Resolve(t.Context(), map[string]any{

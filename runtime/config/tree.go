@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/fairlead-io/fairlead/internal/lib/bom"
 )
 
 const (
@@ -131,7 +133,7 @@ func (d *document) parse(data []byte) {
 		d.syntax(position{1, 1}, "is larger than 1 MiB", "split it, or check that this is the right file")
 		return
 	}
-	data = bytes.TrimPrefix(data, []byte("\xef\xbb\xbf"))
+	data = bom.Strip(data)
 	d.lines = bytes.Split(data, []byte("\n"))
 	if at, bad := firstUnreadable(data); bad {
 		d.syntax(at, "contains invalid UTF-8 or a control character", "save the file as UTF-8 without control characters")

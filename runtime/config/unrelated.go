@@ -12,6 +12,8 @@ import (
 
 	"github.com/knadh/koanf/parsers/toml/v2"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/fairlead-io/fairlead/internal/lib/bom"
 )
 
 // maxUnrelatedBytes is large enough for lock files and API descriptions.
@@ -37,7 +39,7 @@ func IsUnrelatedFile(path string) bool {
 	if err != nil {
 		return false
 	}
-	data = UTF8(data)
+	data = bom.Strip(data)
 	if hasTableRows(path, data) {
 		return false
 	}

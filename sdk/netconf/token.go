@@ -21,6 +21,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/lib/bom"
 	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -203,7 +204,7 @@ func readToken(name string) (string, error) {
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, tokenMax))
-	return strings.TrimSpace(string(data)), err
+	return strings.TrimSpace(string(bom.Strip(data))), err
 }
 
 // fromCommand runs the token command. Its output never appears in an error, because it may

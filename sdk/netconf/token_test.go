@@ -5,6 +5,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -51,5 +53,15 @@ func TestTokenCommandOutputIsLimited(t *testing.T) {
 	pipe := io.LimitReader(strings.NewReader("0123456789"), 10)
 	if _, err := io.Copy(&limitedBuffer{&out, 4}, pipe); err != nil || out.String() != "0123" {
 		t.Errorf("got %q and error %v, want the first four bytes", out.String(), err)
+	}
+}
+
+func TestTokenFileMayHaveAByteOrderMark(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "token")
+	if err := os.WriteFile(name, []byte("\xff\xfea\x00b\x00\r\x00\n\x00"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := readToken(name); got != "ab" || err != nil {
+		t.Errorf("got %q, %v; want ab", got, err)
 	}
 }

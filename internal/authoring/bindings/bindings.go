@@ -65,7 +65,7 @@ func read(files []File, overrides func(first, later string) bool) (*Export, erro
 		if len(f.Data) > MaxFile {
 			return nil, fmt.Errorf("%s is larger than %d MB", f.Name, MaxFile>>20)
 		}
-		root, err := x.reader.parse(f.Data, 1)
+		root, err := x.reader.parseFile(f.Data)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Name, err)
 		}

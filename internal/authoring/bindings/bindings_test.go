@@ -234,7 +234,7 @@ func TestInvalidFilesAreRejected(t *testing.T) {
 		"empty":             {"", "no XML element"},
 		"other XML":         {"\n<html/>", "f.xml:2: not a bindings export: the root element is <html>"},
 		"broken":            {"<BindingInfo>", "unexpected EOF"},
-		"nested":            {"<BindingInfo>" + deep + "</BindingInfo>", "nested more than 64 deep"},
+		"nested":            {"<BindingInfo>" + deep + "</BindingInfo>", "64 levels"},
 		"too many elements": {"<BindingInfo>" + strings.Repeat("<a/>", maxElements) + "</BindingInfo>", "more than 400000 elements"},
 		"entities":          {`<!DOCTYPE a [<!ENTITY b "bbbb">]><BindingInfo>&b;</BindingInfo>`, "invalid character entity"},
 		"character set":     {`<?xml version="1.0" encoding="x-unheard-of"?><BindingInfo/>`, "unknown character set"},

@@ -3,14 +3,12 @@ package bindings
 import (
 	"bytes"
 	"encoding/xml"
-	"errors"
 	"fmt"
 	"html"
-	"io"
 	"strings"
 
-	"golang.org/x/text/encoding/htmlindex"
-	"golang.org/x/text/encoding/unicode"
+	"github.com/fairlead-io/fairlead/internal/biztalk/xmltree"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 // MaxFile is the maximum size of an exported file. Exports from large installations are a few
@@ -32,81 +30,27 @@ type element struct {
 }
 
 // reader parses XML into elements, enforcing maxDepth and maxElements.
-type reader struct{ elements int }
+type reader struct{ limits xmltree.Limits }
 
-// parse parses one document. line is its starting line in the file.
-func (r *reader) parse(data []byte, line int) (*element, error) {
-	data, err := utf8Of(data)
+// parseFile is parse for a file that is not decoded yet.
+func (r *reader) parseFile(data []byte) (*element, error) {
+	decoded, err := text.DecodeXML(data)
 	if err != nil {
 		return nil, err
 	}
-	d := xml.NewDecoder(bytes.NewReader(data))
-	d.CharsetReader = charsetReader
-	root := &element{line: line}
-	open, texts := []*element{root}, [][]byte{nil}
-	for {
-		token, err := d.Token()
-		if errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
-			return nil, withoutEntity(err)
-		}
-		depth := len(open) - 1
-		top := open[depth]
-		switch token := token.(type) {
-		case xml.StartElement:
-			if r.elements++; r.elements > maxElements {
-				return nil, fmt.Errorf("more than %d elements", maxElements)
-			}
-			if len(open) > maxDepth {
-				return nil, fmt.Errorf("elements nested more than %d deep", maxDepth)
-			}
-			at, _ := d.InputPos()
-			e := &element{name: token.Name.Local, attributes: token.Attr, line: line + at - 1}
-			top.children = append(top.children, e)
-			open, texts = append(open, e), append(texts, nil)
-		case xml.EndElement:
-			top.text = string(texts[depth])
-			open, texts = open[:depth], texts[:depth]
-		case xml.CharData:
-			if len(texts[depth]) > 0 || len(bytes.TrimSpace(token)) > 0 {
-				texts[depth] = append(texts[depth], token...)
-			}
-		}
-	}
-	if len(root.children) == 0 {
-		return nil, errors.New("no XML element")
-	}
-	return root.children[0], nil
+	return r.parse(decoded, 1)
 }
 
-// utf8Of converts UTF-16, as Windows writes it, to UTF-8.
-func utf8Of(data []byte) ([]byte, error) {
-	order := unicode.LittleEndian
-	switch {
-	case len(data) < 2:
-		return data, nil
-	case data[0] == 0xfe && data[1] == 0xff, data[0] == 0:
-		order = unicode.BigEndian
-	case data[0] == 0xff && data[1] == 0xfe, data[1] == 0:
-	default:
-		return bytes.TrimPrefix(data, []byte("\xef\xbb\xbf")), nil
-	}
-	return unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(data)
-}
-
-// charsetReader decodes the character set that a document declares. Documents that declare
-// UTF-16 have already been converted to UTF-8, or were UTF-8 all along.
-func charsetReader(label string, input io.Reader) (io.Reader, error) {
-	switch strings.ToLower(label) {
-	case "utf-16", "utf-16le", "utf-16be", "unicode", "utf-8":
-		return input, nil
-	}
-	encoding, err := htmlindex.Get(label)
-	if err != nil {
-		return nil, fmt.Errorf("unknown character set %q", label)
-	}
-	return encoding.NewDecoder().Reader(input), nil
+// parse parses one document in UTF-8. line is its starting line in the file.
+func (r *reader) parse(decoded []byte, line int) (*element, error) {
+	r.limits.Depth, r.limits.Elements = maxDepth, maxElements
+	root, err := xmltree.Parse(decoded, &r.limits, func(e xmltree.Element[*element]) *element {
+		if len(bytes.TrimSpace(e.Text)) == 0 {
+			e.Text = nil
+		}
+		return &element{name: e.Name.Local, attributes: e.Attr, text: string(e.Text), children: e.Children, line: line + e.Line - 1}
+	})
+	return root, withoutEntity(err)
 }
 
 // child returns the first child with the given name, or an empty element if there is none.

@@ -1,16 +1,14 @@
 package flatschema
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/xml"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/fairlead-io/fairlead/internal/biztalk/xmltree"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 const (
@@ -105,8 +103,9 @@ type library struct {
 	globals map[globalName]*element
 	loaded  map[[2]string]bool
 	// missing holds the imports that were not found. They matter only if a definition is missing.
-	missing         []string
-	bytes, elements int
+	missing []string
+	bytes   int
+	limits  xmltree.Limits
 }
 
 // load adds a schema. includer is the namespace of the schema that includes it, if any.
@@ -163,42 +162,32 @@ func (l *library) follow(from, location, includer string) error {
 }
 
 func (l *library) parse(content []byte) (*element, error) {
-	decoder := xml.NewDecoder(transform.NewReader(bytes.NewReader(content), unicode.BOMOverride(transform.Nop)))
-	decoder.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
-	open := &element{file: &schemaFile{}}
-	for depth := 0; ; {
-		token, err := decoder.Token()
-		if err != nil {
-			return nil, fmt.Errorf("parse XML: %w", err)
-		}
-		switch t := token.(type) {
-		case xml.StartElement:
-			if depth, l.elements = depth+1, l.elements+1; depth > maxXMLDepth || l.elements > maxElements {
-				return nil, fmt.Errorf("the schemas exceed the limit of %d elements or %d levels", maxElements, maxXMLDepth)
-			}
-			open = open.add(t)
-		case xml.EndElement:
-			if depth--; depth == 0 {
-				open.file.root = open
-				return open, nil
-			}
-			open = open.parent
-		}
+	decoded, err := text.DecodeXML(content)
+	if err != nil {
+		return nil, err
 	}
+	l.limits.Depth, l.limits.Elements = maxXMLDepth, maxElements
+	file := &schemaFile{}
+	if file.root, err = xmltree.Parse(decoded, &l.limits, file.newElement); err != nil {
+		return nil, fmt.Errorf("parse XML: %w", err)
+	}
+	return file.root, nil
 }
 
-func (e *element) add(t xml.StartElement) *element {
-	child := &element{Name: t.Name, attrs: attributes{}, prefixes: map[string]string{}, parent: e, file: e.file}
+func (f *schemaFile) newElement(t xmltree.Element[*element]) *element {
+	e := &element{Name: t.Name, attrs: attributes{}, prefixes: map[string]string{}, children: t.Children, file: f}
 	for _, a := range t.Attr {
 		switch {
 		case a.Name.Space == "xmlns":
-			child.prefixes[a.Name.Local] = a.Value
+			e.prefixes[a.Name.Local] = a.Value
 		case a.Name.Local == "xmlns":
-			child.prefixes[""] = a.Value
+			e.prefixes[""] = a.Value
 		case a.Name.Space == "":
-			child.attrs[a.Name.Local] = a.Value
+			e.attrs[a.Name.Local] = a.Value
 		}
 	}
-	e.children = append(e.children, child)
-	return child
+	for _, child := range e.children {
+		child.parent = e
+	}
+	return e
 }

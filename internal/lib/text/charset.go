@@ -7,6 +7,7 @@ package text
 //go:generate go run gen.go
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/ianaindex"
 	"golang.org/x/text/encoding/japanese"
 	"golang.org/x/text/encoding/korean"
@@ -34,10 +36,15 @@ type Charset struct {
 	multibyte encoding.Encoding // for East Asian sets
 	// standard is set for EBCDIC; see StandardNewline.
 	standard *Charset
+	// unchecked is set if content can contradict the character set without an invalid byte.
+	unchecked *Charset
 }
 
 // UTF8 is the default character set.
 var UTF8 = &Charset{name: "UTF-8", unit: 1}
+
+// ASCII is US-ASCII.
+var ASCII = singleByte("US-ASCII", decodeASCII)
 
 var (
 	utf16LE = &Charset{name: "UTF-16LE", unit: 2}
@@ -64,6 +71,33 @@ func (c *Charset) IsUnicode() bool { return c.unit > 0 }
 // IsEBCDIC reports whether c is an EBCDIC code page.
 func (c *Charset) IsEBCDIC() bool { return c.standard != nil }
 
+// IsSingleByte reports whether c extends ASCII with one byte per character.
+func (c *Charset) IsSingleByte() bool { return c.table != nil && !c.IsEBCDIC() }
+
+func (c *Charset) isISO8859() bool { return strings.HasPrefix(c.name, "ISO-8859-") }
+
+// UncheckedSuffix follows a name to select [Charset.Unchecked].
+const UncheckedSuffix = "/unchecked"
+
+// Unchecked returns c for content that is certain to be in c. That content may look like UTF-8, and
+// in ISO 8859 it may have the control characters 0x80 to 0x9F.
+func (c *Charset) Unchecked() *Charset { return cmp.Or(c.unchecked, c) }
+
+func checked(c *Charset) *Charset {
+	strict := *c
+	strict.unchecked = c
+	if c.isISO8859() {
+		strict.table = sync.OnceValue(func() *table {
+			t := *c.table()
+			for b := 0x80; b < 0xa0; b++ {
+				t.runes[b] = undefined
+			}
+			return &t
+		})
+	}
+	return &strict
+}
+
 // StandardNewline returns an EBCDIC code page exactly as iconv has it: 0x25 is LF and 0x15 is
 // U+0085. By default, both are read as LF, and LF is written as 0x15, the mainframe's line ending.
 // Other character sets are returned unchanged.
@@ -80,18 +114,38 @@ func Lookup(name string) (*Charset, error) {
 	if name == "" {
 		return UTF8, nil
 	}
-	if c := charsets()[normalize(name)]; c != nil {
-		return c, nil
+	name, unchecked := strings.CutSuffix(name, UncheckedSuffix)
+	c := charsets()[normalize(name)]
+	if c == nil {
+		c = cmp.Or(byEncoding(ianaindex.IANA.Encoding(name)), byEncoding(htmlindex.Get(name)))
 	}
-	if e, err := ianaindex.IANA.Encoding(name); err == nil && e != nil {
-		if c := charsets()[normalize(nameOf(e))]; c != nil {
-			return c, nil
-		}
+	switch {
+	case c != nil && unchecked:
+		return c.Unchecked(), nil
+	case c != nil:
+		return c, nil
 	}
 	if normalize(name) == "ebcdic" {
 		return nil, fmt.Errorf("%q is a family of character sets; name the code page, such as ibm037 (US), ibm273 (Germany) or ibm500 (international)", name)
 	}
 	return nil, fmt.Errorf("unknown character set %.40q; use a name such as utf-8, utf-16le, windows-1252, iso-8859-1, shift_jis or ibm037", name)
+}
+
+// LookupLabel is [Lookup] as in mail clients and browsers, where ISO-8859-1 and ISO-8859-9 stand for
+// their Windows supersets. It returns nil for an unknown name.
+func LookupLabel(name string) *Charset {
+	c, _ := Lookup(name)
+	if c != nil && c.isISO8859() {
+		return cmp.Or(byEncoding(htmlindex.Get(c.name)), c)
+	}
+	return c
+}
+
+func byEncoding(e encoding.Encoding, err error) *Charset {
+	if err != nil || e == nil {
+		return nil
+	}
+	return charsets()[normalize(nameOf(e))]
 }
 
 // normalize reduces the many spellings of a code page, such as IBM-037 and cp37, to its number.
@@ -112,16 +166,19 @@ func normalize(name string) string {
 	return name
 }
 
-// nameOf returns an encoding's preferred name, or "" if it is not registered with IANA.
+// nameOf returns an encoding's preferred name, or "" if neither IANA nor browsers know it.
 func nameOf(e encoding.Encoding) string {
 	name, _ := ianaindex.MIME.Name(e)
+	if name == "" {
+		name, _ = htmlindex.Name(e)
+	}
 	return name
 }
 
 var aliases = map[string]string{
 	"65001": "utf8", "1200": "utf16le", "1201": "utf16be", "ascii": "usascii", "latin1": "iso88591", "latin2": "iso88592",
 	"latin9": "iso885915", "sjis": "shiftjis", "932": "shiftjis", "windows31j": "shiftjis", "936": "gbk", "gb2312": "gbk",
-	"949": "euckr", "950": "big5", "macroman": "macintosh", "tis620": "874",
+	"949": "euckr", "950": "big5", "macroman": "macintosh", "tis620": "874", "iso88598i": "iso88598",
 }
 
 // charsets holds all character sets by normalized name.
@@ -133,18 +190,17 @@ var charsets = sync.OnceValue(func() map[string]*Charset {
 		}
 	}
 	add(UTF8, utf16LE, utf16BE, utf32LE, utf32BE,
-		&Charset{name: "UTF-16", unit: 2, needsBOM: true}, &Charset{name: "UTF-32", unit: 4, needsBOM: true},
-		singleByte("US-ASCII", decodeASCII))
+		&Charset{name: "UTF-16", unit: 2, needsBOM: true}, &Charset{name: "UTF-32", unit: 4, needsBOM: true}, ASCII)
 	for _, e := range charmap.All {
 		if m, ok := e.(*charmap.Charmap); ok && nameOf(e) != "" {
-			add(fromCharmap(m))
+			add(checked(fromCharmap(m)))
 		}
 	}
 	for _, e := range []encoding.Encoding{
 		japanese.ShiftJIS, japanese.EUCJP, japanese.ISO2022JP, korean.EUCKR,
 		simplifiedchinese.GBK, simplifiedchinese.GB18030, simplifiedchinese.HZGB2312, traditionalchinese.Big5,
 	} {
-		add(&Charset{name: nameOf(e), multibyte: e})
+		add(checked(&Charset{name: nameOf(e), multibyte: e}))
 	}
 	for page := range ebcdicTables {
 		add(ebcdic(page))

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 // maxDepth is libxml2's limit on nesting.
@@ -70,11 +72,14 @@ func (a attribute) isReservedDeclaration() bool {
 }
 
 func parse(data []byte) (*document, error) {
-	text, err := Decode(data)
+	decoded, err := text.DecodeXML(data)
+	if err == nil && bytes.IndexByte(decoded, 0) >= 0 {
+		err = errors.New("the file is not valid UTF-8 or UTF-16 text; save it as UTF-8")
+	}
 	if err != nil {
 		return nil, err
 	}
-	d, decoder := &document{text: text}, xml.NewDecoder(bytes.NewReader(text))
+	d, decoder := &document{text: decoded}, xml.NewDecoder(bytes.NewReader(decoded))
 	var open []*element
 	for {
 		start := int(decoder.InputOffset())
@@ -94,7 +99,7 @@ func parse(data []byte) (*document, error) {
 		end := int(decoder.InputOffset())
 		switch t := token.(type) {
 		case xml.StartElement:
-			e := &element{Name: t.Name, line: line, depth: len(open), attributes: attributesOf(t, text[start:end], start)}
+			e := &element{Name: t.Name, line: line, depth: len(open), attributes: attributesOf(t, decoded[start:end], start)}
 			if len(open) == maxDepth {
 				return nil, e.errorf("elements are nested more than %d deep", maxDepth)
 			}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 func sheet(body string) []byte {
@@ -58,7 +60,7 @@ func FuzzLoad(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if text, _ := Decode(data); bytes.Count(text, []byte("\n")) != bytes.Count(s.Files[0].Text, []byte("\n")) {
+		if decoded, _ := text.DecodeXML(data); bytes.Count(decoded, []byte("\n")) != bytes.Count(s.Files[0].Text, []byte("\n")) {
 			t.Errorf("the lines have changed: %q", s.Files[0].Text)
 		}
 		bundle := map[string][]byte{}

@@ -89,7 +89,7 @@ type container struct {
 // New returns a scanner that decodes charset, or UTF-8 if that is nil. A byte order mark overrides
 // it. All tokens are UTF-8.
 func New(r io.Reader, charset *text.Charset) (*Scanner, error) {
-	r, err := window.Decode(r, func([]byte) (*text.Charset, error) { return charset, nil })
+	r, _, err := window.Decode(r, text.Source{Given: charset})
 	if err != nil {
 		return nil, err
 	}

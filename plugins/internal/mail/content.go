@@ -10,10 +10,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/emersion/go-message/charset"
-
 	"github.com/fairlead-io/fairlead/internal/lib/filename"
 	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -59,17 +58,20 @@ func (d PartOptions) Open(r io.ReadCloser, content, uid string) (*sdk.Content, e
 		err = d.checkBodyAlone(taken, body)
 	}
 	if err != nil {
-		about := identity(taken.Header)
+		about := identity(taken.Header, taken.Charset)
 		err = fmt.Errorf("email from %q with subject %q: %w", about["mail.from"], about["mail.subject"], err)
 		return nil, errors.Join(sdk.Permanent(err), m.Close())
 	}
 	out := &sdk.Content{Context: contextOf(taken, uid), Dropped: droppedFrom(taken, content, body), Close: m.Close}
-	out.Parts = func(yield func(sdk.Part, error) bool) {
-		if !yield(d.part(taken, body), nil) || content == ContentBody {
-			return
+	all := []sdk.Part{d.part(taken, body, out.Context)}
+	for i := range taken.Parts {
+		if i != body && content != ContentBody {
+			all = append(all, d.part(taken, i, out.Context))
 		}
-		for i := range taken.Parts {
-			if i != body && !yield(d.part(taken, i), nil) {
+	}
+	out.Parts = func(yield func(sdk.Part, error) bool) {
+		for _, p := range all {
+			if !yield(p, nil) {
 				return
 			}
 		}
@@ -111,9 +113,10 @@ func openRaw(r io.ReadCloser, uid string) (*sdk.Content, error) {
 		_ = r.Close() // it would return the same error
 		return nil, err
 	}
+	header := parts.ParseHeader(head)
 	whole := sdk.Part{ContentType: rawType, Reader: io.MultiReader(bytes.NewReader(head), br)}
 	return &sdk.Content{
-		Context: properties(parts.ParseHeader(head), uid),
+		Context: properties(header, header.Charset(), uid),
 		Parts:   func(yield func(sdk.Part, error) bool) { yield(whole, nil) },
 		Close:   r.Close,
 	}, nil
@@ -121,24 +124,36 @@ func openRaw(r io.ReadCloser, uid string) (*sdk.Content, error) {
 
 // contextOf returns the context of a parsed email.
 func contextOf(m *parts.Mail, uid string) map[string]string {
-	context := properties(m.Header, uid)
+	context := properties(m.Header, m.Charset, uid)
 	if len(m.Remarks) > 0 {
 		context["mail.remarks"] = plaintext.Cut(plaintext.OneLine(strings.Join(m.Remarks, "; ")), valueMax)
 	}
 	return context
 }
 
-// part returns one part of a message, converted to UTF-8 if necessary.
-func (d PartOptions) part(m *parts.Mail, i int) sdk.Part {
+// part returns one part of a message, converted to UTF-8 if necessary. Text that cannot be converted
+// keeps its bytes and its content type, with a remark in context.
+func (d PartOptions) part(m *parts.Mail, i int, context map[string]string) sdk.Part {
 	p := m.Parts[i]
 	out := sdk.Part{Name: filename.Shorten(fileName(p.Name), "", nameMax), ContentType: plaintext.Cut(p.ContentType, valueMax), Reader: m.Open(i)}
 	if !d.converts(p) {
 		return out
 	}
-	if r, err := charset.Reader(p.Charset, out.Reader); err == nil {
-		out.Reader = r
-		out.ContentType = mime.FormatMediaType(p.MediaType, map[string]string{"charset": "utf-8"})
+	source, known := parts.Labeled(p.Charset)
+	_, err := io.Copy(io.Discard, source.NewReader(m.Open(i)))
+	if invalid, ok := errors.AsType[*text.InvalidError](err); ok {
+		err = errors.New(invalid.Problem) // a mailbox has no encoding setting
 	}
+	if !known {
+		err = fmt.Errorf("unknown character set %.40q", p.Charset)
+	}
+	if err != nil {
+		remarks := fmt.Sprintf("part %d was not converted to UTF-8: %v; %s", i+1, err, context["mail.remarks"])
+		context["mail.remarks"] = plaintext.Cut(strings.TrimSuffix(remarks, "; "), valueMax)
+		return out
+	}
+	out.Reader = source.NewReader(m.Open(i))
+	out.ContentType = mime.FormatMediaType(p.MediaType, map[string]string{"charset": "utf-8"})
 	return out
 }
 

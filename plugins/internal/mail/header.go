@@ -8,8 +8,6 @@ import (
 	netmail "net/mail"
 	"strings"
 
-	"github.com/emersion/go-message/charset"
-
 	"github.com/fairlead-io/fairlead/internal/contract/tracecontext"
 	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
@@ -48,17 +46,20 @@ func readHead(r *bufio.Reader) ([]byte, error) {
 	return head, nil
 }
 
-// text decodes a field's value to a single line of at most valueMax bytes.
-func text(value string) string { return plaintext.Cut(parts.Text(value), valueMax) }
+// fieldText decodes a field's value to a single line of at most valueMax bytes.
+func fieldText(value, charset string) string {
+	return plaintext.Cut(parts.TextIn(value, charset), valueMax)
+}
 
-var words = mime.WordDecoder{CharsetReader: charset.Reader}
+// words accepts every character set, because the names that it decodes are not used.
+var words = mime.WordDecoder{CharsetReader: func(_ string, r io.Reader) (io.Reader, error) { return r, nil }}
 
 // addresses returns the bare addresses, or the decoded text if it cannot be parsed.
-func addresses(value string) string {
+func addresses(value, charset string) string {
 	parser := netmail.AddressParser{WordDecoder: &words}
 	list, err := parser.ParseList(value[:min(len(value), fieldMax)])
 	if err != nil || len(list) == 0 {
-		return text(value)
+		return fieldText(value, charset)
 	}
 	all := make([]string, len(list))
 	for i, a := range list {
@@ -68,28 +69,28 @@ func addresses(value string) string {
 }
 
 // properties returns the context properties of an email.
-func properties(header parts.Header, uid string) map[string]string {
+func properties(header parts.Header, charset, uid string) map[string]string {
 	props := map[string]string{"mail.uid": uid}
 	set := func(name, value string) {
 		if value != "" {
 			props[name] = value
 		}
 	}
-	set("mail.message_id", text(header.Get("Message-Id")))
-	set("mail.subject", text(header.Get("Subject")))
-	set("mail.from", addresses(header.Get("From")))
-	set("mail.to", addresses(header.Get("To")))
+	set("mail.message_id", fieldText(header.Get("Message-Id"), charset))
+	set("mail.subject", fieldText(header.Get("Subject"), charset))
+	set("mail.from", addresses(header.Get("From"), charset))
+	set("mail.to", addresses(header.Get("To"), charset))
 	if date, err := netmail.ParseDate(header.Get("Date")); err == nil {
 		set("mail.date", date.UTC().Format(TimeFormat))
 	}
-	tracecontext.Set(props, text(header.Get("Traceparent")), text(header.Get("Tracestate")))
+	tracecontext.Set(props, fieldText(header.Get("Traceparent"), charset), fieldText(header.Get("Tracestate"), charset))
 	n := 0
 	for _, f := range header {
 		name := "mail.header." + f.Name
 		if _, taken := props[name]; taken || n == headersMax {
 			continue
 		}
-		if value := text(f.Value); value != "" {
+		if value := fieldText(f.Value, charset); value != "" {
 			props[name] = value
 			n++
 		}
@@ -101,12 +102,12 @@ func properties(header parts.Header, uid string) map[string]string {
 const identityMax = 200
 
 // identity returns the properties by which an operator recognizes an email.
-func identity(header parts.Header) map[string]string {
+func identity(header parts.Header, charset string) map[string]string {
 	props := map[string]string{}
-	if from := addresses(header.Get("From")); from != "" {
+	if from := addresses(header.Get("From"), charset); from != "" {
 		props["mail.from"] = plaintext.Cut(from, identityMax)
 	}
-	if subject := text(header.Get("Subject")); subject != "" {
+	if subject := fieldText(header.Get("Subject"), charset); subject != "" {
 		props["mail.subject"] = plaintext.Cut(subject, identityMax)
 	}
 	return props

@@ -351,7 +351,7 @@ func (d *splitSource) learn(m *mailState, taken parseResult) outline {
 		m.Whole = "the email cannot be parsed: " + taken.why
 		return m.outline
 	}
-	m.Parts, m.Identity = make([]part, len(taken.items)), identity(taken.mail.Header)
+	m.Parts, m.Identity = make([]part, len(taken.items)), identity(taken.mail.Header, taken.mail.Charset)
 	for i, l := range taken.items {
 		size := l.part().Size
 		if d.converts(l.part()) {
@@ -464,8 +464,8 @@ func (d *splitSource) openPart(taken parseResult, number string, mail sdk.Item) 
 	if l.blocked != nil {
 		return nil, sdk.Permanent(fmt.Errorf("part %s: %w", l.label(), l.blocked))
 	}
-	p := d.part(l.mail, l.index)
 	properties := contextOf(taken.mail, mail.Context["mail.uid"])
+	p := d.part(l.mail, l.index, properties)
 	if dropped := strings.Join(taken.summary(), "; "); dropped != "" {
 		properties["mail.dropped_parts"] = plaintext.Cut(dropped, droppedMax)
 		if len(dropped) > droppedMax {

@@ -327,17 +327,50 @@ func TestBodyIsChosenByIndexAndType(t *testing.T) {
 }
 
 func TestTextIsConvertedToUTF8OnRequest(t *testing.T) {
-	mail := "Content-Type: text/plain; charset=iso-8859-1\r\n\r\nGr\xfc\xdfe"
-	d := PartOptions{TextCharset: CharsetUTF8}
-	c, err := d.Open(io.NopCloser(strings.NewReader(mail)), ContentParts, "1")
-	if err != nil {
-		t.Fatal(err)
+	for _, c := range []struct{ label, body, want, remark string }{
+		{"iso-8859-1", "Gr\xfc\xdfe, 5 \x80", "Grüße, 5 €", ""},
+		{"ks_c_5601-1987", "\xc7\xd1", "한", ""},
+		{"utf-16be", "\x20\xac", "€", ""},
+		{"iso-8859-1", "Grüße", "Grüße", "the content is UTF-8, not windows-1252"},
+		{"shift_jis", "a\x81 b", "a\x81 b", "byte 0x81 is not valid Shift_JIS"},
+		{"x-own", "a\xfc", "a\xfc", `unknown character set "x-own"`},
+	} {
+		mail := "Content-Type: text/plain; charset=" + c.label + "\r\n\r\n" + c.body
+		out, err := PartOptions{TextCharset: CharsetUTF8}.Open(io.NopCloser(strings.NewReader(mail)), ContentParts, "1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer out.Close()
+		label, remark := "utf-8", ""
+		if c.remark != "" {
+			label, remark = c.label, "part 1 was not converted to UTF-8: "+c.remark
+		}
+		for p := range out.Parts {
+			data, err := io.ReadAll(p.Reader)
+			if err != nil || string(data) != c.want || p.ContentType != "text/plain; charset="+label || out.Context["mail.remarks"] != remark {
+				t.Errorf("%q as %s: got %q, %q, %q, %v", c.body, c.label, data, p.ContentType, out.Context["mail.remarks"], err)
+			}
+		}
 	}
-	defer c.Close()
-	for p := range c.Parts {
-		data, err := io.ReadAll(p.Reader)
-		if err != nil || string(data) != "Grüße" || p.ContentType != "text/plain; charset=utf-8" {
-			t.Errorf("%q, %q, %v", data, p.ContentType, err)
+}
+
+func TestHeadersAreNotGuessed(t *testing.T) {
+	const polish = "\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\nContent-Type: text/plain; charset=windows-1250\r\n\r\nx\r\n--b--"
+	for subject, want := range map[string]string{
+		"=?iso-8859-1?q?5_=80?=":       "5 €",
+		"=?iso-8859-1?q?M=C3=BCller?=": "Müller",
+		"=?utf-8?q?M=FCller?=":         "M%FCller",
+		"Wa\xb3\xeasa":                 "Wa%B3%EAsa",
+		"Wa\xb3\xeasa" + polish:        "Wałęsa",
+		"Wałęsa" + polish:              "Wałęsa",
+	} {
+		out, err := PartOptions{}.Open(io.NopCloser(strings.NewReader("Subject: "+subject+"\r\n\r\n")), ContentParts, "1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer out.Close()
+		if got := out.Context["mail.subject"]; got != want {
+			t.Errorf("%q: got %q, want %q", subject, got, want)
 		}
 	}
 }
@@ -400,18 +433,18 @@ func TestSettledEmailIsOmittedFromReusedListing(t *testing.T) {
 
 func TestDefectInSkippedTextOrLogoDoesNotWithholdAttachments(t *testing.T) {
 	const (
-		encoded  = "Content-Transfer-Encoding: base64\n\n"
-		unpadded = encoded + "QUJDRA\n"
-		pdf      = "--b\nContent-Type: application/pdf; name=a.pdf\n" + encoded + "UERG\n--b--\n"
-		logo     = "Content-Type: multipart/related; boundary=r\n\n--r\nContent-Type: text/html\n\n<img src=cid:logo>\n" +
-			"--r\nContent-Type: image/png\nContent-Id: <logo>\n" + unpadded + "--r--\n"
+		encoded   = "Content-Transfer-Encoding: base64\n\n"
+		truncated = encoded + "QUJDR\n"
+		pdf       = "--b\nContent-Type: application/pdf; name=a.pdf\n" + encoded + "UERG\n--b--\n"
+		logo      = "Content-Type: multipart/related; boundary=r\n\n--r\nContent-Type: text/html\n\n<img src=cid:logo>\n" +
+			"--r\nContent-Type: image/png\nContent-Id: <logo>\n" + truncated + "--r--\n"
 	)
 	for name, c := range map[string]struct{ split, first, want string }{
 		"a list's footer": {SplitAttachments, encoded + "QUI=\nQUJD\n", "u1/2"},
-		"unpadded text":   {SplitAttachments, unpadded, "u1/2"},
-		"unpadded logo":   {SplitAttachments, logo, "u1/3"},
-		"text is wanted":  {SplitParts, unpadded, "u1"},
-		"unpadded file":   {SplitAttachments, "Content-Type: application/octet-stream\n" + unpadded, "u1"},
+		"truncated text":  {SplitAttachments, truncated, "u1/2"},
+		"truncated logo":  {SplitAttachments, logo, "u1/3"},
+		"text is wanted":  {SplitParts, truncated, "u1"},
+		"truncated file":  {SplitAttachments, "Content-Type: application/octet-stream\n" + truncated, "u1"},
 	} {
 		b := newBox("Content-Type: multipart/mixed; boundary=b\n\n--b\n" + c.first + pdf)
 		s := newSplitSource(t, b, PartOptions{Split: c.split, Unmatched: UnmatchedSuspend})

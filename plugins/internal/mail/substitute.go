@@ -56,7 +56,7 @@ type readCloser struct {
 func noticeError(body []byte) error {
 	about := ""
 	if lines := originalFields.FindAll(body, 2); len(lines) > 0 {
-		about = " (" + text(string(bytes.Join(lines, []byte(", ")))) + ")"
+		about = " (" + fieldText(string(bytes.Join(lines, []byte(", "))), "") + ")"
 	}
 	return sdk.Permanent(fmt.Errorf("the Exchange server cannot convert this email%s and sent an error notice instead; "+
 		"open it in Outlook, then discard this message", about))

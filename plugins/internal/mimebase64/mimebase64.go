@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 )
 
 const (
@@ -28,6 +29,8 @@ const (
 type Reader struct {
 	// DropFooter drops text after the end of the data, which is otherwise an error.
 	DropFooter bool
+	// Unpadded accepts data without its padding, which is otherwise taken to be truncated.
+	Unpadded bool
 	// Footer is the start of the dropped text.
 	Footer string
 
@@ -40,6 +43,7 @@ type Reader struct {
 	// padded and short describe the last data line, and gap is set if a blank line has followed it.
 	padded, short, gap bool
 	doubleSpaced       bool
+	couldBeWord        bool // the last data line
 }
 
 // NewReader returns a reader for the content that r encodes.
@@ -80,7 +84,17 @@ func (d *Reader) fill() (err error) {
 	return cmp.Or(invalid, err)
 }
 
-func (d *Reader) isComplete() bool { return len(d.digits)%4 == 0 || d.padded && len(d.digits)%4 > 1 }
+func (d *Reader) isComplete() bool {
+	tail := d.digits[len(d.digits)&^3:]
+	if d.padded || len(tail) == 0 {
+		return len(tail) != 1
+	}
+	// An encoder fills its last digit with zero bits. Most truncated data and most words have others.
+	_, err := base64.RawStdEncoding.Strict().DecodeString(string(tail))
+	return d.Unpadded && err == nil && !d.couldBeWord
+}
+
+var word = regexp.MustCompile(`^[A-Za-z][a-z]{3,}$`)
 
 func (d *Reader) line(line []byte) error {
 	digits := bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("=")), []byte("="))
@@ -98,6 +112,7 @@ func (d *Reader) line(line []byte) error {
 		d.digits = append(d.digits, bytes.TrimSuffix(digits, []byte("!"))...) // sendmail marks where it splits a line
 		d.doubleSpaced = d.doubleSpaced || d.gap && d.lines == 1
 		d.padded, d.short, d.gap = isPadded, len(line) < d.width, false
+		d.couldBeWord = d.lines > 0 && !isLong && word.Match(line)
 		d.lines, d.width = d.lines+1, len(line)
 		return nil
 	}

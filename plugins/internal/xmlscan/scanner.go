@@ -65,12 +65,13 @@ func New(r io.Reader) (*Scanner, error) { return NewWithCharset(r, nil) }
 
 // NewWithCharset is like [New], but charset overrides the XML declaration unless it is nil.
 func NewWithCharset(r io.Reader, charset *text.Charset) (*Scanner, error) {
-	r, err := window.Decode(r, func(head []byte) (*text.Charset, error) {
-		if charset != nil {
-			return charset, nil
-		}
-		return DeclaredCharset(head)
-	})
+	return NewFrom(r, text.Source{Given: charset})
+}
+
+// NewFrom is like [New], for a document about whose character set more is known.
+func NewFrom(r io.Reader, source text.Source) (*Scanner, error) {
+	source.XML = true
+	r, _, err := window.Decode(r, source)
 	if err != nil {
 		return nil, err
 	}

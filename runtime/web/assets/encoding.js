@@ -56,8 +56,8 @@ export function editable(bytes) {
   return {
     text: decoded.text.slice(mark.length).replace(lineEnding, "\n"),
     encoding,
-    // Plain ASCII does not reveal how its recipient expects other characters.
-    guessed: encoding === "UTF-8" && isASCII(decoded.text),
+    // Neither plain ASCII nor an undeclared legacy encoding reveals how other characters are expected.
+    guessed: encoding === "UTF-8" ? isASCII(decoded.text) : encoding === "Windows-1252" && !declaresLatin.test(decoded.text),
     description: [encoding + (mark && " with BOM"), lines && `${lines} line endings`].filter(Boolean).join(", "),
     bytesOf(edited) {
       if (kinds.length > 1 && edited.split("\n").length !== endings.length + 1) {

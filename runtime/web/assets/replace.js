@@ -70,8 +70,8 @@ function openDialog({ path, limit, content: source }) {
 
   function previewText() {
     upload.value = "";
-    const unsure = original.guessed && !isASCII(editor.value);
-    const cautions = unsure ? ["the original is plain ASCII, so your other characters are saved as UTF-8. For another encoding, upload a file."] : [];
+    const unsure = original.guessed && [...new Set(editor.value)].some((c) => !isASCII(c) && !original.text.includes(c));
+    const cautions = unsure ? [`the original does not reveal its encoding, so your new characters are saved as ${original.encoding}. For another encoding, upload a file.`] : [];
     return preview(new Blob([original.bytesOf(editor.value)]), "this text", cautions);
   }
 

@@ -5,7 +5,6 @@ package layout
 import (
 	"bufio"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 
@@ -74,12 +73,15 @@ func Convert(member io.Writer, content io.Reader, f sdk.Format, s batchconfig.Se
 		if m.charset, err = text.Lookup(f.Encoding); err != nil {
 			return batchstore.Envelope{}, err
 		}
+		if !f.Assumed {
+			m.charset = m.charset.Unchecked()
+		}
 	}
 	w := bufio.NewWriter(member)
 	e, err := formats[s.Format].convert(w, m, s)
-	if _, invalid := errors.AsType[*text.InvalidError](err); invalid {
-		problem, _, _ := strings.Cut(err.Error(), "; set encoding") // batches have no such setting
-		return e, fmt.Errorf("%s; convert the message to UTF-8 with a charset step", problem)
+	if invalid, ok := errors.AsType[*text.InvalidError](err); ok {
+		invalid.Remedy = "convert the message to UTF-8 with a charset step" // batches have no encoding setting
+		return e, err
 	} else if err != nil {
 		return e, err
 	}

@@ -35,7 +35,7 @@ func FindJSON(r io.Reader, names []string) (string, error) {
 // FindXML returns the text of an element, or "" if it is absent. It ignores namespaces, and follows
 // the first element with each name. charset overrides the declaration unless it is nil.
 func FindXML(r io.Reader, charset *text.Charset, names []string) (string, error) {
-	s, err := xmlscan.NewWithCharset(r, charset)
+	s, err := xmlscan.NewFrom(r, text.Source{Given: charset, Lenient: true}) // mislabeled text must not hide the value
 	if err != nil {
 		return "", err
 	}

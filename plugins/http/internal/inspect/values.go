@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 )
@@ -106,7 +107,7 @@ func checkXML(r io.Reader, expression string, want Value) error {
 	if err != nil {
 		return err
 	}
-	s, err := xmlscan.New(r)
+	s, err := xmlscan.NewFrom(r, text.Source{Lenient: true})
 	if err != nil {
 		return fmt.Errorf("%w: the XML has an unsupported encoding", ErrMalformed)
 	}

@@ -134,7 +134,7 @@ func TestFilesWithUnusualNamesAreDelivered(t *testing.T) {
 		"name=g\r\nContent-Type: application/octet-stream", "B",
 		"name=meta\r\nContent-Type: application/json", "{}",
 	), "Content-Type", formType)
-	for _, want := range []string{"größe.csv A {}", " B {}"} {
+	for _, want := range []string{"gr%F6%DFe.csv A {}", " B {}"} {
 		request, part := r.accept("in")
 		if got := fmt.Sprintf("%s %s %s", request.Context["http.name"], part.Content, request.Context["http.form.meta"]); got != want {
 			t.Errorf("got %q, want %q", got, want)

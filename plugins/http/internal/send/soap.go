@@ -17,10 +17,9 @@ import (
 	"time"
 
 	"github.com/invopop/jsonschema"
-	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -78,24 +77,19 @@ func (b *builder) addSOAPHeaders(h http.Header, m *sdk.Message, now time.Time) e
 	return nil
 }
 
-var xmlEncoding = regexp.MustCompile(`^<\?xml[^>]*\sencoding\s*=\s*["']([A-Za-z][\w.-]*)["']`)
-
 // declaredCharset returns the encoding of an XML document. Servers trust the header over the
 // document, so a wrong charset would corrupt text.
 func declaredCharset(part *sdk.MessagePart) string {
 	var start []byte
 	if r, err := part.Open(); err == nil { // sending reports read errors
-		start, _ = io.ReadAll(io.LimitReader(r, 128))
+		start, _ = io.ReadAll(io.LimitReader(r, text.HeadBytes))
 		_ = r.Close()
 	}
-	if bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff")) {
-		return "utf-16"
+	d, unknown := text.Source{XML: true}.Choose(start)
+	if name := text.XMLEncoding(start); name != "" && (unknown != nil || !d.Charset.IsUnicode()) {
+		return strings.ToLower(name) // the server may know more character sets
 	}
-	// .NET programs often declare UTF-16 in a document that is then saved as UTF-8.
-	if found := xmlEncoding.FindSubmatch(start); found != nil && !bytes.EqualFold(found[1], []byte("utf-16")) {
-		return strings.ToLower(string(found[1]))
-	}
-	return "utf-8"
+	return strings.ToLower(d.Charset.DeclaredName(d.BOMSize > 0))
 }
 
 // fault is a SOAP fault of either version.
@@ -234,28 +228,10 @@ var xmlDeclaration = regexp.MustCompile(`^\s*<\?xml\s[^>]*>`)
 // newXMLDecoder uses charset unless the document declares an encoding. It replaces invalid bytes,
 // so that mislabeled text cannot hide the elements after it.
 func newXMLDecoder(r io.Reader, charset string) *xml.Decoder {
-	buffered := bufio.NewReader(r)
-	var withoutBOM transform.Transformer = transform.Nop
-	switch start, _ := buffered.Peek(2); string(start) {
-	case "<\x00":
-		withoutBOM = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder()
-	case "\x00<":
-		withoutBOM = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()
-	}
-	text := bufio.NewReader(transform.NewReader(buffered, unicode.BOMOverride(withoutBOM)))
-	start, _ := text.Peek(text.Size())
-	declaration := xmlDeclaration.Find(start)
-	if found := xmlEncoding.FindSubmatch(bytes.TrimSpace(declaration)); found != nil {
-		charset = string(found[1])
-	}
-	_, _ = text.Discard(len(declaration)) // encoding/xml rejects version 1.1
-	encoding := unicode.UTF8
-	if e, err := htmlindex.Get(charset); err == nil {
-		if name, _ := htmlindex.Name(e); !strings.HasPrefix(name, "utf-16") { // UTF-16 is already decoded
-			encoding = e
-		}
-	}
-	return xml.NewDecoder(encoding.NewDecoder().Reader(text))
+	decoded := bufio.NewReader(text.Source{XML: true, Declared: text.LookupLabel(charset), Lenient: true}.NewReader(r))
+	start, _ := decoded.Peek(decoded.Size())
+	_, _ = decoded.Discard(len(xmlDeclaration.Find(start))) // encoding/xml rejects version 1.1
+	return xml.NewDecoder(unicode.UTF8.NewDecoder().Reader(decoded))
 }
 
 // nextElement returns the next child element, or the zero value if there is none.

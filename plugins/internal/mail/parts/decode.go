@@ -3,11 +3,13 @@ package parts
 import (
 	"bufio"
 	"bytes"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
+	"mime/quotedprintable"
 	"strings"
+
+	"golang.org/x/text/transform"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/mimebase64"
 )
@@ -30,14 +32,14 @@ func transferEncoding(field string) (string, error) {
 	return encoding, nil
 }
 
-// decode reverses a transfer encoding.
-func decode(encoding string, r io.Reader) io.Reader {
-	switch encoding {
+// decode reverses the part's transfer encoding.
+func (p Part) decode(r io.Reader) io.Reader {
+	switch p.encoding {
 	case "qp":
-		return &quotedReader{r: bufio.NewReaderSize(r, 8<<10)}
+		return quotedprintable.NewReader(transform.NewReader(r, &quotedRepairer{}))
 	case "base64":
 		d := mimebase64.NewReader(r)
-		d.DropFooter = true
+		d.DropFooter, d.Unpadded = true, !p.unterminated
 		return d
 	case "uu":
 		return &uuReader{r: bufio.NewReaderSize(r, 8<<10)}
@@ -48,39 +50,24 @@ func decode(encoding string, r io.Reader) io.Reader {
 // chunkSize is how much is decoded at a time, which saves the caller a write per line.
 const chunkSize = 32 << 10
 
-// chunks collects decoded data.
-type chunks struct {
-	out  []byte // decoded data
-	left []byte // unread part of out
-	err  error
-}
-
-// read calls step, which appends to out, until a chunk is ready.
-func (c *chunks) read(p []byte, step func() error) (int, error) {
-	for len(c.left) == 0 {
-		if c.err != nil {
-			return 0, c.err
-		}
-		c.out = c.out[:0]
-		for c.err == nil && len(c.out) < chunkSize {
-			c.err = step()
-		}
-		c.left = c.out
-	}
-	n := copy(p, c.left)
-	c.left = c.left[n:]
-	return n, nil
-}
-
 // uuReader decodes uuencoded content, which predates MIME. It ignores any text around the file.
 type uuReader struct {
-	chunks
+	out         bytes.Buffer
+	err         error
 	r           *bufio.Reader
 	begun, done bool
 }
 
 // Read implements [io.Reader].
-func (d *uuReader) Read(p []byte) (int, error) { return d.read(p, d.step) }
+func (d *uuReader) Read(p []byte) (int, error) {
+	for d.err == nil && d.out.Len() < chunkSize {
+		d.err = d.step()
+	}
+	if d.out.Len() == 0 {
+		return 0, d.err
+	}
+	return d.out.Read(p)
+}
 
 func (d *uuReader) step() error {
 	line, _, err := d.r.ReadLine()
@@ -118,81 +105,47 @@ func (d *uuReader) line(line []byte) error {
 		}
 		all := [3]byte{g[0]<<2 | g[1]>>4, g[1]<<4 | g[2]>>2, g[2]<<6 | g[3]}
 		n := min(size, 3)
-		d.out = append(d.out, all[:n]...)
+		d.out.Write(all[:n])
 		size -= n
 	}
 	return nil
 }
 
-// quotedReader decodes quoted-printable. Unlike mime/quotedprintable, it accepts what gateways add
-// without encoding it: invalid escapes, such as a row of =, control characters, and lines of any length.
-type quotedReader struct {
-	chunks
-	r *bufio.Reader
+// quotedRepairer encodes what mime/quotedprintable would refuse, and what programs and gateways send
+// nevertheless: control characters, a row of =, and lines of any length.
+type quotedRepairer struct {
+	transform.NopResetter
+	column int
 }
 
-// Read implements [io.Reader].
-func (q *quotedReader) Read(p []byte) (int, error) { return q.read(p, q.step) }
+// quotedLineMax keeps lines within the buffer of mime/quotedprintable.
+const quotedLineMax = 1000
 
-// blanksMax limits the lookahead for detecting trailing whitespace.
-const blanksMax = 1 << 10
-
-func (q *quotedReader) step() error {
-	c, err := q.r.ReadByte()
-	if err != nil {
-		return err
-	}
-	switch c {
-	case '=':
-		return q.escape()
-	case ' ', '\t':
-		return q.blanks(c)
-	}
-	q.out = append(q.out, c)
-	return nil
-}
-
-// escape decodes what follows "=": two hexadecimal digits or a soft line break.
-func (q *quotedReader) escape() error {
-	ahead, err := q.r.Peek(2)
-	if len(ahead) == 2 {
-		if out, invalid := hex.AppendDecode(q.out, ahead); invalid == nil {
-			q.out = out
-			_, err := q.r.Discard(2)
-			return err
+// Transform implements [transform.Transformer].
+func (q *quotedRepairer) Transform(dst, src []byte, atEOF bool) (written, read int, _ error) {
+	for ; read < len(src); read++ {
+		c, rest := src[read], src[read+1:]
+		switch {
+		case len(dst)-written < len("=00=\n"):
+			return written, read, transform.ErrShortDst
+		case len(rest) == 0 && !atEOF:
+			return written, read, transform.ErrShortSrc
 		}
+		out := append(dst[:written], c)
+		switch {
+		case c == '=' && len(rest) == 0:
+			out = append(out, '\n')
+		case c == '=' && rest[0] == '=', c == 0x7f, c < ' ' && c != '\t' && c != '\r' && c != '\n':
+			out = fmt.Appendf(dst[:written], "=%02X", c)
+		case c == '=':
+			q.column = min(q.column, quotedLineMax-2) // no break may divide an escape
+		case c == '\n':
+			q.column = 0
+		case q.column >= quotedLineMax && c > ' ':
+			out, q.column = append(out, "=\n"...), 0
+		}
+		q.column += len(out) - written
+		written = len(out)
 	}
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	ahead, _ = q.r.Peek(blanksMax)
-	rest := bytes.TrimLeft(ahead, " \t")
-	blanks := len(ahead) - len(rest)
-	switch {
-	case len(rest) == 0 && len(ahead) < blanksMax: // the end of the content
-	case bytes.HasPrefix(rest, []byte("\r\n")):
-		blanks += 2
-	case len(rest) > 0 && rest[0] == '\n':
-		blanks++
-	default:
-		q.out = append(q.out, '=')
-		return nil
-	}
-	_, err = q.r.Discard(blanks)
-	return err
-}
-
-// blanks outputs a run of whitespace, unless it is at the end of a line.
-func (q *quotedReader) blanks(first byte) error {
-	ahead, err := q.r.Peek(blanksMax)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	rest := bytes.TrimLeft(ahead, " \t")
-	n := len(ahead) - len(rest)
-	if ends := len(rest) > 0 && (rest[0] == '\n' || rest[0] == '\r'); !ends {
-		q.out = append(append(q.out, first), ahead[:n]...)
-	}
-	_, err = q.r.Discard(n)
-	return err
+	return written, read, nil
 }

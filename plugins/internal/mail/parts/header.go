@@ -187,3 +187,9 @@ func isWellKnown(name string) bool {
 	}
 	return false
 }
+
+// Charset returns the character set that the header's Content-Type declares, or "".
+func (h Header) Charset() string {
+	_, params := parseValue(h.Get("Content-Type"))
+	return params["charset"].text()
+}

@@ -8,12 +8,12 @@
 // The parser records the offset of each part, so parts can be decoded individually and in any
 // order, and a large email is never held in memory. Existing libraries cannot do this:
 // go-message and mime/multipart stop at the first error, and enmime loads the whole email.
-// Character sets come from go-message.
 package parts
 
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -40,6 +40,8 @@ type Mail struct {
 	// Parts holds the leaf parts in order. There is at least one. An attached email is a single
 	// part.
 	Parts []Part
+	// Charset is the first character set that a part declares.
+	Charset string
 	// Remarks describes the defects that were tolerated.
 	Remarks []string
 	// StrayText is set if text after the end of a part was dropped.
@@ -81,6 +83,8 @@ type Part struct {
 	imageID  string // the Content-ID of an inline image in a multipart/related
 	encoding string
 	from, to int64
+	// unterminated is set if no boundary follows the part, so it may have been cut off.
+	unterminated bool
 }
 
 // IsMailText reports whether the part is text that a mail client displays, rather than a file.
@@ -157,7 +161,7 @@ func (m *Mail) measure() error {
 // Open returns a reader for a part's decoded content. Several readers may be used concurrently.
 func (m *Mail) Open(i int) io.Reader {
 	p := m.Parts[i]
-	return decode(p.encoding, io.NewSectionReader(m.at, p.from, p.to-p.from))
+	return p.decode(io.NewSectionReader(m.at, p.from, p.to-p.from))
 }
 
 // remark records a tolerated defect.
@@ -255,6 +259,9 @@ func (s *scan) run() error {
 		case !s.within && len(s.open) > 0 && len(bytes.TrimSpace(line)) > 0:
 			s.open[len(s.open)-1].noteText()
 		}
+	}
+	if s.within && len(s.open) > 0 {
+		s.mail.Parts[len(s.mail.Parts)-1].unterminated = true
 	}
 	s.finish(s.size)
 	if n := len(s.open); n > 0 && !s.open[n-1].closed {
@@ -365,7 +372,7 @@ func (s *scan) entity(h Header, usual string) error {
 		parent = *s.open[len(s.open)-1]
 	}
 	p := Part{
-		Name: name.decode(charset), ContentType: Text(contentType), MediaType: mediaType, Charset: charset,
+		Name: name.decode(cmp.Or(charset, s.mail.Charset)), ContentType: Text(contentType), MediaType: mediaType, Charset: charset,
 		Body:     strings.EqualFold(strings.TrimSpace(h.Get("Content-Description")), "body"),
 		Attached: disposition == "attachment",
 		Shown:    parent.mediaType == "multipart/signed" && parent.parts == 2 && signatures[mediaType], // RFC 1847, 2.1
@@ -386,6 +393,7 @@ func (s *scan) entity(h Header, usual string) error {
 	if p.encoding, err = transferEncoding(h.Get("Content-Transfer-Encoding")); err != nil {
 		return err
 	}
+	s.mail.Charset = cmp.Or(s.mail.Charset, charset)
 	s.within = true
 	return s.add(p)
 }

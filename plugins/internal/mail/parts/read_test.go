@@ -35,7 +35,7 @@ func mixed(parts string) string {
 }
 
 const (
-	text  = "--XX\nContent-Type: text/plain\n\nhello\n"
+	hello = "--XX\nContent-Type: text/plain\n\nhello\n"
 	order = "--XX\nContent-Type: text/xml; name=order.xml\n\n<order/>\n"
 )
 
@@ -50,9 +50,9 @@ func TestMalformedEmails(t *testing.T) {
 		name, mail string
 		want       []part
 	}{
-		{"proper", mixed(text + order + "--XX--\n"), []part{textPart, orderPart}},
-		{"no closing boundary", mixed(text + order), []part{textPart, {"order.xml", "text/xml", "<order/>\r\n"}}},
-		{"closed too early", mixed(text + "--XX--\n" + order + "--XX--\n"), []part{textPart, orderPart}},
+		{"proper", mixed(hello + order + "--XX--\n"), []part{textPart, orderPart}},
+		{"no closing boundary", mixed(hello + order), []part{textPart, {"order.xml", "text/xml", "<order/>\r\n"}}},
+		{"closed too early", mixed(hello + "--XX--\n" + order + "--XX--\n"), []part{textPart, orderPart}},
 		{"blanks after the boundary", mixed("--XX  \nContent-Type: text/plain\n\nhello\n" + order + "--XX--\t\n"), []part{textPart, orderPart}},
 		{"a longer boundary begins with it", mixed("--XX\nContent-Type: multipart/alternative; boundary=XXX\n\n--XXX\n\nhello\n--XXX--\n" + order + "--XX--"), []part{textPart, orderPart}},
 		{"inner one ended by the outer boundary", mixed("--XX\nContent-Type: multipart/alternative; boundary=in\n\n--in\n\nhello\n" + order + "--XX--"), []part{textPart, orderPart}},
@@ -98,7 +98,7 @@ func TestMissingSeparatorLosesNoContent(t *testing.T) {
 			}
 		})
 	}
-	_, got := read(t, crlf("Content-Type: multipart/mixed; boundary=XX\n"+text+order+"--XX--\n"))
+	_, got := read(t, crlf("Content-Type: multipart/mixed; boundary=XX\n"+hello+order+"--XX--\n"))
 	if fmt.Sprint(got) != fmt.Sprint([]part{textPart, orderPart}) {
 		t.Errorf("multipart without the empty line: %q", got)
 	}
@@ -133,7 +133,8 @@ func TestFileNameEncodings(t *testing.T) {
 		`filename==?utf-8?Q?M=C3=A4rz.pdf?=`:                                   "März.pdf",
 		`filename="=?iso-8859-1?B?TeRyei5wZGY=?="`:                             "März.pdf",
 		"filename=\"=?utf-8?Q?M=C3?=\n =?utf-8?Q?=A4rz.pdf?=\"":                "März.pdf",
-		"filename=\"M\xe4rz.pdf\"":                                             "März.pdf",
+		"filename=\"M\xe4rz.pdf\"":                                             "M%E4rz.pdf",
+		`filename*=iso-8859-1''5%80.pdf`:                                       "5€.pdf",
 		"filename=\"M\xc3\xa4rz.pdf\"":                                         "März.pdf",
 		`filename="=?utf-8?Q?a;b.pdf?="`:                                       "a;b.pdf",
 		`filename==?utf-8?Q?a;b.pdf?=`:                                         "a;b.pdf",
@@ -163,6 +164,11 @@ func TestTransferEncodings(t *testing.T) {
 		{"footer that begins with a word of digits", "base64", full + "\nQUI=\n\nConfidential\n\nThis mail is for you only.\n", strings.Repeat("ABC", 19) + "AB"},
 		{"footer of one word", "base64", full + "\nQUJD\n\nConfidential\n", strings.Repeat("ABC", 20)},
 		{"quoted-printable with a footer", "quoted-printable", "a=3d\n====\n\x0c", "a=\r\n===\x0c"},
+		{"no padding", "base64", full + "\nQUJDRA\n", strings.Repeat("ABC", 20) + "D"},
+		{"no padding, and a footer", "base64", full + "\nQUI\n\nThanks\n", strings.Repeat("ABC", 19) + "AB"},
+		{"quoted-printable, long line of escapes", "quoted-printable", strings.Repeat("=C3=A4", 3000), strings.Repeat("ä", 3000)},
+		{"quoted-printable, long line of words", "quoted-printable", strings.Repeat("a  b", 3000), strings.Repeat("a  b", 3000)},
+		{"only a soft break in the last line", "quoted-printable", "a\n=", "a\r\n"},
 		{"one very long line", "base64", strings.Repeat("QUJD", 10_000), strings.Repeat("ABC", 10_000)},
 		{"quoted-printable, long line", "quoted-printable", long, strings.Repeat("x=1;", 3000)},
 		{"soft break at the end", "quoted-printable", "<a>=\n", "<a>"},
@@ -193,6 +199,9 @@ func TestAmbiguousEmailsAreErrors(t *testing.T) {
 		"endless header":          mixed("--XX\n" + strings.Repeat("X-A: bbbbbbbbbbbbbbbbbbb\n", 20_000) + "\n--XX--\n"),
 		"a digit was replaced":    "Content-Transfer-Encoding: base64\n\nAAAA!AAA\n",
 		"base64 cut off":          "Content-Transfer-Encoding: base64\n\nAAAAA\n",
+		"cut off inside a group":  "Content-Transfer-Encoding: base64\n\n" + line + "\nQUJDQU\n",
+		"no padding, no boundary": mixed("--XX\nContent-Transfer-Encoding: base64\n\n" + line + "\nQUI\n"),
+		"a word or unpadded data": "Content-Transfer-Encoding: base64\n\n" + line + "\nRegards\n",
 		"text in the middle":      "Content-Transfer-Encoding: base64\n\n" + line + "\nQUI=\nsome words here\n" + line + "\n",
 		"a word or data":          "Content-Transfer-Encoding: base64\n\n" + line + "\n\nConfidential\n",
 		"uuencode without an end": "Content-Transfer-Encoding: x-uuencode\n\nbegin 644 x\n",
@@ -248,7 +257,7 @@ func TestDiskErrorsAreWrapped(t *testing.T) {
 // FuzzRead checks that Read terminates, is deterministic, and returns only parts that lie within
 // the email.
 func FuzzRead(f *testing.F) {
-	f.Add(crlf(mixed(text + order + "--XX--\n")))
+	f.Add(crlf(mixed(hello + order + "--XX--\n")))
 	f.Add(crlf("Content-Type: multipart/digest; boundary=b\n\n--b\n\nSubject: inner\n\nhi\n--b--\n"))
 	f.Add(crlf("Content-Transfer-Encoding: base64\n\nQUI=\n___\nfooter here\n"))
 	f.Add(crlf("Content-Transfer-Encoding: quoted-printable\nContent-Type: text/plain; name*0*=utf-8''%41; name*1==?x?q?=41?=\n\na=\nb=41 \n"))

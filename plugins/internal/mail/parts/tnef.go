@@ -107,7 +107,7 @@ func (r *tnefReader) attribute() {
 	}
 	switch id {
 	case attrCodePage:
-		r.charset = codePage(r.uint32())
+		r.charset = fmt.Sprintf("cp%d", r.uint32())
 	case attrRendering:
 		r.startFile()
 	case attrTitle:
@@ -212,16 +212,10 @@ func (r *tnefReader) text(kind uint16, size int64) string {
 		decoded, _ := unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder().Bytes(raw) // replaces invalid input
 		text = string(decoded)
 	} else {
-		text, _ = ToUTF8(raw, r.charset)
+		text = toUTF8(raw, r.charset)
 	}
 	text, _, _ = strings.Cut(text, "\x00")
 	return text
 }
 
 func padded(size int64) int64 { return (size + 3) &^ 3 }
-
-// codePage returns the character set for a Windows code page.
-func codePage(number int64) string {
-	names := map[int64]string{932: "shift_jis", 936: "gbk", 949: "euc-kr", 950: "big5", 65001: "utf-8"}
-	return cmp.Or(names[number], fmt.Sprintf("windows-%d", number))
-}

@@ -160,12 +160,10 @@ func (p param) decode(charset string) string {
 		}
 		b.WriteString(text)
 	}
-	value := b.String()
-	if !encoded && strings.Contains(value, "=?") {
-		return plaintext.OneLine(decodeWords(value))
+	if encoded {
+		return plaintext.OneLine(toUTF8([]byte(b.String()), charset))
 	}
-	text, _ := ToUTF8([]byte(value), charset)
-	return plaintext.OneLine(text)
+	return plaintext.OneLine(decodeWords(b.String(), charset))
 }
 
 // unescape decodes %XX escapes and leaves invalid ones unchanged.

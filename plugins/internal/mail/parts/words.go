@@ -7,40 +7,45 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/emersion/go-message/charset"
-
+	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 	"github.com/fairlead-io/fairlead/internal/lib/plaintext"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 // Text decodes a field, including RFC 2047 encoded words, to a single line of UTF-8.
-func Text(value string) string {
-	return strings.TrimSpace(plaintext.OneLine(decodeWords(value[:min(len(value), fieldMax)])))
+func Text(value string) string { return TextIn(value, "") }
+
+// TextIn is [Text] for a field of an email that declares a character set for its content.
+func TextIn(value, charset string) string {
+	return strings.TrimSpace(plaintext.OneLine(decodeWords(value[:min(len(value), fieldMax)], charset)))
 }
 
-// ToUTF8 converts text from the named charset. If the charset is missing or wrong, the text is
-// read as UTF-8 if valid, and otherwise as Windows-1252. known reports whether the name was
-// recognized.
-func ToUTF8(text []byte, name string) (converted string, known bool) {
-	switch strings.ToLower(name) {
-	case "", "utf-8", "utf8", "us-ascii", "ascii":
-		known = true
-	default:
-		r, err := charset.Reader(name, bytes.NewReader(text))
-		if known = err == nil; known {
-			if all, err := io.ReadAll(r); err == nil {
-				return string(all), true
-			}
-		}
+// Labeled returns the source for text with a charset label, and whether the label is known.
+func Labeled(label string) (_ text.Source, known bool) {
+	c := text.LookupLabel(label)
+	if c == text.ASCII { // the default label of many programs, whatever they send
+		c = text.UTF8
 	}
-	if utf8.Valid(text) {
-		return string(text), known
+	return text.Source{Given: c}, c != nil
+}
+
+// toUTF8 decodes text with a label, which may be empty. A header cannot be refused, so text that
+// contradicts its label keeps its bytes, as %XX unless they are UTF-8.
+func toUTF8(raw []byte, label string) string {
+	source, _ := Labeled(label)
+	if decoded, err := io.ReadAll(source.NewReader(bytes.NewReader(raw))); err == nil {
+		return string(decoded)
 	}
-	r, err := charset.Reader("windows-1252", bytes.NewReader(text))
-	if err != nil {
-		return strings.ToValidUTF8(string(text), "\uFFFD"), known
+	return errtext.EscapeInvalid(string(raw))
+}
+
+// unlabeled decodes bytes outside encoded words, which are UTF-8 (RFC 6532). Old programs write them
+// in the character set of the email's content.
+func unlabeled(raw, charset string) string {
+	if utf8.ValidString(raw) || strings.HasPrefix(strings.ToLower(charset), "utf") {
+		return errtext.EscapeInvalid(raw)
 	}
-	all, _ := io.ReadAll(r) // cannot fail for an in-memory reader
-	return string(all), known
+	return toUTF8([]byte(raw), charset)
 }
 
 // word is one encoded word (RFC 2047).
@@ -95,10 +100,9 @@ func parseWord(s string) (w word, ok bool) {
 // decodeWords decodes the encoded words in s. Whitespace between adjacent words is dropped. A
 // character may span two words, because common clients split them that way. A word that cannot
 // be decoded is left unchanged.
-func decodeWords(s string) string {
+func decodeWords(s, charset string) string {
 	if !strings.Contains(s, "=?") {
-		text, _ := ToUTF8([]byte(s), "")
-		return text
+		return unlabeled(s, charset)
 	}
 	var b strings.Builder
 	var held word     // may be continued by the next word
@@ -107,8 +111,8 @@ func decodeWords(s string) string {
 		if source == "" {
 			return
 		}
-		if text, known := ToUTF8(held.data, held.charset); known {
-			b.WriteString(text)
+		if _, known := Labeled(held.charset); known {
+			b.WriteString(toUTF8(held.data, held.charset))
 		} else {
 			b.WriteString(source)
 		}
@@ -135,8 +139,7 @@ func decodeWords(s string) string {
 		if blanks > 0 {
 			next = min(next, blanks)
 		}
-		text, _ := ToUTF8([]byte(s[:next]), "")
-		b.WriteString(text)
+		b.WriteString(unlabeled(s[:next], charset))
 		s = s[next:]
 	}
 	flush()

@@ -3,6 +3,7 @@ package charset
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -29,7 +30,7 @@ func Step() sdk.StepType {
 const toSource = "source"
 
 type settings struct {
-	From             string `json:"from,omitempty" jsonschema_description:"Character set of the input, such as windows-1252 or ibm037. It does not apply to content that has a byte order mark, is clearly UTF-8, or was converted by an earlier step. Default: UTF-16 if detected, the encoding in an XML declaration, or UTF-8."`
+	From             string `json:"from,omitempty" jsonschema_description:"Character set of the input, such as windows-1252 or ibm037. It does not apply to content that has a byte order mark or was converted by an earlier step. Default: UTF-16 if detected, the encoding in an XML declaration, or UTF-8."`
 	To               string `json:"to" jsonschema:"default=utf-8" jsonschema_description:"Character set of the output. With source, it is the one in the property xml.source_encoding, or UTF-8."`
 	LineEndings      string `json:"line_endings" jsonschema:"enum=keep,enum=lf,enum=crlf,default=keep" jsonschema_description:"Line endings of the output. lf and crlf replace every LF, CRLF and CR."`
 	BOM              bool   `json:"bom,omitempty" jsonschema_description:"Start the output with a byte order mark. The input's mark is always removed."`
@@ -92,9 +93,9 @@ func (s *step) Process(_ context.Context, in *sdk.StepInput, out *sdk.StepOutput
 		}
 		s = s.writing(to)
 	}
-	from, keepsBytes := s.From, formats.PreservesBytes(in, s.From, s.to)
-	if !keepsBytes {
-		from = formats.Encoding(in, from)
+	from, keepsBytes := formats.Encoding(in, s.From), formats.PreservesBytes(in, s.From, s.to)
+	if keepsBytes {
+		from = s.to.Name() + text.UncheckedSuffix
 	}
 	out.SetFormat(s.outputFormat(in.Format, keepsBytes))
 	decoded, err := s.decode(in.Content, from)
@@ -124,21 +125,19 @@ func (s *step) outputFormat(f sdk.Format, keepsBytes bool) sdk.Format {
 
 // decode returns the content in UTF-8, with an XML declaration that fits the output.
 func (s *step) decode(content *io.SectionReader, encoding string) (io.Reader, error) {
-	from, err := text.Lookup(encoding)
-	if encoding == "" {
-		from, err = declaredCharset(content)
-	} else if err == nil && s.EBCDICNewline == "lf" {
-		from = from.StandardNewline()
-	}
+	from, err := formats.Charset(encoding)
 	if err != nil {
 		return nil, err
 	}
-	r := text.NewReader(content, from)
-	r.Setting = "from"
+	if from != nil && s.EBCDICNewline == "lf" {
+		from = from.StandardNewline()
+	}
+	r := text.Source{Given: from, XML: true, Setting: "from"}.NewReader(content)
 	if s.FromRecordLength > 0 {
 		return r, nil // a declaration of another length would shift all records
 	}
-	return correctDeclaration(r, s.to.DeclaredName(s.BOM))
+	start, err := io.ReadAll(io.LimitReader(r, text.HeadBytes))
+	return io.MultiReader(bytes.NewReader(text.Redeclare(start, s.to.DeclaredName(s.BOM))), r), err
 }
 
 // contentType returns the content type with the new charset parameter, or "" to keep it.

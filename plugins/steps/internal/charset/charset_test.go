@@ -102,7 +102,7 @@ func TestAgainstIconv(t *testing.T) {
 		if out, err := run(t, with{"to": name, "ebcdic_newline": "lf"}, sample); !bytes.Equal(out.Content, encoded) {
 			t.Errorf("to %s: got %q, %v; want %q", name, out.Content, err, encoded)
 		}
-		if out, err := run(t, with{"from": name, "ebcdic_newline": "lf"}, string(encoded)); string(out.Content) != sample {
+		if out, err := run(t, with{"from": name + "/unchecked", "ebcdic_newline": "lf"}, string(encoded)); string(out.Content) != sample {
 			t.Errorf("from %s: got %q, %v", name, out.Content, err)
 		}
 	}

@@ -11,9 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
+	"github.com/fairlead-io/fairlead/internal/lib/bom"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
 )
 
@@ -67,10 +65,7 @@ func readResult(path string) (result, error) {
 
 func parseResult(data []byte) (r result, err error) {
 	// Windows PowerShell writes UTF-16, or UTF-8 with a byte order mark.
-	if data, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), data); err != nil {
-		return r, err
-	}
-	if !utf8.Valid(data) {
+	if data = bom.Strip(data); !utf8.Valid(data) {
 		return r, errors.New("the file is not in UTF-8")
 	}
 	d := json.NewDecoder(bytes.NewReader(data))

@@ -85,7 +85,9 @@ func (s settings) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepO
 		charset = charset.StandardNewline() // CRLF in EBCDIC is 0x0D 0x25
 	}
 	keepsBytes := formats.PreservesBytes(in, s.Encoding, charset)
-	if !keepsBytes {
+	if keepsBytes {
+		s.Encoding = charset.Name() + text.UncheckedSuffix
+	} else {
 		s.Encoding = formats.Encoding(in, s.Encoding)
 	}
 	if _, err := text.Lookup(s.Encoding); err != nil { // the name may come from another plugin

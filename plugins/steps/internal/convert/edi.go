@@ -95,14 +95,15 @@ func withEDIExtension(name, extension string) string {
 }
 
 func (s settings) readEDI(target io.Writer, in *sdk.StepInput, charset *text.Charset) (ediResult, error) {
-	if s.To == "json" && s.JSONStyle == "" && s.standard().HasSeveral(decodedContent(in, charset)) {
+	if s.To == "json" && s.JSONStyle == "" && s.standard().HasSeveral(reopen(in), charset) {
 		s.JSONStyle = "array"
 	}
 	result := ediResult{charset: text.UTF8, policy: trailers.Policy{Accept: s.AcceptWrongTrailers}}
 	output := s.segmentOutput(target)
 	e := segments.NewEncoder(s.standard(), s.segmentShape(), output)
-	options := segments.ReadOptions{IsUTF8: charset != nil, Trailers: &result.policy}
-	if err := s.standard().Read(decodedContent(in, charset), options, e); err != nil || e.Messages == 0 {
+	options := segments.ReadOptions{Charset: charset, Trailers: &result.policy}
+	options.Converted = charset != nil && !charset.IsSingleByte() || in.Format.Encoding != "" && !in.Format.Assumed
+	if err := s.standard().Read(reopen(in), options, e); err != nil || e.Messages == 0 {
 		return result, err
 	}
 	result.messages = e.Messages
@@ -121,17 +122,12 @@ func (s settings) readEDI(target io.Writer, in *sdk.StepInput, charset *text.Cha
 	return result, output.Close()
 }
 
-// decodedContent reads the input from its start, and converts it to UTF-8 unless charset is nil.
-func decodedContent(in *sdk.StepInput, charset *text.Charset) io.Reader {
-	content := io.NewSectionReader(in.Content, 0, in.Content.Size())
-	if charset == nil {
-		return content
-	}
-	return text.NewReader(content, charset)
+func reopen(in *sdk.StepInput) io.Reader {
+	return io.NewSectionReader(in.Content, 0, in.Content.Size())
 }
 
 func (s settings) sourceCharsets(in *sdk.StepInput, given *text.Charset, found segments.Charsets) string {
-	if in.Format.Encoding == text.UTF8.Name() {
+	if in.Format.Encoding == text.UTF8.Name() && !in.Format.Assumed {
 		return "" // an earlier step may have converted the content, without changing its header
 	}
 	var start [4]byte
@@ -170,7 +166,7 @@ func (s settings) writeEDI(target io.Writer, in *sdk.StepInput, charset *text.Ch
 	if s.From == "xml" {
 		from = w.FromXML
 	}
-	if err := from(decodedContent(in, nil), charset); err != nil || w.Messages == 0 {
+	if err := from(reopen(in), charset); err != nil || w.Messages == 0 {
 		return ediResult{}, err
 	}
 	return ediResult{messages: w.Messages, charset: w.Charset}, w.Close()

@@ -107,7 +107,7 @@ func TestEDIErrors(t *testing.T) {
 		{fromX12, edited(x12Of(""), "IEA*1*000000007~", ""), "truncated"},
 		{fromX12 + ", other_repeats: fail", x12Of("EB*1^2~"), "segment 4: EB01 repeats"},
 		{fromX12, x12Of("BIN*4*a\nb~"), "length in BIN"},
-		{fromX12 + ", encoding: latin1", x12Of("BIN*1*\xff~"), "would damage"},
+		{fromX12 + ", encoding: gbk", x12Of("BIN*2*\xc4\xa3~"), "would damage"},
 		{fromX12, x12Of("ISB*1~"), "only once, after ISA"},
 		{toX12, jsonOf(x12Headers, `"BIN":{"BIN02_base64":"?"}`), "one Base64 string"},
 		{toX12, jsonOf(x12Headers, `"BIN":{"BIN02":"a","BIN02_base64":"YQ=="}`), "keep only"},

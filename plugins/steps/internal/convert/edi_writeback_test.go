@@ -56,6 +56,7 @@ func TestEDIIsWrittenAsRead(t *testing.T) {
 
 func TestWritingEDIBack(t *testing.T) {
 	claim := x12Of("CLM*A17*11:B~")
+	const latin1 = ", encoding: latin1"
 	mislabeled := edifactOf("UNOC:3", "FTX+é")
 	ebcdic := encodedIn(t, "ibm037", claim)
 	wide := encodedIn(t, "utf-16le", claim)
@@ -64,28 +65,30 @@ func TestWritingEDIBack(t *testing.T) {
 		edits           []string
 		want            string // part of the output or error
 	}{
-		"undeclared":            {fromHL7, toHL7, latin1HL7, nil, "M\xfcller"},
-		"undeclared X12":        {fromX12, toX12, x12Of("N1*M\xfcller~"), nil, "M\xfcller"},
-		"beyond UNOA":           {fromEDIFACT, toEDIFACT, edifactOf("UNOA:3", "NAD+\xdc"), nil, "NAD+\xdc"},
-		"unknown declaration":   {fromHL7, toHL7, msh + "||||||ISO IR6\r", nil, "ISO IR6\r"},
-		"8-bit separator":       {fromX12, toX12, edited(claim, "~", "\x85"), nil, "11:B\x85"},
-		"added text":            {fromHL7, toHL7, latin1HL7, []string{"LAB", "Köln"}, "|K\xf6ln|"},
-		"missing character":     {fromHL7, toHL7, latin1HL7, []string{"LAB", "Ł"}, "ISO-8859-1 lacks"},
-		"new declaration":       {fromHL7, toHL7, latin1HL7, []string{`"2.5"`, `"2.5","MSH_18":"UTF-8"`}, "Müller"},
-		"output_encoding":       {fromHL7, toHL7 + ", output_encoding: utf-8", latin1HL7, nil, "Müller"},
-		"encoding":              {fromHL7 + ", encoding: cp1252", toHL7, msh + "\rNTE|\x80", nil, "NTE|\x80"},
-		"hexadecimal escape":    {fromHL7, toHL7, msh + "\rPID|M\\XFC\\ller", nil, "M\xfcller"},
-		"mixed character sets":  {fromHL7, toHL7, latin1HL7 + msh + "\rPID|é", nil, "ISO-8859-1 and UTF-8"},
-		"mislabeled":            {fromEDIFACT, toEDIFACT, mislabeled, nil, mislabeled},
-		"EBCDIC":                {fromX12 + ", encoding: ibm037", toX12, ebcdic, nil, ebcdic},
-		"UTF-16":                {fromX12, toX12, wide, nil, wide},
-		"edited composite":      {fromX12, toX12, claim, []string{"11:B", "12:B:1"}, "*12:B:1~"},
-		"added separator":       {fromX12, toX12, claim, []string{"A17", "A:17"}, "CLM01 contains the component"},
-		"no composite was read": {fromX12, toX12, x12Of("CLM*A17~"), []string{"A17", "A:17"}, "CLM01 contains the component"},
-		"inside a component":    {fromX12, toX12, claim, []string{"CLM02", "CLM02_1"}, "CLM02 contains the component"},
-		"before a component":    {fromX12, toX12, claim, []string{"CLM01", "CLM02_2"}, "CLM02 contains the component"},
-		"other separator":       {fromX12, toX12, claim, []string{"11:B", "11:*"}, "CLM02 contains the element"},
-		"edited binary data":    {fromX12, toX12, x12Of("BIN*1*a~"), []string{"YQ==", "YWJj"}, "~BIN*3*abc~"},
+		"undeclared":               {fromHL7 + latin1, toHL7, latin1HL7, nil, "M\xfcller"},
+		"undeclared X12":           {fromX12 + latin1, toX12, x12Of("N1*M\xfcller~"), nil, "M\xfcller"},
+		"beyond UNOA":              {fromEDIFACT + latin1, toEDIFACT, edifactOf("UNOA:3", "NAD+\xdc"), nil, "NAD+\xdc"},
+		"unknown declaration":      {fromHL7, toHL7, msh + "||||||ISO IR6\r", nil, "ISO IR6\r"},
+		"8-bit separator":          {fromX12, toX12, edited(claim, "~", "\x85"), nil, "11:B\x85"},
+		"added text":               {fromHL7 + latin1, toHL7, latin1HL7, []string{"LAB", "Köln"}, "|K\xf6ln|"},
+		"missing character":        {fromHL7 + latin1, toHL7, latin1HL7, []string{"LAB", "Ł"}, "ISO-8859-1 lacks"},
+		"new declaration":          {fromHL7 + latin1, toHL7, latin1HL7, []string{`"2.5"`, `"2.5","MSH_18":"UTF-8"`}, "Müller"},
+		"output_encoding":          {fromHL7 + latin1, toHL7 + ", output_encoding: utf-8", latin1HL7, nil, "Müller"},
+		"encoding":                 {fromHL7 + ", encoding: cp1252", toHL7, msh + "\rNTE|\x80", nil, "NTE|\x80"},
+		"hexadecimal escape":       {fromHL7 + latin1, toHL7, msh + "\rPID|M\\XFC\\ller", nil, "M\xfcller"},
+		"mixed character sets":     {fromX12, toX12, edited(x12Of("N1*é~"), "~", "\x85"), nil, "ISO-8859-1 and UTF-8"},
+		"mislabeled":               {fromEDIFACT + ", encoding: utf-8", toEDIFACT, mislabeled, nil, mislabeled},
+		"EBCDIC":                   {fromX12 + ", encoding: ibm037", toX12, ebcdic, nil, ebcdic},
+		"UTF-16":                   {fromX12, toX12, wide, nil, wide},
+		"edited composite":         {fromX12, toX12, claim, []string{"11:B", "12:B:1"}, "*12:B:1~"},
+		"added separator":          {fromX12, toX12, claim, []string{"A17", "A:17"}, "CLM01 contains the component"},
+		"no composite was read":    {fromX12, toX12, x12Of("CLM*A17~"), []string{"A17", "A:17"}, "CLM01 contains the component"},
+		"inside a component":       {fromX12, toX12, claim, []string{"CLM02", "CLM02_1"}, "CLM02 contains the component"},
+		"before a component":       {fromX12, toX12, claim, []string{"CLM01", "CLM02_2"}, "CLM02 contains the component"},
+		"other separator":          {fromX12, toX12, claim, []string{"11:B", "11:*"}, "CLM02 contains the element"},
+		"binary data and encoding": {fromX12 + latin1, toX12, x12Of("BIN*1*\x81~N1*\xfc~"), nil, "BIN*1*\x81~N1*\xfc~"},
+		"separator and encoding":   {fromX12 + latin1, toX12, edited(x12Of("N1*\xfc~"), "~", "\x85"), nil, "N1*\xfc\x85"},
+		"edited binary data":       {fromX12, toX12, x12Of("BIN*1*a~"), []string{"YQ==", "YWJj"}, "~BIN*3*abc~"},
 	} {
 		out, err := run(t, c.to, inputFrom(mustConvert(t, c.from, ediInput(c.input)), c.edits...))
 		got := string(out.Content)
@@ -115,7 +118,7 @@ func TestEDIAfterACharsetStepIsWrittenAsDeclared(t *testing.T) {
 }
 
 func TestACharsetStepAfterEDIMayExpectUTF8(t *testing.T) {
-	written := mustConvert(t, toHL7, inputFrom(mustConvert(t, fromHL7, ediInput(latin1HL7))))
+	written := mustConvert(t, toHL7, inputFrom(mustConvert(t, fromHL7+", encoding: latin1", ediInput(latin1HL7))))
 	step, err := steptest.Open(t, charset.Step(), steptest.Config{With: parseWith(t, "from: utf-8, to: latin1")})
 	if err != nil {
 		t.Fatal(err)

@@ -22,7 +22,7 @@ type Settings struct {
 	SkipLines     int    `json:"skip_lines,omitempty" jsonschema:"minimum=0,maximum=1000" jsonschema_description:"Number of lines to skip at the start of the input, such as a title above the CSV header."`
 	LooseQuotes   bool   `json:"loose_quotes,omitempty" jsonschema_description:"Accept quotation marks in CSV fields that are not properly quoted. A field that starts with a quotation mark must still end with one, and must be properly quoted if it spans lines."`
 	LiteralQuotes bool   `json:"literal_quotes,omitempty" jsonschema_description:"Read quotation marks in CSV input as ordinary characters. Every line is then one record."`
-	Encoding      string `json:"encoding,omitempty" jsonschema_description:"Character set of the input, such as windows-1252. It does not apply to content that has a byte order mark, is clearly UTF-8, or was converted by an earlier step. Default: UTF-8, or UTF-16 if detected."`
+	Encoding      string `json:"encoding,omitempty" jsonschema_description:"Character set of the input, such as windows-1252. It does not apply to content that has a byte order mark or was converted by an earlier step. Default: UTF-8, or UTF-16 if detected."`
 
 	SkipDelimiterSpaces bool `json:"skip_delimiter_spaces" jsonschema:"default=true" jsonschema_description:"If the CSV header has a space after each delimiter, ignore the spaces after delimiters in all records. Spaces inside quotation marks are kept."`
 

@@ -44,7 +44,7 @@ func (r *Report) Acknowledge(o AckOptions) (*Ack, error) {
 	} else {
 		w.writeCONTRL()
 	}
-	back, err := NewReader(bytes.NewReader(w.content), r.dialect)
+	back, err := NewReader(bytes.NewReader(w.content), r.dialect, r.header.decoder.Charset)
 	if err == nil {
 		err = back.openInterchange()
 	}

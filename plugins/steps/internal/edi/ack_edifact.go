@@ -19,7 +19,7 @@ var syntaxCodes = map[fault]string{missingTrailer: "13", malformed: "18", wrongC
 func (w *ackWriter) writeCONTRL() {
 	r, unb := w.report, w.report.header
 	date, kind := "060102", "CONTRL:D:3:UN"
-	switch unb.Value(Field{element: 1, component: 2}) {
+	switch unb.rawValue(Field{element: 1, component: 2}) {
 	case "1", "2":
 		kind = "CONTRL:2:2:UN"
 	case "4":

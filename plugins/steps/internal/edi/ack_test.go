@@ -7,7 +7,7 @@ import (
 )
 
 func acknowledgeAll(input string, d *Dialect, o AckOptions) (all []string) {
-	c, err := NewChecker(strings.NewReader(input), d, nil)
+	c, err := NewChecker(strings.NewReader(input), d, nil, nil)
 	for err == nil {
 		var r *Report
 		if r, err = c.Next(); err == nil {

@@ -73,7 +73,7 @@ func (s *scanner) fillTo(n int) error {
 
 func (c *converter) binarySegment(s Segment) error {
 	start, end, ok := s.separators.binaryRange(s.body)
-	if c.options.IsUTF8 && !segments.IsASCII(s.body[start:]) {
+	if c.options.Converted && !segments.IsASCII(s.body[start:]) {
 		return fmt.Errorf("%s has binary data, which a character set conversion would damage; remove encoding or the charset step", s.Tag)
 	}
 	if !ok || end != len(s.body) {

@@ -1,20 +1,22 @@
 package edi
 
-import (
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/korean"
-)
+import "github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 
-// charsets maps EDIFACT's syntax identifiers to character sets. The others are read as UTF-8 or
-// ISO 8859-1.
-var charsets = map[string]encoding.Encoding{
-	"UNOD": charmap.ISO8859_2, "UNOE": charmap.ISO8859_5, "UNOF": charmap.ISO8859_7, "UNOG": charmap.ISO8859_3,
-	"UNOH": charmap.ISO8859_4, "UNOI": charmap.ISO8859_6, "UNOJ": charmap.ISO8859_8, "UNOK": charmap.ISO8859_9,
-	"UNOL": charmap.ISO8859_15, "KECA": korean.EUCKR,
+// charsets maps EDIFACT's syntax identifiers to character sets.
+var charsets = map[string]string{
+	"UNOA": "ascii", "UNOB": "ascii", "IATA": "ascii", "IATB": "ascii", "UNOW": "utf-8", "UNOY": "utf-8", "KECA": "euc-kr",
+	"UNOC": "iso-8859-1", "UNOD": "iso-8859-2", "UNOE": "iso-8859-5", "UNOF": "iso-8859-7", "UNOG": "iso-8859-3",
+	"UNOH": "iso-8859-4", "UNOI": "iso-8859-6", "UNOJ": "iso-8859-8", "UNOK": "iso-8859-9", "UNOL": "iso-8859-15",
 }
 
-// otherCharsets has the character sets in which the other identifiers are written.
-var otherCharsets = map[string]string{
-	"UNOA": "ascii", "UNOB": "ascii", "IATA": "ascii", "IATB": "ascii", "UNOC": "latin1", "UNOW": "utf-8", "UNOY": "utf-8",
+func edifactDeclaration(identifier string) segments.Declaration {
+	return segments.Declare("edifact", identifier, charsets)
+}
+
+// declarationOf returns the character set that an interchange header names.
+func declarationOf(header Segment) segments.Declaration {
+	if header.Tag != "UNB" {
+		return x12Declaration
+	}
+	return edifactDeclaration(header.rawValue(Field{element: 1, component: 1}))
 }

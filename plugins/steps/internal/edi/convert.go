@@ -2,13 +2,14 @@ package edi
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"unicode/utf8"
 
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/declared"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -29,11 +30,12 @@ type converter struct {
 	options    segments.ReadOptions
 	extensions []segments.Raw // of the current ISA
 	syntax     *segments.Syntax
+	separators segments.Separators // those of syntax, in UTF-8
 	inMessage  bool
 }
 
-func (d *Dialect) hasSeveral(content io.Reader) bool {
-	r, err := NewReader(content, d)
+func (d *Dialect) hasSeveral(content io.Reader, given *text.Charset) bool {
+	r, err := NewReader(content, d, given)
 	if err != nil {
 		return false
 	}
@@ -46,7 +48,7 @@ func (d *Dialect) hasSeveral(content io.Reader) bool {
 }
 
 func (d *Dialect) convert(content io.Reader, o segments.ReadOptions, e *segments.Encoder) error {
-	r, err := NewReader(content, d)
+	r, err := NewReader(content, d, o.Charset)
 	if err != nil {
 		return err
 	}
@@ -96,9 +98,9 @@ func (c *converter) visit(s Segment) error {
 		return c.encoder.Segment(c.raw(s))
 	case s.Tag == d.levels[message].header:
 		c.inMessage = true
-		return c.encoder.Begin(c.syntax.Separators, append(c.headers(), c.raw(s)))
+		return c.encoder.Begin(c.separators, append(c.headers(), c.raw(s)))
 	case s.Tag == "TA1":
-		if err := c.encoder.Begin(c.syntax.Separators, c.headers()); err != nil {
+		if err := c.encoder.Begin(c.separators, c.headers()); err != nil {
 			return err
 		}
 		return c.encoder.Segment(c.raw(s))
@@ -150,30 +152,39 @@ func (c *converter) newSyntax(header Segment) *segments.Syntax {
 	if p.release != 0 {
 		all[segments.Escape] = string([]byte{p.release})
 	}
-	declaration := x12Declaration
-	if c.reader.dialect == EDIFACT {
-		declaration = edifactDeclaration(header.Value(Field{element: 1, component: 1}))
-	}
+	declaration := declarationOf(header)
+	c.separators = segments.Separators{}
 	for _, name := range all.Names() {
-		separator := []byte(all[name])
-		c.encoder.Charsets.Observe(declaration, separator, declared.Decode(separator, nil))
+		c.separators[name] = c.decodeSeparator(declaration, all[name])
 	}
-	isKnown := c.reader.dialect == X12 || declaration.Charset != nil
 	decode := func(raw []byte) (string, error) {
 		b := p.unescape(raw)
-		switch {
-		case c.options.IsUTF8 && utf8.Valid(b):
-			return string(b), nil
-		case !isKnown && !declared.IsPlainUTF8(b):
-			return "", declared.ErrCharset
-		}
-		decoded, err := declared.DecodeStrictly(b, header.charset)
 		if !segments.IsASCII(b) {
-			c.encoder.Charsets.Observe(declaration, b, decoded)
+			c.encoder.Charsets.Observe(declaration, b, header.decoder.Charset)
 		}
-		return decoded, err
+		decoded, err := header.decoder.Decode(b)
+		if err = cmp.Or(declaration.CheckShifts(b, c.reader.given), err); err != nil {
+			return "", fmt.Errorf("cannot be decoded: %w", err)
+		}
+		return decoded, nil
 	}
 	return &segments.Syntax{Separators: all, Index: p.index, Text: decode}
+}
+
+// decodeSeparator needs no declaration, because a separator is a byte and not text. In ISO 8859-1,
+// every byte is the character with its own code.
+func (c *converter) decodeSeparator(d segments.Declaration, raw string) string {
+	charset := text.UTF8
+	if !utf8.ValidString(raw) {
+		charset, _ = text.Lookup("iso-8859-1")
+	}
+	charset = cmp.Or(c.reader.given, charset)
+	c.encoder.Charsets.Observe(d, []byte(raw), charset)
+	decoded, err := d.Decoder(charset.Unchecked()).Decode([]byte(raw))
+	if err != nil {
+		return string(rune(raw[0])) + raw[1:]
+	}
+	return decoded
 }
 
 // repetitionOf returns an interchange's repetition separator, or "".
@@ -181,7 +192,7 @@ func repetitionOf(header Segment) (separator string) {
 	switch {
 	case header.Tag == "ISA" && header.element(isaVersion) >= x12Repeats:
 		separator = header.written(isaRepetition)
-	case header.Tag == "UNB" && header.Value(Field{element: 1, component: 2}) >= edifactRepeats:
+	case header.Tag == "UNB" && header.rawValue(Field{element: 1, component: 2}) >= edifactRepeats:
 		separator = header.separators.repetition
 	}
 	// Senders of later X12 versions still write the U of earlier ones.

@@ -2,19 +2,23 @@ package edi
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
 	"strconv"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/window"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // Message is one message, or an X12 interchange acknowledgment (TA1).
 type Message struct {
-	// Start and End are the message's offsets in the output of [Decode].
+	// Start and End are the message's offsets in the output of [segments.Decode].
 	Start, End int64
 	Position   string
 	// Header and Trailer make the message an interchange of its own.
@@ -43,6 +47,8 @@ type Reader struct {
 	scanner
 	open    []envelope // the interchange, and the group if there is one
 	pending *Segment   // read, but not yet handled
+	// undecodable is the first error in a property. It is no reason for a Checker to reject anything.
+	undecodable error
 }
 
 // envelope is an open interchange or group.
@@ -58,13 +64,14 @@ type envelope struct {
 	opening, closing, closingEmpty []byte
 }
 
-// NewReader returns a reader for interchanges in the dialect d.
-func NewReader(r io.Reader, d *Dialect) (*Reader, error) {
-	r, err := Decode(r)
+// NewReader returns a reader for interchanges in the dialect d. given overrides the character set
+// that they declare, unless it is nil.
+func NewReader(r io.Reader, d *Dialect, given *text.Charset) (*Reader, error) {
+	r, given, err := segments.Decode(r, given)
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{scanner: scanner{in: window.New(r, nil), dialect: d}}, nil
+	return &Reader{scanner: scanner{in: window.New(r, nil), dialect: d, given: given}}, nil
 }
 
 // Next returns the next message, or io.EOF after the last complete interchange. An error is final.
@@ -77,7 +84,7 @@ func (r *Reader) Next() (*Message, error) {
 			}
 		}
 		if m, err := r.advance(); m != nil || err != nil {
-			return m, err
+			return m, cmp.Or(r.undecodable, err)
 		}
 	}
 }
@@ -98,7 +105,7 @@ func (r *Reader) advance() (*Message, error) {
 		return nil, r.closeEnvelope("", inner.errNoTrailer())
 	case s.Tag == levels[group].header && (inner.grouped || inner.contents == 0):
 		inner.contents, inner.grouped = inner.contents+1, true
-		r.open = append(r.open, newEnvelope(levels[group], s, nil))
+		r.open = append(r.open, r.newEnvelope(levels[group], s, nil))
 	case s.Tag == levels[message].header && (inGroup || r.dialect == EDIFACT && !inner.grouped):
 		inner.contents++
 		return r.readMessage(s)
@@ -158,7 +165,7 @@ func (r *Reader) openInterchange() error {
 	if s.Tag != l.header {
 		return r.errorf("expected %s, found %s; the interchange header is missing", l.header, s.Tag)
 	}
-	r.open = append(r.open, newEnvelope(l, s, una))
+	r.open = append(r.open, r.newEnvelope(l, s, una))
 	return nil
 }
 
@@ -167,18 +174,22 @@ func (l level) trailerFor(header Segment, count int) []byte {
 	return append(bytes.Join(pieces, []byte(header.separators.element)), header.ending()...)
 }
 
-func newEnvelope(l level, header Segment, una []byte) envelope {
+func (r *Reader) newEnvelope(l level, header Segment, una []byte) envelope {
 	e := envelope{
 		level: l, first: header.clone(), control: header.element(l.control), properties: map[string]string{},
 		opening: append(una, header.raw...), closing: l.trailerFor(header, 1), closingEmpty: l.trailerFor(header, 0),
 	}
-	l.addProperties(e.properties, header)
+	r.addProperties(l, e.properties, header)
 	return e
 }
 
-func (l level) addProperties(properties map[string]string, header Segment) {
+func (r *Reader) addProperties(l level, properties map[string]string, header Segment) {
 	for _, p := range l.fields {
-		if value := header.Value(p.Field); value != "" {
+		value, err := header.Value(p.Field)
+		if err != nil && r.undecodable == nil {
+			r.undecodable = sdk.At(r.position(), err)
+		}
+		if value != "" {
 			properties[p.name] = value
 		}
 	}
@@ -201,7 +212,7 @@ func (r *Reader) newMessage(first Segment) *Message {
 func (r *Reader) readMessage(header Segment) (*Message, error) {
 	l := r.dialect.levels[message]
 	m, control := r.newMessage(header), header.element(l.control)
-	l.addProperties(m.Properties, header)
+	r.addProperties(l, m.Properties, header)
 	if r.onMessage != nil {
 		r.onMessage(header)
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 )
 
 const (
@@ -20,7 +22,7 @@ const (
 var samples = map[*Dialect]string{X12: x12Sample, EDIFACT: edifactSample}
 
 func readAll(input []byte, d *Dialect) (all []*Message, _ error) {
-	r, err := NewReader(bytes.NewReader(input), d)
+	r, err := NewReader(bytes.NewReader(input), d, nil)
 	for err == nil {
 		var m *Message
 		if m, err = r.Next(); err == nil {
@@ -80,7 +82,7 @@ func checkParts(t *testing.T, input []byte, d *Dialect) {
 	t.Helper()
 	all, _ := readAll(input, d)
 	for _, m := range all {
-		decoded, _ := Decode(bytes.NewReader(input))
+		decoded, _, _ := segments.Decode(bytes.NewReader(input), nil)
 		content, _ := io.ReadAll(decoded)
 		part := slices.Concat(m.Header, content[m.Start:m.End], m.Trailer)
 		again, err := readAll(part, d)

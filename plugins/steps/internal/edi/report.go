@@ -7,6 +7,7 @@ import (
 	"io"
 	"math"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 )
 
@@ -20,7 +21,7 @@ const (
 // Report is the result of the envelope checks for one interchange. It determines both which
 // messages are delivered and what the acknowledgment says.
 type Report struct {
-	// Start and End are the interchange's offsets in the output of [Decode]. If it cannot be read to
+	// Start and End are the interchange's offsets in the output of [segments.Decode]. If it cannot be read to
 	// its trailer, End is beyond the end of the input.
 	Start, End int64
 	Position   string
@@ -71,8 +72,8 @@ type Checker struct {
 }
 
 // NewChecker returns a checker for interchanges in the dialect d.
-func NewChecker(in io.Reader, d *Dialect, policy *trailers.Policy) (*Checker, error) {
-	r, err := NewReader(in, d)
+func NewChecker(in io.Reader, d *Dialect, given *text.Charset, policy *trailers.Policy) (*Checker, error) {
+	r, err := NewReader(in, d, given)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +127,7 @@ func (c *Checker) noteMessage(header Segment) {
 	} else if c.reader.open[group].first.element(1) == "FA" {
 		return
 	}
-	if name := header.Value(Field{element: kind, component: 1}); name != "997" && name != "999" && name != "CONTRL" {
+	if name := header.rawValue(Field{element: kind, component: 1}); name != "997" && name != "999" && name != "CONTRL" {
 		c.report.due, c.latest = true, &messageReport{kind: header.written(kind), control: header.written(control)}
 	}
 }

@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
-
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/window"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -21,20 +19,15 @@ const MaxSegmentBytes = 1 << 20
 // padding may appear around interchanges. 0x1A is the end-of-file mark of DOS programs.
 const padding = " \t\r\n\x00\x1a"
 
-// Decode returns the bytes that a [Message]'s offsets refer to: the input without a byte order
-// mark, and converted to UTF-8 if it is UTF-16.
-func Decode(r io.Reader) (io.Reader, error) {
-	return window.Decode(r, func([]byte) (*text.Charset, error) { return nil, nil })
-}
-
 // scanner splits the input into segments.
 type scanner struct {
 	in         *window.Window
 	dialect    *Dialect
 	separators *separators
-	charset    encoding.Encoding
-	offset     int64 // of the next segment
-	number     int   // of the latest segment, from 1
+	given      *text.Charset // from [segments.Decode]
+	decoder    *text.Decoder // for the current interchange
+	offset     int64         // of the next segment
+	number     int           // of the latest segment, from 1
 	unwrapped  []byte
 }
 
@@ -97,7 +90,7 @@ func unwrap(b []byte, n int) (start []byte, end int) {
 func x12Separators(b []byte) (*separators, error) {
 	start, _ := unwrap(b, len(b))
 	if !bytes.HasPrefix(start, []byte("ISA")) || len(start) < 4 {
-		return nil, errors.New("expected ISA, which starts an X12 interchange; check the format, and add a charset step for EBCDIC")
+		return nil, errors.New("expected ISA, which starts an X12 interchange; check the format, and set encoding for EBCDIC")
 	}
 	p := &separators{element: firstCharacter(start[3:])}
 	elements := bytes.SplitN(start, []byte(p.element), 17)
@@ -133,7 +126,7 @@ func edifactSeparators(b []byte) (_ *separators, size int, _ error) {
 	case bytes.HasPrefix(start, []byte("UNB+")):
 		return &separators{element: "+", component: ":", terminator: "'", release: '?', repetition: "*"}, 0, nil
 	case !bytes.HasPrefix(start, []byte("UNA")) || end == len(b):
-		return nil, 0, errors.New("expected UNA or UNB+, which start an EDIFACT interchange; check the format, and add a charset step for EBCDIC")
+		return nil, 0, errors.New("expected UNA or UNB+, which start an EDIFACT interchange; check the format, and set encoding for EBCDIC")
 	}
 	p := &separators{component: string(start[3:4]), element: string(start[4:5]), release: start[6], terminator: string(b[end : end+1])}
 	if rest := bytes.TrimLeft(b[end:], "\r\n"); len(rest) > 0 && !isAlphanumeric(rest[0]) && rest[0] != ' ' {
@@ -215,9 +208,9 @@ func (s *scanner) take(raw []byte, end int) (Segment, error) {
 	}
 	s.discard(len(raw))
 	segment := Segment{Tag: string(body[:n]), raw: raw, body: body, separators: s.separators}
-	if segment.Tag == "UNB" && s.dialect == EDIFACT {
-		s.charset = charsets[segment.Value(Field{element: 1, component: 1})]
+	if s.decoder == nil || segment.Tag == s.dialect.levels[interchange].header {
+		s.decoder = declarationOf(segment).Decoder(s.given)
 	}
-	segment.charset = s.charset
+	segment.decoder = s.decoder
 	return segment, nil
 }

@@ -2,11 +2,10 @@ package edi
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 
-	"golang.org/x/text/encoding"
-
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/declared"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 // separators are an interchange's delimiters. Each is one character, which in X12 may have several
@@ -24,16 +23,25 @@ type Segment struct {
 	// raw includes the terminator and the line breaks after it. body has neither.
 	raw, body  []byte
 	separators *separators
-	charset    encoding.Encoding
+	decoder    *text.Decoder
 }
 
 // Value returns a field without padding and release characters, or "" if it is absent.
-func (s Segment) Value(f Field) string {
+func (s Segment) Value(f Field) (string, error) {
+	value, err := s.decoder.Decode([]byte(s.rawValue(f)))
+	if err != nil {
+		return "", fmt.Errorf("element %d of %s: %w", f.element, s.Tag, err)
+	}
+	return value, nil
+}
+
+// rawValue is [Segment.Value] without decoding, for codes and numbers.
+func (s Segment) rawValue(f Field) string {
 	raw := s.rawElement(f.element)
 	if f.component > 0 {
 		raw = s.separators.nth(raw, s.separators.component, f.component-1)
 	}
-	return declared.Decode(bytes.Trim(s.separators.unescape(raw), " "), s.charset)
+	return string(bytes.Trim(s.separators.unescape(raw), " "))
 }
 
 func (p *separators) unescape(raw []byte) []byte {
@@ -61,7 +69,7 @@ func (s Segment) written(n int) string {
 	return string(raw)
 }
 
-func (s Segment) element(n int) string { return s.Value(Field{element: n}) }
+func (s Segment) element(n int) string { return s.rawValue(Field{element: n}) }
 
 func (s Segment) rawElement(n int) []byte { return s.separators.nth(s.body, s.separators.element, n) }
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/declared"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 )
 
@@ -25,11 +24,6 @@ var EDIFACTStandard = &segments.Standard{
 }
 
 var edifactControl = controlRule{regexp.MustCompile(`^.{0,14}$`), "14 characters"}
-
-func edifactDeclaration(identifier string) segments.Declaration {
-	charset := declared.Charset(charsets[identifier], otherCharsets[identifier])
-	return segments.Declaration{Standard: "edifact", Value: identifier, Charset: charset}
-}
 
 func secondComponent(element int) segments.Position {
 	return segments.Position{Element: element, Component: 1}

@@ -13,7 +13,11 @@ import (
 func (e *step) hl7Reader() (reader, error) {
 	paths, err := compile(e, hl7file.ParsePath)
 	return func(_ context.Context, in *sdk.StepInput, out *sdk.StepOutput, values []value) error {
-		r, err := hl7file.NewReader(in.Content)
+		charset, err := e.charsetOf(in, out)
+		if err != nil {
+			return err
+		}
+		r, err := hl7file.NewReader(in.Content, charset)
 		if err != nil {
 			return err
 		}
@@ -31,11 +35,18 @@ func (e *step) hl7Reader() (reader, error) {
 		} else if !errors.Is(err, io.EOF) {
 			return err
 		}
-		for name, text := range m.Properties() {
+		properties, err := m.Properties()
+		if err != nil {
+			return err
+		}
+		for name, text := range properties {
 			out.Set(name, text)
 		}
 		for i, p := range paths {
-			text := m.Value(p)
+			text, err := m.Value(p)
+			if err != nil {
+				return sdk.At(e.fields[i].expression, err)
+			}
 			values[i] = value{text, text != ""}
 		}
 		return nil

@@ -36,7 +36,7 @@ func Check(format string, known []string, csv csvfile.Settings, rules ...Rule) e
 		Only("loose_quotes", csv.LooseQuotes, "csv"),
 		Only("literal_quotes", csv.LiteralQuotes, "csv"),
 		Only("skip_lines", csv.SkipLines != 0, "csv", "lines"),
-		Only("encoding", csv.Encoding != "", "xml", "json", "csv", "lines", "flat"),
+		Only("encoding", csv.Encoding != "", "xml", "json", "csv", "lines", "flat", "x12", "edifact", "hl7"),
 	}) {
 		if r.Used && !slices.Contains(r.Formats, format) {
 			problems = append(problems, &sdk.PropertyError{Property: r.Setting, Problem: "does not apply to format " + format + "; remove it"})

@@ -2,14 +2,14 @@ package hl7file
 
 import (
 	"bytes"
-	"encoding/hex"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/declared"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -30,8 +30,8 @@ var delimiterNames = []string{
 	subcomponent: segments.Subcomponent, truncation: segments.Truncation,
 }
 
-func hasSeveral(content io.Reader) bool {
-	r, err := NewReader(content)
+func hasSeveral(content io.Reader, given *text.Charset) bool {
+	r, err := NewReader(content, given)
 	if err != nil {
 		return false
 	}
@@ -44,7 +44,7 @@ func hasSeveral(content io.Reader) bool {
 }
 
 func convert(content io.Reader, o segments.ReadOptions, e *segments.Encoder) error {
-	r, err := NewReader(content)
+	r, err := NewReader(content, o.Charset)
 	if err != nil {
 		return err
 	}
@@ -56,30 +56,32 @@ func convert(content io.Reader, o segments.ReadOptions, e *segments.Encoder) err
 		} else if err != nil {
 			return err
 		}
-		if segment, err := m.convert(r.envelope, o.IsUTF8, e); err != nil {
+		if segment, err := m.convert(r.envelope, e); err != nil {
 			return sdk.At(fmt.Sprintf("message %d, segment %d", n, segment), err)
 		}
 	}
 }
 
 // convert returns the number of the segment at which it has stopped.
-func (m *Message) convert(batch envelope, isUTF8 bool, e *segments.Encoder) (number int, _ error) {
+func (m *Message) convert(batch envelope, e *segments.Encoder) (number int, _ error) {
+	if m.Problem != nil {
+		return 1, m.Problem
+	}
 	var headers []segments.Raw
 	for _, line := range [][]byte{batch.fileHeader, batch.batchHeader} {
 		if len(line) <= len("BHS|") {
 			continue
 		}
 		// A batch header declares its own separators as MSH does, but no character set.
-		h := newMessage("", append([]byte("MSH"), line[3:]...))
-		h.charset = m.charset
-		h.charsetName = m.charsetName
-		header, _, err := h.decode(string(line[:3]), isUTF8, e.Charsets)
+		h := newMessage("", append([]byte("MSH"), line[3:]...), m.given)
+		h.declaration, h.decoder = m.declaration, m.decoder
+		header, _, err := h.decode(string(line[:3]), e.Charsets)
 		if err != nil {
 			return 1, fmt.Errorf("read %s: %w", line[:3], err)
 		}
 		headers = append(headers, header)
 	}
-	msh, body, err := m.decode("MSH", isUTF8, e.Charsets)
+	msh, body, err := m.decode("MSH", e.Charsets)
 	if err != nil {
 		return 1, err
 	}
@@ -119,55 +121,43 @@ func hasSegmentAfterLF(line, separator string) bool {
 }
 
 // decode returns the first segment without the fields that declare separators, and the others.
-func (m *Message) decode(tag string, isUTF8 bool, found segments.Charsets) (header segments.Raw, body string, err error) {
+func (m *Message) decode(tag string, found segments.Charsets) (header segments.Raw, body string, err error) {
 	if m.Problem != nil {
 		return header, "", m.Problem
 	}
 	// With alternate character sets, the field as a whole is unknown.
 	field := declarationOf(m.header.Field(charsetField))
-	var content string
-	switch {
-	case isUTF8:
-		content = string(m.Content)
-	case field.IsUnknown() && !declared.IsPlainUTF8(m.Content):
-		err = declared.ErrCharset
-	default:
-		content, err = declared.DecodeStrictly(m.Content, m.charset)
+	content, err := m.decoder.Decode(m.Content)
+	if err = cmp.Or(field.CheckShifts(m.Content, m.given), err); err != nil {
+		return header, "", err
 	}
-	if err != nil {
-		return header, "", fmt.Errorf("the message %w", err)
-	}
-	found.Observe(declarationOf(m.charsetName), m.Content, content)
+	found.Observe(m.declaration, m.Content, m.decoder.Charset)
 	first, body, _ := strings.Cut(content, "\r")
 	fields := m.header[1] + strings.TrimPrefix(first, "MSH"+m.header[1]+m.header[2])
-	return segments.Raw{Tag: tag, Elements: []byte(fields), Syntax: m.syntax(found)}, body, nil
+	return segments.Raw{Tag: tag, Elements: []byte(fields), Syntax: m.syntax()}, body, nil
 }
 
-func (m *Message) syntax(found segments.Charsets) *segments.Syntax {
+func (m *Message) syntax() *segments.Syntax {
 	all := segments.Separators{segments.Element: m.header[1]}
 	for i, name := range delimiterNames {
 		all[name] = m.delimiter(i)
 	}
-	// Hexadecimal escapes are written back as text, so they may be the only sign of the character set.
-	isUndetermined := m.charsetName == "" && segments.IsASCII(m.Content)
-	resolve := func(code string) string {
-		resolved := m.resolveOrMark(code)
-		if digits, ok := strings.CutPrefix(code, "X"); ok && isUndetermined && resolved != "" {
-			raw, _ := hex.DecodeString(digits) // it was resolved
-			found.Observe(declarationOf(""), raw, resolved)
-		}
-		return resolved
-	}
 	return &segments.Syntax{
 		Separators: all,
 		Index:      func(b []byte, separator string) int { return bytes.IndexByte(b, separator[0]) },
-		Text:       func(b []byte) (string, error) { return m.unescape(string(b), resolve), nil },
+		Text: func(b []byte) (string, error) {
+			value, err := m.unescape(string(b), m.resolveOrMark)
+			if err != nil {
+				return "", fmt.Errorf("has an escape that cannot be decoded: %w", err)
+			}
+			return value, nil
+		},
 	}
 }
 
-func (m *Message) resolveOrMark(code string) string {
+func (m *Message) resolveOrMark(code string) (string, error) {
 	if formatCode.MatchString(code) {
-		return formatMark + code + formatMark
+		return formatMark + code + formatMark, nil
 	}
 	return m.resolve(code)
 }

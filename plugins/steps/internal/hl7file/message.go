@@ -3,25 +3,26 @@ package hl7file
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"strings"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/korean"
-	"golang.org/x/text/encoding/simplifiedchinese"
-	"golang.org/x/text/encoding/traditionalchinese"
-
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/hl7"
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/declared"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 )
 
 const propertyPrefix = "hl7."
 
-// charsets maps the values of MSH-18 to character sets. The others are read as UTF-8 or ISO 8859-1.
-var charsets = map[string]encoding.Encoding{
-	"8859/2": charmap.ISO8859_2, "8859/3": charmap.ISO8859_3, "8859/4": charmap.ISO8859_4, "8859/5": charmap.ISO8859_5,
-	"8859/6": charmap.ISO8859_6, "8859/7": charmap.ISO8859_7, "8859/8": charmap.ISO8859_8, "8859/9": charmap.ISO8859_9,
-	"8859/15": charmap.ISO8859_15, "GB 18030-2000": simplifiedchinese.GB18030, "BIG-5": traditionalchinese.Big5, "KS X 1001": korean.EUCKR,
+// charsets maps the values of MSH-18 to character sets.
+var charsets = map[string]string{
+	"UNICODE UTF-8": "utf-8", "UNICODE": "utf-8", "UTF-8": "utf-8", "ASCII": "ascii",
+	"8859/1": "iso-8859-1", "8859/2": "iso-8859-2", "8859/3": "iso-8859-3", "8859/4": "iso-8859-4", "8859/5": "iso-8859-5",
+	"8859/6": "iso-8859-6", "8859/7": "iso-8859-7", "8859/8": "iso-8859-8", "8859/9": "iso-8859-9", "8859/15": "iso-8859-15",
+	"GB 18030-2000": "gb18030", "BIG-5": "big5", "KS X 1001": "euc-kr",
+}
+
+func declarationOf(name string) segments.Declaration {
+	return segments.Declare("hl7", strings.TrimSpace(name), charsets)
 }
 
 // Message is one HL7 message.
@@ -33,18 +34,18 @@ type Message struct {
 	Problem error
 
 	header      hl7.Header
-	charset     encoding.Encoding
-	charsetName string // the first repetition of MSH-18
-	decoded     string // Content in UTF-8, once it is needed
+	given       *text.Charset        // from [segments.Decode]
+	declaration segments.Declaration // the first repetition of MSH-18
+	decoder     *text.Decoder
 }
 
-func newMessage(position string, content []byte) *Message {
-	m := &Message{Position: position, Content: append(hl7.Normalize(content), '\r')}
+func newMessage(position string, content []byte, given *text.Charset) *Message {
+	m := &Message{Position: position, Content: append(hl7.Normalize(content), '\r'), given: given}
 	if m.header, m.Problem = hl7.ParseHeader(m.Content); m.Problem != nil {
 		return m
 	}
-	m.charsetName = strings.TrimSpace(piece(m.header.Field(charsetField), m.delimiter(repetition), 1))
-	m.charset = charsets[m.charsetName]
+	m.declaration = declarationOf(piece(m.header.Field(charsetField), m.delimiter(repetition), 1))
+	m.decoder = m.declaration.Decoder(given)
 	if bytes.Contains(m.Content[1:], []byte("MSH"+m.header[1]+m.header[2]+m.header[1])) {
 		m.Problem = errors.New("another MSH starts in the middle of a segment; the message is truncated, or files were joined without a line break")
 	}
@@ -55,9 +56,16 @@ func newMessage(position string, content []byte) *Message {
 func PropertyNames() []string { return hl7.PropertyNames(propertyPrefix) }
 
 // Properties returns the header's values, or nil if the header is invalid.
-func (m *Message) Properties() map[string]string {
+func (m *Message) Properties() (all map[string]string, err error) {
 	if m.header == nil {
-		return nil
+		return nil, nil
 	}
-	return m.header.Properties(propertyPrefix, func(value string) string { return declared.Decode([]byte(value), m.charset) })
+	all = m.header.Properties(propertyPrefix, func(raw string) string {
+		value, invalid := m.decoder.Decode([]byte(raw))
+		if invalid != nil {
+			err = fmt.Errorf("MSH: %w", invalid)
+		}
+		return value
+	})
+	return all, err
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/hl7"
-	"github.com/fairlead-io/fairlead/plugins/internal/window"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -31,6 +31,8 @@ var errTooLarge = fmt.Errorf("the HL7 message exceeds the limit of %d MiB; ask t
 type Reader struct {
 	// Trailers may accept wrong counts in BTS and FTS.
 	Trailers *trailers.Policy
+	// Given is the character set of the messages' Content, or nil if MSH-18 determines that.
+	Given *text.Charset
 
 	lines     *bufio.Scanner
 	pending   bool // the current line has not been handled
@@ -39,9 +41,9 @@ type Reader struct {
 	envelope  envelope
 }
 
-// NewReader returns a reader for r. It converts UTF-16 to UTF-8.
-func NewReader(r io.Reader) (*Reader, error) {
-	r, err := window.Decode(r, func([]byte) (*text.Charset, error) { return nil, nil })
+// NewReader returns a reader for r. given overrides the character set in MSH-18, unless it is nil.
+func NewReader(r io.Reader, given *text.Charset) (*Reader, error) {
+	r, given, err := segments.Decode(r, given)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +59,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 		searched = 0
 		return end, b[:end], nil
 	})
-	return &Reader{lines: lines, separator: '|'}, nil
+	return &Reader{lines: lines, separator: '|', Given: given}, nil
 }
 
 // Next returns the next message, or io.EOF. An error is final.
@@ -140,7 +142,7 @@ func (r *Reader) readMessage() (*Message, error) {
 	if err := r.err(); err != nil {
 		return nil, err
 	}
-	m := newMessage(position, bytes.TrimRight(bytes.TrimLeft(raw[:end], blank), filler))
+	m := newMessage(position, bytes.TrimRight(bytes.TrimLeft(raw[:end], blank), filler), r.Given)
 	if raw[0] == 0x0b && !r.pending && bytes.IndexByte(raw, 0x1c) < 0 {
 		m.Problem = errors.New("the message's MLLP frame has no end; the file may be truncated")
 	}

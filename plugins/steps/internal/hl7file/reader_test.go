@@ -14,7 +14,7 @@ func FuzzReader(f *testing.F) {
 	f.Add("\x0bMSH|^|A\nPID|1\n\x1c\rMSH#^~#B\r\nPID#1", "MSH[1]-3[2].1.2")
 	f.Fuzz(func(t *testing.T, input, expression string) {
 		path, pathErr := ParsePath(expression)
-		r, err := NewReader(strings.NewReader(input))
+		r, err := NewReader(strings.NewReader(input), nil)
 		found := 0
 		for err == nil {
 			var m *Message

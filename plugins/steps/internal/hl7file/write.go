@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/hl7"
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/declared"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 )
 
@@ -45,16 +44,6 @@ var Standard = &segments.Standard{
 	HasSeveral: hasSeveral,
 	Read:       convert,
 	Prepare:    prepare,
-}
-
-// otherCharsets has the values of MSH-18 that charsets lacks, because reading detects them.
-var otherCharsets = map[string]string{
-	"UNICODE UTF-8": "utf-8", "UNICODE": "utf-8", "UTF-8": "utf-8", "ASCII": "ascii", "8859/1": "latin1",
-}
-
-func declarationOf(name string) segments.Declaration {
-	name = strings.TrimSpace(name)
-	return segments.Declaration{Standard: "hl7", Value: name, Charset: declared.Charset(charsets[name], otherCharsets[name])}
 }
 
 func prepare(m *segments.Message, now time.Time) (style segments.Style, _ error) {

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 )
@@ -151,7 +152,7 @@ func (w *walker) readJSON(r io.Reader) {
 }
 
 func (w *walker) readXML(r io.Reader) {
-	s, err := xmlscan.NewWithCharset(r, nil)
+	s, err := xmlscan.NewFrom(r, text.Source{Lenient: true})
 	if err != nil {
 		return
 	}

@@ -7,8 +7,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/declared"
 )
 
 // Raw is a segment from a parser.
@@ -79,7 +77,7 @@ func (e *Encoder) Begin(separators Separators, headers []Raw) error {
 	e.Messages++
 	e.out.beginObject(separatorsKey)
 	for _, name := range separators.Names() {
-		if value := declared.Decode([]byte(separators[name]), nil); value != "" {
+		if value := separators[name]; value != "" {
 			e.out.text(name, withCode(value))
 		}
 	}

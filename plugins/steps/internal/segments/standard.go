@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/trailers"
 )
 
@@ -38,7 +39,7 @@ type Standard struct {
 	// Binary has the element that holds binary data, by tag. The element before it is the length.
 	Binary map[string]int
 	// HasSeveral reports whether r has more than one message. It leaves errors to Read.
-	HasSeveral func(r io.Reader) bool
+	HasSeveral func(r io.Reader, given *text.Charset) bool
 	// Read passes every message to e.
 	Read func(r io.Reader, o ReadOptions, e *Encoder) error
 	// Prepare completes and checks the headers and separators of a message that is to be written.
@@ -47,9 +48,11 @@ type Standard struct {
 
 // ReadOptions apply to one input.
 type ReadOptions struct {
-	// IsUTF8 overrides the character set that a header declares.
-	IsUTF8   bool
-	Trailers *trailers.Policy
+	// Charset, if set, overrides the character set that a header declares.
+	Charset *text.Charset
+	// Converted means that this or an earlier step may have changed the bytes that were received.
+	Converted bool
+	Trailers  *trailers.Policy
 }
 
 // Level is a header segment and its trailer, which has a count.

@@ -38,8 +38,8 @@ type envelope struct {
 
 type fault struct{ code, reason string }
 
-func readEnvelope(in *sdk.StepInput) (*envelope, error) {
-	s, root, err := scan(in)
+func (p unwrapper) readEnvelope(in *sdk.StepInput) (*envelope, error) {
+	s, root, err := p.scan(in)
 	if err != nil {
 		return nil, err
 	}

@@ -10,12 +10,12 @@ import (
 	"errors"
 	"io"
 	"mime"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/invopop/jsonschema"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -52,6 +52,7 @@ type settings struct {
 	Code       string   `json:"code,omitempty" jsonschema:"enum=sender,enum=receiver" jsonschema_description:"Party that caused a fault. SOAP 1.1 calls them Client and Server. Default: sender."`
 	Reason     string   `json:"reason,omitempty" jsonschema_description:"Text of a fault. It may contain placeholders."`
 	Detail     bool     `json:"detail,omitempty" jsonschema_description:"Use the message, which must be XML, as the detail of a fault."`
+	formats.Input
 }
 
 // Validate implements [sdk.Properties].
@@ -76,7 +77,7 @@ func (s settings) Validate() error {
 		errs = append(errs, sdk.PropertyErrorf("reason", "is required with action fault"))
 	}
 	_, err := s.compile()
-	return errors.Join(append(errs, err)...)
+	return errors.Join(append(errs, err, s.CheckEncoding())...)
 }
 
 func (s settings) compile() (sdk.Step, error) {
@@ -125,27 +126,16 @@ func versionOf(name xmlscan.Name, local string) version {
 	return ""
 }
 
-var declaresEncoding = regexp.MustCompile(`^\s*<\?xml[^>]*\sencoding\s*=`)
-
 // scan starts a pass over the input, and returns the root's start tag. As in the http adapter, the
 // content type's charset applies unless the document declares its encoding.
-func scan(in *sdk.StepInput) (*xmlscan.Scanner, *xmlscan.Token, error) {
+func (s settings) scan(in *sdk.StepInput) (*xmlscan.Scanner, *xmlscan.Token, error) {
 	_, parameters, _ := mime.ParseMediaType(in.ContentType) // an invalid type has no charset
-	head := make([]byte, 128)
-	n, _ := in.Content.ReadAt(head, 0) // the scanner reports read errors
-	if declaresEncoding.Match(head[:n]) {
-		delete(parameters, "charset")
-	}
-	charset, err := formats.Charset(formats.Encoding(in, parameters["charset"]))
+	scanner, err := s.ScanXML(in, text.LookupLabel(parameters["charset"]))
 	if err != nil {
 		return nil, nil, err
 	}
-	s, err := xmlscan.NewWithCharset(io.NewSectionReader(in.Content, 0, in.Content.Size()), charset)
-	if err != nil {
-		return nil, nil, err
-	}
-	root, err := nextChild(s)
-	return s, root, err
+	root, err := nextChild(scanner)
+	return scanner, root, err
 }
 
 // nextChild returns the start tag of the open element's next child, or nil at its end.

@@ -32,7 +32,7 @@ func (p unwrapper) unwrap(in *sdk.StepInput, out *sdk.StepOutput, reserve memory
 	if err != nil {
 		return err
 	}
-	e, err := readEnvelope(root)
+	e, err := p.readEnvelope(root)
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (p unwrapper) unwrap(in *sdk.StepInput, out *sdk.StepOutput, reserve memory
 	out.SetFormat(formats.UTF8("xml"))
 	w := bufio.NewWriter(out.Replace("application/xml"))
 	if e.entries > 0 {
-		if err := copyEntry(w, root, e.unused, attached); err != nil {
+		if err := p.copyEntry(w, root, e.unused, attached); err != nil {
 			return err
 		}
 	}
@@ -95,8 +95,8 @@ func httpAction(in *sdk.StepInput) string {
 
 // copyEntry writes the element in Body as a document. It declares the inherited namespaces, because
 // values such as xsi:type="a:Order" can use a prefix too.
-func copyEntry(w *bufio.Writer, in *sdk.StepInput, unused []xmlscan.Binding, attached attachments) error {
-	s, t, err := scan(in)
+func (p unwrapper) copyEntry(w *bufio.Writer, in *sdk.StepInput, unused []xmlscan.Binding, attached attachments) error {
+	s, t, err := p.scan(in)
 	atBody := func() bool { return t.Kind == xmlscan.Start && s.Depth() == 2 && versionOf(t.Name, "Body") != "" }
 	for err == nil && !atBody() {
 		t, err = s.Next()

@@ -109,7 +109,7 @@ func (p *wrapper) writeBody(w *bufio.Writer, v version, in *sdk.StepInput) (stat
 	case in.Content.Size() == 0:
 		return "", errors.New("the message is empty; set allow_empty to send an empty Body")
 	}
-	faultVersion, err := copyDocument(w, in)
+	faultVersion, err := p.copyDocument(w, in)
 	switch faultVersion {
 	case "":
 		return "200", err
@@ -120,8 +120,8 @@ func (p *wrapper) writeBody(w *bufio.Writer, v version, in *sdk.StepInput) (stat
 }
 
 // copyDocument copies the input's root element. If that is a Fault, it returns its version.
-func copyDocument(w *bufio.Writer, in *sdk.StepInput) (version, error) {
-	s, root, err := scan(in)
+func (p *wrapper) copyDocument(w *bufio.Writer, in *sdk.StepInput) (version, error) {
+	s, root, err := p.scan(in)
 	if err != nil {
 		return "", err
 	}
@@ -177,7 +177,7 @@ func (p *wrapper) writeFault(w *bufio.Writer, v version, in *sdk.StepInput) (sta
 	fmt.Fprintf(w, "<soap:Fault>"+form.head, code, reason)
 	if p.Detail {
 		fmt.Fprintf(w, "<%s>", form.detailTag)
-		if _, err := copyDocument(w, in); err != nil {
+		if _, err := p.copyDocument(w, in); err != nil {
 			return "", err
 		}
 		fmt.Fprintf(w, "</%s>", form.detailTag)

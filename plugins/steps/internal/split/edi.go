@@ -7,6 +7,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/edi"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/segments"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -21,12 +22,12 @@ type ediSplitter struct {
 }
 
 func (p *step) splitEDI(in *sdk.StepInput, w *parts, d *edi.Dialect) error {
-	r, err := edi.NewReader(in.Content, d)
+	r, err := edi.NewReader(in.Content, d, p.charset)
 	if err != nil {
 		return err
 	}
 	r.Trailers = &p.policy
-	decoded, err := edi.Decode(io.NewSectionReader(in.Content, 0, in.Content.Size()))
+	decoded, given, err := segments.Decode(io.NewSectionReader(in.Content, 0, in.Content.Size()), p.charset)
 	if err != nil {
 		return err
 	}
@@ -36,10 +37,10 @@ func (p *step) splitEDI(in *sdk.StepInput, w *parts, d *edi.Dialect) error {
 			w.out.Set(name, "")
 		}
 	}
-	passEncoding(in, w, p.Format)
+	p.passEncoding(in, w, given)
 	s := &ediSplitter{w: w, dialect: d, reader: r, content: bufio.NewReader(decoded)}
 	if p.Acknowledge {
-		err = s.splitAndAcknowledge(in, ackOptions(in, p.ControlNumbers))
+		err = s.splitAndAcknowledge(in, p.charset, ackOptions(in, p.ControlNumbers))
 	} else {
 		err = s.split()
 	}
@@ -52,14 +53,15 @@ func (p *step) splitEDI(in *sdk.StepInput, w *parts, d *edi.Dialect) error {
 	return nil
 }
 
-// passEncoding passes on the input's encoding for parts that keep its bytes.
-func passEncoding(in *sdk.StepInput, w *parts, format string) {
-	if in.Format.Encoding == "" {
+// passEncoding tells later steps the parts' character set, unless their headers determine it. given is
+// from [segments.Decode].
+func (p *step) passEncoding(in *sdk.StepInput, w *parts, given *text.Charset) {
+	if given == nil {
 		return
 	}
-	f := sdk.Format{Type: format, Encoding: in.Format.Encoding, Assumed: in.Format.Assumed}
-	if c, err := text.Lookup(f.Encoding); err == nil && c.IsUnicode() {
-		f.Encoding = text.UTF8.Name()
+	f := sdk.Format{Type: p.Format, Encoding: given.Name(), Assumed: in.Format.Encoding == "" || in.Format.Assumed}
+	if f.Assumed && given != text.UTF8 {
+		f.Encoding = p.Encoding // it may be unchecked
 	}
 	w.out.SetFormat(f)
 }

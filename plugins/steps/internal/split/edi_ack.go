@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/edi"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -22,8 +23,8 @@ func ackOptions(in *sdk.StepInput, controlNumbers string) edi.AckOptions {
 
 // splitAndAcknowledge checks each interchange to its end first, because a trailer can reject the
 // messages before it. It returns io.EOF after the last one.
-func (s *ediSplitter) splitAndAcknowledge(in *sdk.StepInput, options edi.AckOptions) error {
-	checker, err := edi.NewChecker(io.NewSectionReader(in.Content, 0, in.Content.Size()), s.dialect, s.reader.Trailers)
+func (s *ediSplitter) splitAndAcknowledge(in *sdk.StepInput, given *text.Charset, options edi.AckOptions) error {
+	checker, err := edi.NewChecker(io.NewSectionReader(in.Content, 0, in.Content.Size()), s.dialect, given, s.reader.Trailers)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package split
 
 import (
+	"cmp"
 	"errors"
 	"io"
 
@@ -10,12 +11,12 @@ import (
 )
 
 func (p *step) splitHL7(in *sdk.StepInput, w *parts) error {
-	r, err := hl7file.NewReader(in.Content)
+	r, err := hl7file.NewReader(in.Content, p.charset)
 	if err != nil {
 		return err
 	}
 	r.Trailers = &p.policy
-	passEncoding(in, w, "hl7")
+	p.passEncoding(in, w, r.Given)
 	for w.err() == nil {
 		m, err := r.Next()
 		switch {
@@ -26,7 +27,8 @@ func (p *step) splitHL7(in *sdk.StepInput, w *parts) error {
 		case err != nil:
 			return err
 		}
-		w.start(sdk.StepPart{Position: m.Position, ContentType: hl7.ContentType, Context: m.Properties()}, m.Problem)
+		properties, err := m.Properties()
+		w.start(sdk.StepPart{Position: m.Position, ContentType: hl7.ContentType, Context: properties}, cmp.Or(m.Problem, err))
 		w.write(m.Content)
 	}
 	return w.err()

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/bom"
 	"github.com/fairlead-io/fairlead/internal/lib/formula"
 	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
@@ -66,7 +67,7 @@ func (s settings) setup(files map[string][]byte) (setup, error) {
 	property := "program"
 	if s.ProgramFile != "" {
 		source, err := listedFile(files, s.ProgramFile)
-		if property, c.Program = "program_file", strings.TrimPrefix(string(source), "\ufeff"); err != nil {
+		if property, c.Program = "program_file", string(bom.Strip(source)); err != nil {
 			return c, &sdk.PropertyError{Property: property, Problem: err.Error()}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -22,6 +23,7 @@ type assembleSettings struct {
 	Declaration      bool   `json:"declaration" jsonschema:"default=true" jsonschema_description:"Whether the output has an XML declaration."`
 	Instructions     string `json:"instructions,omitempty" jsonschema_description:"Processing instructions to add before the document."`
 	DropInstructions bool   `json:"drop_instructions,omitempty" jsonschema_description:"Remove the processing instructions that the input has before its root element."`
+	formats.Input
 }
 
 // Assemble returns the assemble step.
@@ -42,6 +44,9 @@ func (s assembleSettings) ValidateFiles(files map[string][]byte) error {
 }
 
 func (s assembleSettings) compile(files map[string][]byte) (*assembler, error) {
+	if err := s.CheckEncoding(); err != nil {
+		return nil, err
+	}
 	if _, err := text.Lookup(s.OutputEncoding); err != nil {
 		return nil, sdk.PropertyErrorf("output_encoding", "%v", err)
 	}
@@ -71,7 +76,7 @@ func (a *assembler) Process(_ context.Context, in *sdk.StepInput, out *sdk.StepO
 	if err != nil {
 		return err
 	}
-	s, err := scan(in)
+	s, err := a.ScanXML(in, nil)
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ type disassembleSettings struct {
 	AllowUnknown bool   `json:"allow_unknown,omitempty" jsonschema_description:"Pass empty messages, and XML of an unlisted type, instead of failing them."`
 	BOM          bool   `json:"bom,omitempty" jsonschema_description:"Start each document with a byte order mark."`
 	KeepName     bool   `json:"keep_name,omitempty" jsonschema_description:"Give each part the envelope's file name, without a number."`
+	formats.Input
 }
 
 // Disassemble returns the disassemble step.
@@ -35,7 +36,7 @@ func Disassemble() sdk.StepType {
 // ValidateFiles compiles the types.
 func (s disassembleSettings) ValidateFiles(files map[string][]byte) error {
 	_, err := loadCatalog(s.Types, files)
-	return err
+	return errors.Join(err, s.CheckEncoding())
 }
 
 type disassembler struct {
@@ -47,7 +48,7 @@ func (d *disassembler) Process(_ context.Context, in *sdk.StepInput, out *sdk.St
 	if in.Content.Size() == 0 && d.AllowUnknown {
 		return nil
 	}
-	s, err := scan(in)
+	s, err := d.ScanXML(in, nil)
 	if err != nil {
 		return err
 	}
@@ -95,7 +96,7 @@ func setSourceEncoding(in *sdk.StepInput, out *sdk.StepOutput) error {
 	if unicode, _ := text.Detect(head[:n]); unicode != nil {
 		return nil
 	}
-	if c, err := xmlscan.DeclaredCharset(head[:n]); err == nil && !c.IsUnicode() {
+	if c, _ := text.XMLCharset(head[:n]); c != nil && !c.IsUnicode() {
 		out.Set(messagetypes.SourceEncoding, c.Name())
 	}
 	return nil

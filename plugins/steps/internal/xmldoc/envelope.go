@@ -27,7 +27,7 @@ type unpacker struct {
 }
 
 func (d *disassembler) unpack(in *sdk.StepInput, out *sdk.StepOutput, s *xmlscan.Scanner, root *xmlscan.Token, kind messagetypes.Type) error {
-	copier, err := scan(in)
+	copier, err := d.ScanXML(in, nil)
 	if err != nil {
 		return err
 	}

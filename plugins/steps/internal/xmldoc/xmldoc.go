@@ -11,7 +11,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
-	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -47,15 +46,6 @@ func (c catalog) lookup(root xmlscan.Name) (messagetypes.Type, error) {
 		return t, fmt.Errorf("message type %s is not listed in %s; correct the message, or add its type", root.MessageType(), c.file)
 	}
 	return t, nil
-}
-
-// scan starts a new pass over the input.
-func scan(in *sdk.StepInput) (*xmlscan.Scanner, error) {
-	charset, err := formats.Charset(formats.Encoding(in, ""))
-	if err != nil {
-		return nil, err
-	}
-	return xmlscan.NewWithCharset(io.NewSectionReader(in.Content, 0, in.Content.Size()), charset)
 }
 
 // readProlog returns the root's start tag and the processing instructions before it.

@@ -43,8 +43,8 @@ func tempFile(out *sdk.StepOutput) (*os.File, error) {
 }
 
 // withMessage prepares the input, and calls use within the memory budget.
-func withMessage(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput, maxMemory int64, use func(*message) error) error {
-	return withCopy(in, out, maxMemory, func(m *message) error { return m.hold(ctx, maxMemory, use) })
+func withMessage(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput, input formats.Input, maxMemory int64, use func(*message) error) error {
+	return withCopy(in, out, input, maxMemory, func(m *message) error { return m.hold(ctx, maxMemory, use) })
 }
 
 // hold calls use once the memory budget has room for the message and its request.
@@ -53,12 +53,8 @@ func (m *message) hold(ctx context.Context, maxMemory int64, use func(*message) 
 }
 
 // withCopy is withMessage without the memory reservation, so calls can be nested.
-func withCopy(in *sdk.StepInput, out *sdk.StepOutput, maxMemory int64, use func(*message) error) error {
-	charset, err := formats.Charset(formats.Encoding(in, ""))
-	if err != nil {
-		return err
-	}
-	scanner, err := xmlscan.NewWithCharset(in.Content, charset)
+func withCopy(in *sdk.StepInput, out *sdk.StepOutput, input formats.Input, maxMemory int64, use func(*message) error) error {
+	scanner, err := input.ScanXML(in, nil)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -25,11 +26,11 @@ func (s xsltSettings) wantsRequest(sheet *stylesheet.Sheet) bool {
 
 // withInput is withMessage, and also prepares the request if the stylesheet reads it.
 func (s *xsltStep) withInput(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput, use func(*message) error) error {
-	return withCopy(in, out, s.MaxMemory, func(m *message) error {
+	return withCopy(in, out, s.Input, s.MaxMemory, func(m *message) error {
 		if !s.readsRequest || in.Request() == nil {
 			return m.hold(ctx, s.MaxMemory, use)
 		}
-		err := withCopy(in.Request(), out, s.MaxMemory, func(request *message) error {
+		err := withCopy(in.Request(), out, formats.Input{}, s.MaxMemory, func(request *message) error {
 			m.request = request
 			return m.hold(ctx, s.MaxMemory, use)
 		})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
 	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -23,6 +24,7 @@ func XSD() sdk.StepType {
 
 type xsdSettings struct {
 	Schemas []string `json:"schemas" jsonschema:"required,minItems=1" jsonschema_description:"XML Schema files. The first one that declares the message's root element applies. List them, and all that they import or include, under the step's files."`
+	formats.Input
 	Limits
 }
 
@@ -45,6 +47,9 @@ type xsdStep struct {
 }
 
 func (s xsdSettings) newStep(files map[string][]byte) (*xsdStep, error) {
+	if err := s.CheckEncoding(); err != nil {
+		return nil, err
+	}
 	step := &xsdStep{xsdSettings: s, byRoot: map[xml.Name]*tool{}, slots: make(program.Slots, s.MaxProcesses)}
 	step.needs = []xmlengine.Need{xmlengine.Xmllint}
 	for _, name := range s.Schemas {
@@ -100,7 +105,7 @@ func (s *xsdStep) Process(ctx context.Context, in *sdk.StepInput, out *sdk.StepO
 		return err
 	}
 	return s.slots.Do(ctx, errOverloaded, func() error {
-		return withMessage(ctx, in, out, s.MaxMemory, func(m *message) error {
+		return withMessage(ctx, in, out, s.Input, s.MaxMemory, func(m *message) error {
 			t := s.byRoot[m.root]
 			if t == nil {
 				return fmt.Errorf("the root element %s is not declared in %.300s", strings.TrimPrefix(m.root.Space+"#"+m.root.Local, "#"), strings.Join(s.Schemas, " or "))

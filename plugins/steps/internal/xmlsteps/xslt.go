@@ -41,6 +41,9 @@ type xsltStep struct {
 }
 
 func (s xsltSettings) newStep(env sdk.StepEnv) (*xsltStep, error) {
+	if err := s.CheckEncoding(); err != nil {
+		return nil, err
+	}
 	sheet, err := stylesheet.Load(path.Clean(s.Stylesheet), env.Files)
 	if err != nil {
 		return nil, sdk.PropertyErrorf("stylesheet", "%v", err)

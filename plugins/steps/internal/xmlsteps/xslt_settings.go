@@ -10,9 +10,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
 	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -24,6 +26,7 @@ type xsltSettings struct {
 	Extensions      string            `json:"extensions,omitempty" jsonschema_description:"For dotnet: BizTalk's extension object XML, which names the classes that the map calls. List it under the step's files."`
 	StripWhitespace bool              `json:"strip_whitespace,omitempty" jsonschema_description:"For dotnet: ignore text in the message that is only whitespace, like a BizTalk host with Legacy whitespace behavior."`
 	MaxOutput       int64             `json:"max_output" jsonschema:"minimum=1,default=1073741824" jsonschema_description:"Maximum size of the new content, in bytes."`
+	formats.Input
 	Limits
 }
 
@@ -86,7 +89,7 @@ func (s xsltSettings) extensionObjects(sheet *stylesheet.Sheet, files map[string
 		if !ok {
 			return nil, fmt.Errorf("%s is not listed under the step's files; add it there", s.Extensions)
 		}
-		data, err := stylesheet.Decode(data)
+		data, err := text.DecodeXML(data)
 		if err == nil {
 			err = xml.Unmarshal(data, &list)
 		}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 )
@@ -94,11 +95,11 @@ func readGlobals(path string, files map[string][]byte) (globals []*node, _ error
 }
 
 func (f *file) parse(data []byte) error {
-	text, err := stylesheet.Decode(data)
+	decoded, err := text.DecodeXML(data)
 	if err != nil {
 		return err
 	}
-	scanner, err := xmlscan.New(bytes.NewReader(text))
+	scanner, err := xmlscan.New(bytes.NewReader(decoded))
 	if err != nil {
 		return err
 	}

@@ -10,8 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/fairlead-io/fairlead/internal/lib/text"
 )
 
 const (
@@ -45,15 +44,15 @@ func Ignore(paths []string) (all Ignored, err error) {
 
 // Form returns the canonical form of an XML or JSON document, or an error for other content.
 func Form(data []byte, ignored Ignored) ([]byte, error) {
-	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	data, err := text.DecodeXML(data)
 	if err != nil {
 		return nil, err
 	}
 	w := &writer{ignored: ignored}
-	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("<")) {
-		err = w.xml(text, !bytes.Equal(text, data))
+	if bytes.HasPrefix(bytes.TrimSpace(data), []byte("<")) {
+		err = w.xml(data)
 	} else {
-		err = w.json(text)
+		err = w.json(data)
 	}
 	if w.Len() > maxBytes {
 		return nil, errTooLarge

@@ -9,8 +9,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-
-	"golang.org/x/text/encoding/ianaindex"
 )
 
 var xsiType = xml.Name{Space: "http://www.w3.org/2001/XMLSchema-instance", Local: "type"}
@@ -24,19 +22,9 @@ type element struct {
 }
 
 // xml ignores the encoding, prefixes, the order of attributes, indentation, comments and processing
-// instructions. decoded means that a byte order mark has overridden the declared encoding.
-func (w *writer) xml(data []byte, decoded bool) error {
+// instructions.
+func (w *writer) xml(data []byte) error {
 	d := xml.NewDecoder(bytes.NewReader(data))
-	d.CharsetReader = func(name string, r io.Reader) (io.Reader, error) {
-		// .NET often declares UTF-16 in text that it saves as UTF-8.
-		if decoded || strings.EqualFold(name, "utf-16") {
-			return r, nil
-		}
-		if encoding, _ := ianaindex.IANA.Encoding(name); encoding != nil {
-			return encoding.NewDecoder().Reader(r), nil
-		}
-		return nil, errors.New("unknown encoding")
-	}
 	document := &element{texts: [][]byte{nil}}
 	for at, depth := document, 0; ; {
 		token, err := d.Token()
