@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 )
 
 // escaped matches a non-UTF-8 byte written as %XX, or a literal %XX that was escaped by
@@ -36,18 +38,7 @@ func Text(name string) string {
 }
 
 func escape(name string) string {
-	name = escaped.ReplaceAllStringFunc(name, func(e string) string { return "%25" + e[1:] })
-	var b strings.Builder
-	for len(name) > 0 {
-		r, n := utf8.DecodeRuneInString(name)
-		if r == utf8.RuneError && n == 1 {
-			fmt.Fprintf(&b, "%%%02X", name[0])
-		} else {
-			b.WriteString(name[:n])
-		}
-		name = name[n:]
-	}
-	return b.String()
+	return errtext.EscapeInvalid(escaped.ReplaceAllStringFunc(name, func(e string) string { return "%25" + e[1:] }))
 }
 
 // unescape reverses escape.

@@ -66,7 +66,8 @@ var xmlDeclaration = regexp.MustCompile(`^(\s*<\?xml(?:\s+version\s*=\s*["'][^"'
 
 // XMLEncoding returns the name in an XML declaration at the start of head, or "".
 func XMLEncoding(head []byte) string {
-	if bytes.HasPrefix(head, []byte(`<?xml version="1.0" encoding="UTF-8"`)) { // saves the regular expression
+	const usual = `<?xml version="1.0" encoding="UTF-8"` // saves the regular expression
+	if bytes.EqualFold(head[:min(len(head), len(usual))], []byte(usual)) {
 		return UTF8.name
 	}
 	if match := xmlDeclaration.FindSubmatch(head); match != nil {
@@ -82,8 +83,11 @@ func XMLCharset(head []byte) (*Charset, error) {
 		head, _, _ = charsets()["37"].table().decode(nil, head)
 	}
 	name := XMLEncoding(head)
-	if name == "" {
+	switch name {
+	case "":
 		return nil, nil
+	case UTF8.name:
+		return UTF8, nil
 	}
 	c, err := Lookup(name)
 	switch {
