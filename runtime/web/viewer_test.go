@@ -156,6 +156,8 @@ func TestCorrectionKeepsTheEncodingInBrowser(t *testing.T) {
 	p.sees("cannot be written in Windows-1252")
 	edit("a\nX\r\n", "1\n2")
 	p.sees("To add or remove lines, upload a file")
+	edit("Wa\xb3\xeasa X", "è")
+	p.sees("saved as Windows-1252")
 	edit("X", "ö")
 	p.sees("saved as UTF-8")
 	p.Run("document.querySelector('dialog textarea').dispatchEvent(new Event('input'))")
