@@ -274,15 +274,10 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 	env.checkpoints = e
 	env.PollEvery = time.Duration(max(0, ec.GetPollEveryMs())) * time.Millisecond
 	env.Cron = env.PollEvery == 0 && ec.GetPaused()
+	if k.isPushed(ec.GetProperties()) {
+		return s.openPushed(ctx, e, ec, env)
+	}
 	err = e.recoverPanic("open", func() error {
-		if k.isPushed(ec.GetProperties()) {
-			e.generation.env = env
-			src, err := s.openSuccessor(ctx, e, func(ctx context.Context) (PushedSource, error) {
-				return k.openPushed(ctx, ec.GetProperties(), env)
-			})
-			l = newPushed(e, src, ec)
-			return checkOpened(err, src == nil)
-		}
 		changedCh := make(chan struct{}, 1)
 		env.changed = func() { notify(changedCh) }
 		src, err := k.openPolled(ctx, ec.GetProperties(), env)

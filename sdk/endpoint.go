@@ -58,8 +58,9 @@ type endpoint struct {
 	grantedDirectories, confinedPaths []string
 
 	// pausing is used by locations only; ports are never paused.
-	pausing    *pauseState
-	generation *generation
+	pausing *pauseState
+	// detached means that the name belongs to the endpoint's successor; see handover.go.
+	detached atomic.Bool
 	// stalls is nil except for a port without a timeout of its own.
 	stalls *stallWatch
 
@@ -102,7 +103,6 @@ func newEndpoint(s *scope, log *slog.Logger, c *adapterpb.Endpoint) *endpoint {
 		grantedDirectories: c.GetGrantedDirectories(), confinedPaths: c.GetConfinedPaths(),
 
 		loggedDrops: map[string]bool{},
-		generation:  newGeneration(s.root.ctx),
 	}
 }
 
@@ -199,7 +199,7 @@ func (e *endpoint) noticeLocked(warning string) error {
 }
 
 func (e *endpoint) sendStateLocked(state adapterpb.EndpointState_State, err error) {
-	if e.generation.detached.Load() { // the name belongs to its successor
+	if e.detached.Load() {
 		return
 	}
 	text := ""

@@ -41,14 +41,13 @@ func Listens() Option { return func(o *options) { o.listens = true } }
 
 // Run accepts requests until ctx is done. It is called again after a pause.
 func (i *Intake) Run(ctx context.Context, deliver Deliver) error {
-	g := newGeneration(context.Background())
+	g := newLoneGeneration()
 	if r, ok := ctx.Value(runKey{}).(*pushRun); ok { // a test may call Run without a session
 		g = r.l.generation
 	}
-	g.deliver.Store(&deliver)
 	i.run.Store(g)
 	defer i.run.CompareAndSwap(g, nil)
-	g.replacePrevious()
+	g.run(deliver)
 	i.starting.Do(func() { close(i.started()) })
 	<-ctx.Done()
 	return nil

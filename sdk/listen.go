@@ -19,46 +19,45 @@ import (
 func Listen(ctx context.Context, address string) (net.Listener, error) {
 	g, ok := ctx.Value(generationKey{}).(*generation)
 	if !ok {
-		g = newGeneration(context.Background())
+		g = newLoneGeneration()
 	}
-	l := &guardedListener{ctx: ctx, generation: g, inherited: newLatch(), closed: newLatch()}
-	if !l.inherit(g.previous.Load(), address) {
+	s := g.inheritSocket(address)
+	if s == nil {
 		var err error
-		if l.socket, err = openSocket(ctx, address); err != nil {
+		if s, err = openSocket(ctx, address); err != nil {
 			return nil, Unreached(err)
 		}
+		s.owner = g
 	}
-	g.sockets.Store(address, l)
-	g.supported.Store(true)
+	g.h.mu.Lock()
+	defer g.h.mu.Unlock()
+	g.sockets[address] = s
+	g.supported = true
+	l := &guardedListener{socket: s, generation: g}
+	l.open, l.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	return l, nil
+}
+
+// inheritSocket returns the predecessor's socket for an address, or nil.
+func (g *generation) inheritSocket(address string) *socket {
+	g.h.mu.Lock()
+	defer g.h.mu.Unlock()
+	if g.h.phase != phaseOpening {
+		return nil
+	}
+	if s := g.h.current.sockets[address]; s != nil && s.retain() {
+		return s
+	}
+	return nil
 }
 
 // guardedListener is one source's use of a socket.
 type guardedListener struct {
 	socket     *socket
 	generation *generation
-	ctx        context.Context // only for its lease
-	// turn is closed when the previous source is replaced. It is nil for a new socket.
-	turn <-chan struct{}
-	// inherited stops this listener from accepting.
-	inherited, closed *latch
-	closing           sync.Once
-}
-
-// inherit takes over the previous source's socket, if that has one for the address.
-func (l *guardedListener) inherit(previous *pushed, address string) bool {
-	if previous == nil {
-		return false
-	}
-	found, _ := previous.generation.sockets.LoadAndDelete(address)
-	old, ok := found.(*guardedListener)
-	if !ok || !old.socket.retain() {
-		return false
-	}
-	old.inherited.set()
-	l.socket = old.socket
-	l.turn = previous.generation.replaced.done
-	return true
+	open       context.Context // has the lease, and ends with Close
+	cancel     context.CancelFunc
+	closing    sync.Once
 }
 
 // Addr implements net.Listener.
@@ -68,7 +67,7 @@ func (l *guardedListener) Addr() net.Addr { return l.socket.listener.Addr() }
 func (l *guardedListener) Close() error {
 	err := net.ErrClosed
 	l.closing.Do(func() {
-		l.closed.set()
+		l.cancel()
 		err = l.socket.release()
 	})
 	return err
@@ -77,39 +76,47 @@ func (l *guardedListener) Close() error {
 // Accept implements net.Listener. Clients wait in the backlog until the lease is first granted,
 // because nothing could be written to them, and during a handover.
 func (l *guardedListener) Accept() (net.Conn, error) {
-	if lease := leaseOf(l.ctx); lease != nil {
-		l.await(lease.granted)
-	}
-	if l.turn != nil {
-		l.await(l.turn)
-	}
-	announced := l.generation.announced.done
-	for !l.inherited.isSet() && !l.closed.isSet() {
-		if announced != nil && l.generation.announced.isSet() {
-			announced = nil
-			l.awaitHandover()
-			continue
+	if lease := leaseOf(l.open); lease != nil {
+		select {
+		case <-lease.granted:
+		case <-l.open.Done():
 		}
+	}
+	for changed := l.awaitTurn(); changed != nil; changed = l.awaitTurn() {
 		l.socket.start()
 		select {
-		case <-announced:
 		case c := <-l.socket.conns:
 			return c, nil
 		case err := <-l.socket.errs:
 			return nil, err
-		case <-l.inherited.done:
-		case <-l.closed.done:
+		case <-changed:
+		case <-l.open.Done():
 		}
 	}
-	<-l.closed.done // an earlier error would look like a failure to the source
 	return nil, &net.OpError{Op: "accept", Net: "tcp", Addr: l.Addr(), Err: net.ErrClosed}
 }
 
-// awaitHandover leaves new connections to the next source, unless other locations need the socket too.
-func (l *guardedListener) awaitHandover() {
-	if l.generation.replaced.isSet() {
-		return
+// awaitTurn waits until new connections are for this source, which holds until changed is closed. It
+// returns nil only after Close, because an earlier error would look like a failure to the source.
+func (l *guardedListener) awaitTurn() (changed <-chan struct{}) {
+	g := l.generation
+	g.h.mu.Lock()
+	defer g.h.mu.Unlock()
+	owns := func() bool { return l.socket.owner == g }
+	cannotWait := func() bool { return g.outdated && (g.reroutes || l.servesOtherLocations()) }
+	for g.h.awaitLocked(l.open, noDeadline, owns) {
+		g.h.awaitLocked(l.open, g.holdDeadline, cannotWait)
+		if l.open.Err() != nil {
+			break
+		}
+		if owns() {
+			return g.h.nextChangeLocked()
+		}
 	}
+	return nil
+}
+
+func (l *guardedListener) servesOtherLocations() bool {
 	_, own, _ := net.SplitHostPort(l.Addr().String())
 	paths := map[string]bool{} // locations that share a socket differ in their paths
 	for _, d := range l.generation.env.DeployedListeners() {
@@ -117,14 +124,5 @@ func (l *guardedListener) awaitHandover() {
 			paths[d.Path] = true
 		}
 	}
-	if len(paths) <= 1 {
-		l.await(l.generation.replaced.done)
-	}
-}
-
-func (l *guardedListener) await(event <-chan struct{}) {
-	select {
-	case <-event:
-	case <-l.closed.done:
-	}
+	return len(paths) > 1
 }

@@ -17,7 +17,8 @@ import (
 // pushed is a receive location with a PushedSource.
 type pushed struct {
 	*endpoint
-	src PushedSource
+	src        PushedSource
+	generation *generation
 	// inlineMax is the maximum size of content sent with an offer. It drops to 0 once an item's
 	// content exceeds its declared Size.
 	inlineMax atomic.Int64
@@ -62,9 +63,9 @@ type delivery struct {
 	async *asyncDelivery
 }
 
-func newPushed(e *endpoint, src PushedSource, c *adapterpb.Endpoint) *pushed {
+func newPushed(e *endpoint, g *generation, src PushedSource, c *adapterpb.Endpoint) *pushed {
 	l := &pushed{
-		endpoint: e, src: src, held: map[string]*delivery{}, recalls: map[string]bool{},
+		endpoint: e, generation: g, src: src, held: map[string]*delivery{}, recalls: map[string]bool{},
 		recallSlots: semaphore.NewWeighted(int64(max(1, c.GetMaxInFlight()))),
 	}
 	l.inlineMax.Store(min(c.GetOfferInlineMax(), inlineCap))
@@ -83,7 +84,7 @@ func newPushed(e *endpoint, src PushedSource, c *adapterpb.Endpoint) *pushed {
 func (l *pushed) poll() {}
 
 func (l *pushed) pause(on bool) {
-	if l.generation.handingOver() { // it offers nothing anyway, and must not refuse its senders
+	if l.generation.h.isAnnounced() { // its successor gets the pause, and it must not refuse its senders
 		return
 	}
 	if l.pausing.set(on) {
@@ -104,8 +105,8 @@ func (l *pushed) reportPause() {
 }
 
 func (l *pushed) close() error {
-	l.generation.replaced.set()
-	l.generation.closePrevious()
+	l.generation.closing()
+	defer l.generation.closed()
 	return l.recoverPanic("close", l.src.Close)
 }
 

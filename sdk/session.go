@@ -69,8 +69,8 @@ type session struct {
 	config *adapterpb.Configure
 	// listeners is the runtime's latest list of deployed listeners.
 	listeners atomic.Pointer[[]DeployedListener]
-	// detached maps names to the listeners that wait for their successors; see handover.go.
-	detached sync.Map
+	// handovers maps the names of listeners to their *handover.
+	handovers sync.Map
 	// rejections maps an endpointID to the reason why its last attempt to open has failed.
 	rejections sync.Map
 
@@ -195,9 +195,6 @@ func (s *session) handle(m *adapterpb.ToAdapter) error {
 }
 
 func (s *session) location(name string) location {
-	if l := s.detachedListener(name); l != nil && l.generation.abandoned.isSet() {
-		return l // it delivers its last requests itself
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.locations[name]
@@ -221,7 +218,7 @@ func (s *session) errNoLocation(name string) error { return s.errNoEndpoint(endp
 func (s *session) errNoPort(name string) error     { return s.errNoEndpoint(endpointID{name, false}) }
 
 func (s *session) take(t *adapterpb.Take) {
-	if l := s.location(t.GetLocation()); l != nil {
+	if l := s.holder(t.GetLocation(), t.GetKey()); l != nil {
 		l.take(t)
 		return
 	}
@@ -237,7 +234,7 @@ func (s *session) recall(m *adapterpb.Recall) {
 }
 
 func (s *session) settle(m *adapterpb.Settle) {
-	if l := s.location(m.GetLocation()); l != nil {
+	if l := s.holder(m.GetLocation(), m.GetKey()); l != nil {
 		l.settle(m)
 		return
 	}

@@ -18,6 +18,8 @@ type socket struct {
 	conns  chan net.Conn
 	errs   chan error
 	closed chan struct{}
+	// owner is the source that gets new connections. The lock of its handover guards it.
+	owner *generation
 
 	mu    sync.Mutex
 	users int

@@ -3288,7 +3288,10 @@ type FinishRequests struct {
 	// If the location then fails to open, FinishRequests is sent again, without reopens.
 	Reopens bool `protobuf:"varint,2,opt,name=reopens,proto3" json:"reopens,omitempty"`
 	// With reopens, the time that is left of the drain timeout. 0 means unknown.
-	TimeoutMs     int64 `protobuf:"varint,3,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	TimeoutMs int64 `protobuf:"varint,3,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	// With reopens: the runtime takes and answers offers throughout, also between Close and Opened. An
+	// adapter that keeps its offers that long may send RequestsFinished at once. Others can ignore this.
+	KeepsOffers   bool `protobuf:"varint,4,opt,name=keeps_offers,json=keepsOffers,proto3" json:"keeps_offers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3342,6 +3345,13 @@ func (x *FinishRequests) GetTimeoutMs() int64 {
 		return x.TimeoutMs
 	}
 	return 0
+}
+
+func (x *FinishRequests) GetKeepsOffers() bool {
+	if x != nil {
+		return x.KeepsOffers
+	}
+	return false
 }
 
 // RequestsFinished answers FinishRequests once those requests have their answers.
@@ -7902,12 +7912,13 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\aRefused\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"e\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x88\x01\n" +
 	"\x0eFinishRequests\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x18\n" +
 	"\areopens\x18\x02 \x01(\bR\areopens\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x03 \x01(\x03R\ttimeoutMs\".\n" +
+	"timeout_ms\x18\x03 \x01(\x03R\ttimeoutMs\x12!\n" +
+	"\fkeeps_offers\x18\x04 \x01(\bR\vkeepsOffers\".\n" +
 	"\x10RequestsFinished\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\"=\n" +
 	"\x05Close\x12\x1a\n" +

@@ -367,14 +367,16 @@ class ExamineRequest(_message.Message):
     def __init__(self, endpoint: _Optional[_Union[Endpoint, _Mapping]] = ..., most: _Optional[int] = ..., write_test: bool = ...) -> None: ...
 
 class FinishRequests(_message.Message):
-    __slots__ = ["location", "reopens", "timeout_ms"]
+    __slots__ = ["keeps_offers", "location", "reopens", "timeout_ms"]
+    KEEPS_OFFERS_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
     REOPENS_FIELD_NUMBER: _ClassVar[int]
     TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    keeps_offers: bool
     location: str
     reopens: bool
     timeout_ms: int
-    def __init__(self, location: _Optional[str] = ..., reopens: bool = ..., timeout_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, location: _Optional[str] = ..., reopens: bool = ..., timeout_ms: _Optional[int] = ..., keeps_offers: bool = ...) -> None: ...
 
 class Format(_message.Message):
     __slots__ = ["assumed", "columns", "delimiter", "encoding", "header", "quoting", "skip_lines", "type"]
