@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
 
 // startPatience is how long a message waits for the source that a deployment has just opened.
@@ -43,13 +44,10 @@ func (c *connections) lostText() string {
 // refresh gives a connection the latest settings. It fails if they would not admit the sender.
 func (c *session) refresh() error {
 	for {
-		superseded := sdk.Superseded(c.ctx, &c.intake)
+		c.outdated = sdk.Superseded(c.ctx, &c.intake)
 		latest := c.latest.Load()
-		if latest == c.source && superseded {
-			return errors.New("the location did not reopen after a change")
-		}
 		if latest == c.source {
-			return nil
+			return c.verifyClient()
 		}
 		if err := c.adopt(latest); err != nil {
 			return err
@@ -59,6 +57,7 @@ func (c *session) refresh() error {
 
 func (c *session) adopt(latest *source) error {
 	c.source = latest
+	c.verified = time.Time{}
 	select {
 	case <-c.intake.Started():
 	case <-c.ctx.Done():
@@ -67,10 +66,18 @@ func (c *session) adopt(latest *source) error {
 	if err := c.checkAddress(c.conn); err != nil {
 		return err
 	}
-	secured, isTLS := c.conn.(*tls.Conn)
-	if isTLS != (c.tls != nil) {
+	if _, isTLS := c.conn.(*tls.Conn); isTLS != (c.tls != nil) {
 		return errors.New("a deployment has turned TLS on or off")
 	}
+	return nil
+}
+
+func (c *session) verifyClient() error {
+	if time.Since(c.verified) < netconf.ClientTrustTime {
+		return nil
+	}
+	c.verified = time.Now()
+	secured, isTLS := c.conn.(*tls.Conn)
 	if !isTLS || !c.props.serverTLS().VerifiesClients() {
 		c.client = ""
 		return nil

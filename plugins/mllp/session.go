@@ -25,6 +25,10 @@ type session struct {
 	conn net.Conn
 	// client is the subject of the sender's certificate, or "".
 	client string
+	// verified is when that certificate was last checked.
+	verified time.Time
+	// outdated means that a change has replaced the settings, and the new ones are not in effect yet.
+	outdated bool
 	// replyID is the control ID of the last reply, if the sender may answer that with a CA.
 	replyID string
 }
@@ -101,6 +105,7 @@ func (c *session) handshake() error {
 		c.client = chain[0].Subject.String()
 	}
 	c.conn = secured
+	c.verified = time.Now()
 	return nil
 }
 
@@ -160,12 +165,18 @@ func (c *session) handle(message []byte) error {
 func (c *session) deliver(h header, message []byte) sdk.Answer {
 	r := c.request(h, message)
 	for deadline := time.Now().Add(r.Timeout); ; {
-		answer := c.intake.Submit(c.ctx, r)
+		answer := sdk.Answer{Outcome: sdk.Unavailable}
+		if !c.outdated {
+			answer = c.intake.Submit(c.ctx, r)
+		}
 		if answer.Outcome != sdk.Unavailable || h.ackLevel(rejected, c.props.ACK) != "" || !c.sleep() {
 			return answer
 		}
 		if r.Timeout = time.Until(deadline); r.Timeout <= 0 {
 			return answer
+		}
+		if err := c.refresh(); err != nil {
+			return sdk.Answer{Outcome: sdk.Undecided, Reason: err.Error()}
 		}
 	}
 }

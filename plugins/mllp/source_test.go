@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -194,4 +195,21 @@ func TestClientCertificates(t *testing.T) {
 			t.Errorf("properties are %v", r.Context)
 		}
 	}
+
+	pair, err := tls.X509KeyPair(known.PEM(), []byte(knownKey))
+	check(t, err)
+	conn, err := tls.Dial("tcp", l.address, &tls.Config{Certificates: []tls.Certificate{pair}, InsecureSkipVerify: true})
+	check(t, err)
+	defer conn.Close()
+	open := newPeer(conn)
+	isAnswered := func() bool {
+		open.send("not a message") // its refusal needs no runtime
+		_, err := open.next()
+		return err == nil
+	}
+	if !isAnswered() {
+		t.Fatal("a trusted sender got no answer")
+	}
+	check(t, os.WriteFile(caFile, stranger.PEM(), 0o600))
+	await.Until(t, "the open connection of a removed sender ends", func() bool { return !isAnswered() })
 }

@@ -20,7 +20,7 @@ import (
 type ServerTLS struct {
 	TLS          *KeyPair `json:"tls,omitempty" jsonschema_extras:"x-fairlead-listener=tls" jsonschema_description:"Server certificate and key. Setting them enables TLS, which all or none of the locations on an address must use. The value none allows callers to send passwords and tokens unencrypted."`
 	ClientCA     string   `json:"client_ca,omitempty" jsonschema_description:"CA certificates in PEM format. Every client then needs a certificate from one of them. This is the text itself, not a path; use a reference such as ${secret:NAME}."`
-	ClientCAFile string   `json:"client_ca_file,omitempty" local:"true" jsonschema_description:"Path to a PEM file, as an alternative to client_ca. It is reread for every connection."`
+	ClientCAFile string   `json:"client_ca_file,omitempty" local:"true" jsonschema_description:"Path to a PEM file, as an alternative to client_ca. A change applies within a second, also to open connections."`
 }
 
 // KeyPair holds a server's certificate.
@@ -180,6 +180,10 @@ func SharedConfig(servers ...*Server) *tls.Config {
 	}
 	return cfg
 }
+
+// ClientTrustTime is how long a listener should rely on [Server.VerifyClient] for an open connection.
+// The certificate may be removed from client_ca_file, or expire.
+const ClientTrustTime = time.Second
 
 // VerifyClient verifies a client's certificate, given the intermediate CAs that it sent.
 func (s *Server) VerifyClient(leaf *x509.Certificate, intermediates []*x509.Certificate) error {

@@ -7,18 +7,21 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"time"
 )
 
 // connection is the state that the requests of one connection share. They run one at a time.
 type connection struct {
-	// trustedBy is the location that last verified the client certificate.
+	conn net.Conn
+	// trustedBy is the location that last verified the client certificate, at trustedAt.
 	trustedBy *Location
+	trustedAt time.Time
 }
 
 type connectionKey struct{}
 
-func withConnection(ctx context.Context, _ net.Conn) context.Context {
-	return context.WithValue(ctx, connectionKey{}, &connection{})
+func withConnection(ctx context.Context, conn net.Conn) context.Context {
+	return context.WithValue(ctx, connectionKey{}, &connection{conn: conn})
 }
 
 func connectionOf(r *http.Request) *connection {
@@ -60,9 +63,18 @@ func (c *connectionLimit) track(conn net.Conn, state http.ConnState, limit int) 
 }
 
 // drop closes a connection without a TLS close notification, which could block.
-func drop(c net.Conn) {
+func drop(c net.Conn) { _ = belowTLS(c).Close() }
+
+// hasHungUp reports whether the client has left. net/http notices that only after the request's body
+// has been read, which is all that other systems than Linux offer.
+func hasHungUp(r *http.Request) bool {
+	c, ok := belowTLS(connectionOf(r).conn).(interface{ HasHungUp() bool })
+	return ok && c.HasHungUp()
+}
+
+func belowTLS(c net.Conn) net.Conn {
 	if secure, ok := c.(*tls.Conn); ok {
-		c = secure.NetConn()
+		return secure.NetConn()
 	}
-	_ = c.Close()
+	return c
 }

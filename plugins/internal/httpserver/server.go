@@ -222,18 +222,12 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			l.Serve(w, r)
 			return
 		}
+		if hasHungUp(r) { // its caller has given up, and will send it again
+			s.refuse(w, r, http.StatusServiceUnavailable)
+			return
+		}
 		superseded = l
-		renewDeadlines(w, r)
 	}
-}
-
-// renewDeadlines keeps the wait for a handover from counting against the sender.
-func renewDeadlines(w http.ResponseWriter, r *http.Request) {
-	c := http.NewResponseController(w)
-	if r.Body != http.NoBody { // otherwise the deadline would cancel the request
-		_ = c.SetReadDeadline(time.Now().Add(headerTimeout))
-	}
-	_ = c.SetWriteDeadline(time.Now().Add(WriteTimeout))
 }
 
 // find returns the location with the best match for a path. closed means that a location with a

@@ -23,13 +23,13 @@ func tlsConfig(locations []*Location) *tls.Config {
 	return c
 }
 
-// HasTrustedCertificate verifies the client certificate, once per connection and location.
+// HasTrustedCertificate verifies the client certificate, unless it has just done so for the connection.
 func (l *Location) HasTrustedCertificate(r *http.Request) bool {
 	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 		return false
 	}
 	chain, conn := r.TLS.PeerCertificates, connectionOf(r)
-	if conn.trustedBy == l && time.Now().Before(chain[0].NotAfter) {
+	if conn.trustedBy == l && time.Since(conn.trustedAt) < netconf.ClientTrustTime {
 		return true
 	}
 	if err := l.TLS.VerifyClient(chain[0], chain[1:]); err != nil {
@@ -37,5 +37,6 @@ func (l *Location) HasTrustedCertificate(r *http.Request) bool {
 		return false
 	}
 	conn.trustedBy = l
+	conn.trustedAt = time.Now()
 	return true
 }

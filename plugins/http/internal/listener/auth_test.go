@@ -13,6 +13,8 @@ import (
 	"hash"
 	"maps"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +22,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
+	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
 
 func sign(algorithm func() hash.Hash, key, text string) []byte {
@@ -125,6 +128,19 @@ func TestEachLocationVerifiesClientCertificates(t *testing.T) {
 	r.want(<-r.post("/in", "trusted only by another location on this connection"), 403, "invalid_certificate")
 	r.useTLS(ca, certificate(t, ca, acme))
 	r.wantCaller(r.deliver("in", "/in", "right"), "acme")
+}
+
+func TestRemovedCertificateIsRefusedOnAnOpenConnection(t *testing.T) {
+	t.Parallel()
+	r, ca := newRig(t), certificate(t, nil, nil)
+	file := filepath.Join(t.TempDir(), "senders.pem")
+	check(t, os.WriteFile(file, ca.PEM(), 0o600))
+	r.run(r.endpoint("in", tree{"tls": tlsProperty(t, certificate(t, ca, nil)), "client_ca_file": file}))
+	r.useTLS(ca, certificate(t, ca, nil))
+	r.deliver("in", "/in", "")
+	check(t, os.WriteFile(file, certificate(t, nil, nil).PEM(), 0o600))
+	time.Sleep(netconf.ClientTrustTime)
+	r.want(<-r.post("/in", ""), 403, "invalid_certificate")
 }
 
 func TestRenewedCertificateTakesEffectOnASharedPort(t *testing.T) {

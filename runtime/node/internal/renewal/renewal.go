@@ -1,6 +1,7 @@
 // Package renewal notices when a certificate that an endpoint reads with ${file:} has been
 // replaced, so that the endpoint can be reopened as it is after a change of a secret. It also
-// notices a repaired CA file, without which the endpoint may have failed to open.
+// notices a repaired CA file, without which the endpoint may have failed to open. For a listener, any file counts,
+// because it may hold the token of a sender who is being revoked.
 package renewal
 
 import (
@@ -44,7 +45,9 @@ type Config struct {
 	Resolve func(context.Context, map[string]any) ([]byte, error)
 	// Deployed reports whether an endpoint still exists.
 	Deployed func(Endpoint) bool
-	Log      *slog.Logger
+	// Listens, if not nil, reports whether an endpoint is a listener.
+	Listens func(Endpoint) bool
+	Log     *slog.Logger
 }
 
 // Watcher counts the renewals of each endpoint. Safe for concurrent use.
@@ -160,7 +163,8 @@ func (w *Watcher) poll(ctx context.Context, id Endpoint, e *watched) {
 		e.broken, e.checkAt = true, time.Now().Add(2*pollInterval)
 		return
 	}
-	if now.certificates == e.inUse.certificates && !e.broken || time.Now().Before(e.checkAt) {
+	changed := now.certificates != e.inUse.certificates || now != e.inUse && w.cfg.Listens != nil && w.cfg.Listens(id)
+	if !changed && !e.broken || time.Now().Before(e.checkAt) {
 		return
 	}
 	w.mu.Lock()
@@ -170,13 +174,13 @@ func (w *Watcher) poll(ctx context.Context, id Endpoint, e *watched) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err != nil {
-		e.warning = "a changed certificate file cannot be used, so the endpoint cannot reopen: " + mask.Text(err.Error()) + "; check " + strings.Join(e.paths, ", ")
+		e.warning = "a changed file cannot be used, so the endpoint cannot reopen: " + mask.Text(err.Error()) + "; check " + strings.Join(e.paths, ", ")
 		e.broken, e.checkAt = true, time.Now().Add(retryInterval)
-		w.cfg.Log.Warn("a changed certificate file cannot be used; keeping the previous certificate", "endpoint", id.Name, "files", e.paths, "error", err)
+		w.cfg.Log.Warn("a changed file cannot be used; keeping the previous content", "endpoint", id.Name, "files", e.paths, "error", err)
 		return
 	}
 	e.inUse, e.broken, e.warning = now, false, ""
-	w.cfg.Log.Info("a certificate file has changed; reopening the endpoint", "endpoint", id.Name)
+	w.cfg.Log.Info("a file has changed; reopening the endpoint", "endpoint", id.Name)
 	e.renewals++
 	close(w.renewedCh)
 	w.renewedCh = make(chan struct{})

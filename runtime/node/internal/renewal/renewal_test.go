@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,7 +25,11 @@ func TestOnlyACompleteRenewalCounts(t *testing.T) {
 			return c.Write(cert, keyFile)
 		}
 		properties := map[string]any{"password": "${file:" + password + "}", "tls": map[string]any{"certificate": "${file:" + cert + "}", "key": "${file:" + key + "}"}}
-		w := New(Config{Resolve: config.Resolver{}.Resolve, Deployed: func(Endpoint) bool { return true }, Log: slog.New(slog.DiscardHandler)})
+		var listens atomic.Bool
+		w := New(Config{
+			Resolve: config.Resolver{}.Resolve, Deployed: func(Endpoint) bool { return true },
+			Listens: func(Endpoint) bool { return listens.Load() }, Log: slog.New(slog.DiscardHandler),
+		})
 		go w.Run(t.Context())
 		after := func(step string, err error, want uint64) {
 			t.Helper()
@@ -54,5 +59,9 @@ func TestOnlyACompleteRenewalCounts(t *testing.T) {
 		after("start without the CA file", nil, 0)
 		after("CA file", os.Link(cert, ca), 1)
 		after("no further change", nil, 1)
+
+		listens.Store(true)
+		after("a listener without a change", nil, 1)
+		after("a listener's token", os.WriteFile(password, []byte("other"), 0o600), 2)
 	})
 }
