@@ -176,7 +176,9 @@ func TestChangesRefuseNoRequest(t *testing.T) {
 	}
 	stop()
 	senders.Wait()
-	await.Until(t, "the stored requests are delivered", func() bool { return len(delivered(t, out)) >= int(sent.Load()) })
+	for done := 0; done < int(sent.Load()); done = len(delivered(t, out)) { // a caller's backlog leaves one message at a time
+		await.Until(t, "another stored request is delivered", func() bool { return len(delivered(t, out)) > done })
+	}
 	if got := len(delivered(t, out)); got != int(sent.Load()) {
 		t.Errorf("%d of %d requests were delivered", got, sent.Load())
 	}

@@ -1,8 +1,10 @@
 package listeners
 
 import (
+	"crypto/rand"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -11,6 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
@@ -20,7 +23,7 @@ import (
 const revocableListener = `
 hosts: {h: {clustered: true, drain_timeout: %s}}
 receive_locations:
-  in: {host: h, adapter: %s, to: [out], endpoint: {listen: %q, %s}}
+  in: {host: h, adapter: %s, to: [out], endpoint: {listen: %q, %s}, %s}
 send_ports:
   out: {host: h, adapter: http, endpoint: {url: %q}}
 `
@@ -34,7 +37,9 @@ type revocable struct {
 	deploy            func(reference string)
 	awaitLog          func(text string)
 	release           func()
-	holding           atomic.Bool
+	flow              string       // further settings of the location
+	holding           atomic.Int64 // how often the destination got "slow"
+	abandoned         atomic.Bool  // it got "abandoned"
 }
 
 func startRevocable(t *testing.T, protocol, drainTimeout string) *revocable {
@@ -45,8 +50,12 @@ func startRevocable(t *testing.T, protocol, drainTimeout string) *revocable {
 	released := make(chan struct{})
 	r := &revocable{t: t, protocol: protocol, address: adaptertest.FreeAddress(t), release: sync.OnceFunc(func() { close(released) })}
 	destination := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
-		if body, _ := io.ReadAll(request.Body); strings.Contains(string(body), "|slow|") {
-			r.holding.Store(true)
+		body, _ := io.ReadAll(request.Body)
+		if strings.Contains(string(body), "|abandoned|") {
+			r.abandoned.Store(true)
+		}
+		if strings.Contains(string(body), "|slow|") {
+			r.holding.Add(1)
 			<-released
 		}
 	}))
@@ -65,7 +74,7 @@ func startRevocable(t *testing.T, protocol, drainTimeout string) *revocable {
 	}
 	r.setAccess = func(value string) { cli.AwaitSuccess("secret", "set", "access", file(value)) }
 	r.deploy = func(reference string) {
-		cli.Run("deploy", file(fmt.Sprintf(revocableListener, drainTimeout, protocol, r.address, fmt.Sprintf(settings, reference), destination.URL)))
+		cli.Run("deploy", file(fmt.Sprintf(revocableListener, drainTimeout, protocol, r.address, fmt.Sprintf(settings, reference), r.flow, destination.URL)))
 	}
 	r.awaitLog = func(text string) {
 		await.Until(t, "the node logs "+text, func() bool {
@@ -93,26 +102,74 @@ func (r *revocable) write(c *caller, text string) {
 	check(r.t, err)
 }
 
-func TestRequestDuringADrainGetsTheNewSettings(t *testing.T) {
+// hold returns a caller whose message is at the destination until release is called.
+func (r *revocable) hold() *caller {
+	slow := r.connect()
+	r.write(slow, slow.request("slow", 1))
+	await.Until(r.t, "the destination holds a message", func() bool { return r.holding.Load() == 1 })
+	return slow
+}
+
+func TestEndpointChangeWaitsForNoDeliveryAndCutsNone(t *testing.T) {
 	for protocol, access := range map[string]string{"http": "new-" + steadyToken, "mllp": "127.0.0.2"} {
 		t.Run(protocol, func(t *testing.T) {
-			r := startRevocable(t, protocol, "2m")
-			slow, revoked, renewed := r.connect(), r.connect(), r.connect()
-			r.write(slow, slow.request("slow", 1))
-			await.Until(t, "the destination holds a message", r.holding.Load)
+			const drainTimeout = time.Second
+			r := startRevocable(t, protocol, drainTimeout.String())
+			revoked, renewed := r.connect(), r.connect()
+			slow := r.hold()
 			r.setAccess(access)
-			r.awaitLog("restarting changed endpoints as they finish")
-			r.write(revoked, revoked.request("revoked", 1))
-			r.write(renewed, strings.Replace(renewed.request("renewed", 1), steadyToken, access, 1))
-			r.release()
-			check(t, slow.send(""))
-			if revoked.send("") == nil {
+			r.awaitLog("restarting changed endpoints")
+			changed := time.Now()
+			if revoked.send(revoked.request("revoked", 1)) == nil {
 				t.Error("a revoked sender was accepted")
 			}
-			if protocol == "http" {
-				check(t, renewed.send(""))
+			await.Until(t, "the drain timeout is over", func() bool {
+				if protocol == "http" {
+					check(t, renewed.send(strings.Replace(renewed.request(rand.Text(), 1), steadyToken, access, 1)))
+				}
+				return time.Since(changed) > 3*drainTimeout
+			})
+			r.release()
+			check(t, slow.send(""))
+			if n := r.holding.Load(); n != 1 {
+				t.Errorf("the slow message was sent %d times", n)
 			}
 		})
+	}
+}
+
+func TestRequestThatMustWaitForADrainIsRefused(t *testing.T) {
+	for protocol, refusal := range map[string]string{"http": "503", "mllp": "MSA|AR"} {
+		t.Run(protocol, func(t *testing.T) {
+			r := startRevocable(t, protocol, "10m")
+			waiting := r.connect()
+			slow := r.hold()
+			r.flow = "max_in_flight: 7"
+			r.deploy("${secret:access}")
+			r.awaitLog("restarting changed endpoints as they finish")
+			if err := waiting.send(waiting.request("waiting", 1)); !strings.Contains(fmt.Sprint(err), refusal) {
+				t.Errorf("got %v, want %s", err, refusal)
+			}
+			r.release()
+			check(t, slow.send(""))
+			await.Success(t, await.Limit, func() error { return sendOnce(protocol, r.address, "last", 1) })
+		})
+	}
+}
+
+func TestRequestWhoseCallerHasLeftIsNotAccepted(t *testing.T) {
+	r := startRevocable(t, "http", "10m")
+	leaving := r.connect()
+	slow := r.hold()
+	r.flow = "max_in_flight: 7"
+	r.deploy("${secret:access}")
+	r.awaitLog("restarting changed endpoints as they finish")
+	r.write(leaving, leaving.request("abandoned", 1))
+	check(t, leaving.Conn.(*net.TCPConn).CloseWrite()) // the listener sees the same as after Close
+	r.release()
+	check(t, slow.send(""))
+	if _, err := io.Copy(io.Discard, leaving); err != nil || r.abandoned.Load() {
+		t.Errorf("got %v; the destination has the request: %t", err, r.abandoned.Load())
 	}
 }
 

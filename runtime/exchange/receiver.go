@@ -15,6 +15,7 @@ import (
 // the intake's effects.
 type receiver struct {
 	name, record string
+	listens      bool
 	intake       *guardedIntake
 	handler      *sources.Handler
 	delivery     *delivery.Config
@@ -42,6 +43,10 @@ type runningDelivery struct {
 
 func (r *receiver) attach(link Link) {
 	r.intake.do(func(m *intake.Machine) {
+		if r.listens && r.handler.Link() == link {
+			m.Reopened()
+			return
+		}
 		r.handler.Attach(link)
 		m.Attached()
 	})

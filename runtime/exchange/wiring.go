@@ -23,7 +23,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	record := l.record()
 	log := e.cfg.Log.With("location", l.Name)
 	r := &receiver{
-		name: l.Name, record: record, handler: sources.NewHandler(l.Name, log), tasks: newTaskGroup(e.ctx),
+		name: l.Name, record: record, listens: l.Listens, handler: sources.NewHandler(l.Name, log), tasks: newTaskGroup(e.ctx),
 		drained: make(chan struct{}), running: map[string]runningDelivery{},
 	}
 	in := &guardedIntake{replica: func(key string) *pb.Fate { return cfg.Fate(record, key) }, perform: r.perform}

@@ -31,7 +31,8 @@ const openingPatience = 5 * time.Second
 
 // HandOver is like FinishRequests, for a listener that is about to reopen at the same address. If its
 // adapter supports that, it refuses nobody, and wait covers only the requests that it has offered.
-func (h *Host) HandOver(ctx context.Context, location string) (wait func()) {
+// keepsOffers means that the location stays in the exchange, so that wait need not cover those either.
+func (h *Host) HandOver(ctx context.Context, location string, keepsOffers bool) (wait func()) {
 	if _, e := h.location(location); e != nil {
 		select {
 		case <-e.attempted:
@@ -39,7 +40,7 @@ func (h *Host) HandOver(ctx context.Context, location string) (wait func()) {
 		case <-time.After(openingPatience):
 		}
 	}
-	m := &adapterpb.FinishRequests{Location: location, Reopens: true}
+	m := &adapterpb.FinishRequests{Location: location, Reopens: true, KeepsOffers: keepsOffers}
 	if deadline, ok := ctx.Deadline(); ok {
 		m.TimeoutMs = max(time.Until(deadline).Milliseconds(), 1)
 	}

@@ -29,7 +29,7 @@ func (r *runner) reconfigurableLocked() bool {
 // keep running. Update returns once the others have stopped; ctx limits the wait for their sends
 // in flight. New endpoints are opened in the background; see Pending.
 //
-// The exchange should already have drained the locations that close, and must already have added
+// The exchange should already have drained the locations that close for good, and must already have
 // those that open. After an error, old endpoints may remain active until the host is stopped.
 // Update must not be called concurrently for the same adapter.
 func (h *Host) Update(ctx context.Context, adapter string, endpoints []Endpoint) error {

@@ -22,6 +22,7 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64, n N
 		locations[g.Locations[i].Name] = &g.Locations[i]
 	}
 	all := map[string]any{}
+	g.FlowFingerprints = map[string]string{}
 	for _, h := range g.Hosts {
 		handlers := map[string][]string{}
 		for adapter, endpoints := range h.Endpoints {
@@ -33,7 +34,8 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64, n N
 					used[""] = n.Renewals(e.Name, e.Receive, e.Properties) // no secret has this name
 				}
 				if e.Receive {
-					e.Fingerprint = locationFingerprint(d.ReceiveLocations[e.Name], locations[e.Name], used, g.LocationSteps[e.Name])
+					g.FlowFingerprints[e.Name] = flowFingerprint(d.ReceiveLocations[e.Name], locations[e.Name], g.LocationSteps[e.Name])
+					e.Fingerprint = hash(g.FlowFingerprints[e.Name], e.Properties, used)
 				} else {
 					e.Fingerprint = hash(e.Name, e.Properties, e.MaxInFlight, e.Rate, e.Ordered, e.Destination, e.HoldsClaims, used)
 				}
@@ -54,11 +56,12 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64, n N
 	}
 }
 
-func locationFingerprint(l config.ReceiveLocation, planned *exchange.Location, secrets map[string]uint64, steps *Steps) string {
+func flowFingerprint(l config.ReceiveLocation, planned *exchange.Location, steps *Steps) string {
+	l.Endpoint = nil
 	l.Attention, l.Expect, l.Was = 0, nil, "" // the running location does not use them
 	l.Start = ""
 	l.Description, l.Repetition = "", config.Repetition{}
-	return hash(planned.Name, l, planned.Record, planned.HoldsClaims, secrets, steps.fingerprint())
+	return hash(planned.Name, l, planned.Record, planned.HoldsClaims, steps.fingerprint())
 }
 
 // secretsOf selects the secrets that an endpoint refers to.

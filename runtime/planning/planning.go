@@ -34,6 +34,8 @@ type Group struct {
 	ResponseSteps map[string]*Steps
 	// Fingerprint is equal for two plans if switching between them restarts no endpoint or process.
 	Fingerprint string
+	// FlowFingerprints change with a location's settings other than its endpoint.
+	FlowFingerprints map[string]string
 	// PortFingerprints change with any setting or secret of a port that the locations can send to.
 	PortFingerprints map[string]string
 	// Version is the deployment's version. Event is the index of the latest ledger event at

@@ -68,14 +68,14 @@ func (g *group) reroute(next *plan) {
 	defer cancel()
 	for name := range r.locations {
 		g.stopIntake(draining, name, r)
-		g.locations[name].stopping = true
 	}
+	g.markStopping(r)
 	ports := maps.Clone(next.Ports)
 	maps.Copy(ports, g.plan.Ports)
 	g.exchange.SetPorts(ports)
 	g.openNewPorts(next, r)
 	for name := range g.locations {
-		if !r.locations[name] {
+		if !r.locations[name] || r.keepsDeliveries[name] {
 			g.exchange.SetRoute(name, next.locations[name].Route)
 		}
 	}
@@ -109,7 +109,7 @@ func (g *group) stopChanged(next *plan) bool {
 		if len(r.locations)+len(r.handlers) > 0 {
 			g.log.Info("restarting changed endpoints", "deployment", next.Version, "locations", r.locationNames(), "handlers", len(r.handlers))
 		}
-		removed = removed || len(r.locations) > 0
+		removed = removed || len(r.endingDeliveries(r.locationNames()...)) > 0
 		ctx, cancel := context.WithTimeout(g.ctx, next.DrainTimeout)
 		stopped := g.stop(ctx, r, next)
 		cancel()
@@ -126,12 +126,9 @@ func (g *group) stopChanged(next *plan) bool {
 // Locations drain first, so that their messages in flight still go through the ports that they
 // were read for.
 func (g *group) stop(ctx context.Context, r restarts, next *plan) bool {
-	names := r.locationNames()
-	for _, name := range names {
-		g.locations[name].stopping = true
-	}
+	g.markStopping(r)
 	draining, cancel := withReserve(ctx)
-	g.drainLocations(draining, names, r)
+	g.drainLocations(draining, r.locationNames(), r)
 	if next == nil && g.isLeaving() {
 		g.awaitOtherListeners(draining)
 	}
@@ -159,9 +156,7 @@ func (g *group) closeDrained(ctx context.Context, r restarts, next *plan) bool {
 	if stuck.Load() {
 		return false
 	}
-	names := r.locationNames()
-	g.exchange.DrainLocations(ctx, names) // commit the ports' final responses
-	g.removeLocations(names)
+	g.endLocations(ctx, r.locationNames(), r, next)
 	return true
 }
 

@@ -106,7 +106,7 @@ type Groups struct {
 // New returns an empty Groups. Begin adds groups to it.
 func New(cfg Config) *Groups {
 	gs := &Groups{cfg: cfg, running: map[*group]bool{}, leaving: make(chan struct{}), mounts: dependencies.NewMounts()}
-	gs.renewals = renewal.New(renewal.Config{Resolve: cfg.Launcher.ResolveReferences, Deployed: gs.isDeployed, Log: cfg.Log})
+	gs.renewals = renewal.New(renewal.Config{Resolve: cfg.Launcher.ResolveReferences, Deployed: gs.isDeployed, Listens: gs.isListener, Log: cfg.Log})
 	gs.standby = &reach.Standby{Node: cfg.Node, Deployed: cfg.Deployed, Probe: gs.probe}
 	return gs
 }

@@ -20,7 +20,9 @@ type runningLocation struct {
 	plannedLocation
 	store     *kept.Shared // nil unless content is kept on several nodes
 	responses *kept.Shared // set by the exchange; read it only after the location is removed there
-	stopping  bool         // intake has stopped permanently; only the group's run uses it
+	// stopping means that its endpoint must close, and draining that its deliveries must end too. Only the
+	// group's run uses them.
+	stopping, draining bool
 	// storeDownSince is zero while the store works. Only watchStalls uses it.
 	storeDownSince time.Time
 }
@@ -86,17 +88,25 @@ func (g *group) awaitStore(l *runningLocation, record string) {
 // stopIntake makes a location take no new items. A listener still delivers the requests that have
 // begun to arrive, and awaitRequests waits for those. It is nil for other locations.
 func (g *group) stopIntake(ctx context.Context, name string, r restarts) (awaitRequests func()) {
-	if h := g.handlerOfLocation(name); h != nil {
-		finish := h.FinishRequests
-		if r.handovers[name] && !g.draining.Load() {
-			finish = h.HandOver
-		}
-		awaitRequests = finish(ctx, name)
+	switch h := g.handlerOfLocation(name); {
+	case h == nil:
+	case r.handovers[name] && !g.draining.Load():
+		awaitRequests = h.HandOver(ctx, name, r.keepsDeliveries[name])
+	default:
+		awaitRequests = h.FinishRequests(ctx, name)
 	}
 	if awaitRequests == nil {
-		g.exchange.StopIntake([]string{name})
+		g.exchange.StopIntake(r.endingDeliveries(name))
 	}
 	return awaitRequests
+}
+
+// markStopping keeps restarts in later plans, because they cannot be undone once they have begun.
+func (g *group) markStopping(r restarts) {
+	for name := range r.locations {
+		g.locations[name].stopping = true
+		g.locations[name].draining = !r.keepsDeliveries[name]
+	}
 }
 
 func (g *group) handlerOfLocation(name string) *runningHandler {
@@ -120,11 +130,25 @@ func (g *group) drainLocations(ctx context.Context, names []string, r restarts) 
 		}
 		listeners.Go(func() {
 			awaitRequests()
-			g.exchange.DrainLocations(ctx, []string{name})
+			g.exchange.DrainLocations(ctx, r.endingDeliveries(name))
 		})
 	}
-	g.exchange.DrainLocations(ctx, others)
+	g.exchange.DrainLocations(ctx, r.endingDeliveries(others...))
 	listeners.Wait()
+}
+
+// endLocations follows the closing of the locations' endpoints. It removes the locations, except for
+// those that keep their deliveries.
+func (g *group) endLocations(ctx context.Context, names []string, r restarts, next *plan) {
+	for _, name := range names {
+		if l := g.locations[name]; r.keepsDeliveries[name] {
+			l.stopping = false
+			l.fingerprint = next.locations[name].fingerprint
+		}
+	}
+	names = r.endingDeliveries(names...)
+	g.exchange.DrainLocations(ctx, names) // commit the ports' final responses
+	g.removeLocations(names)
 }
 
 // removeLocations removes locations whose endpoints are closed.

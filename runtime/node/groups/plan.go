@@ -56,9 +56,10 @@ type plan struct {
 // plannedLocation is a location with its endpoint's handler and fingerprint.
 type plannedLocation struct {
 	exchange.Location
-	handler     handlerID
-	fingerprint string
-	ignoresCase bool // its patterns match names in any case
+	handler         handlerID
+	fingerprint     string
+	flowFingerprint string // omits the endpoint
+	ignoresCase     bool   // its patterns match names in any case
 }
 
 func newPlan(g *planning.Group, rebuilt uint64) *plan {
@@ -72,7 +73,9 @@ func newPlan(g *planning.Group, rebuilt uint64) *plan {
 			p.handlers[id] = h
 			for _, e := range endpoints {
 				if e.Receive {
-					p.locations[e.Name] = plannedLocation{Location: p.locations[e.Name].Location, handler: id, fingerprint: e.Fingerprint}
+					p.locations[e.Name] = plannedLocation{
+						Location: p.locations[e.Name].Location, handler: id, fingerprint: e.Fingerprint, flowFingerprint: g.FlowFingerprints[e.Name],
+					}
 				}
 			}
 		}
@@ -283,6 +286,16 @@ func (g *group) yield(ctx context.Context, p *plan) {
 			return
 		}
 	}
+}
+
+// isListener reports whether an endpoint of the replica's deployment is a listener.
+func (gs *Groups) isListener(e renewal.Endpoint) bool {
+	newest := gs.cfg.Deployed.Newest()
+	if !e.Receive || newest == nil {
+		return false
+	}
+	binary, err := gs.cfg.Adapters.Lookup(newest.Deployment.ReceiveLocations[e.Name].Adapter)
+	return err == nil && binary.Listens()
 }
 
 // describeSources tells the plan's locations what they need to know to report their backlogs.

@@ -26,9 +26,7 @@ func (g *group) restartSeparately(next *plan) {
 	if len(listeners) == 0 {
 		return
 	}
-	for name := range rest.locations {
-		g.locations[name].stopping = true
-	}
+	g.markStopping(rest)
 	maps.DeleteFunc(rest.locations, func(name string, _ bool) bool { return slices.Contains(listeners, name) })
 
 	var drains sync.WaitGroup
@@ -46,7 +44,7 @@ func (g *group) restartSeparately(next *plan) {
 	}
 	drain(rest.locationNames(), func() bool { return g.restartRest(ctx, rest, next, listeners) })
 	for _, name := range listeners {
-		drain([]string{name}, func() bool { return g.restartListener(ctx, name, next) })
+		drain([]string{name}, func() bool { return g.restartListener(ctx, name, rest, next) })
 	}
 
 	early := receiveFor(min(jointDrain, next.DrainTimeout/2), ready)
@@ -94,6 +92,19 @@ func (g *group) independentListeners(r restarts, next *plan) (names []string) {
 		if !slices.ContainsFunc(ports, func(port string) bool { return changed[port] }) {
 			names = append(names, name)
 		}
+	}
+	return names
+}
+
+// endpointChanges returns the restarting listeners whose deliveries can continue. An endpoint governs a
+// request only until it is submitted.
+func (g *group) endpointChanges(r restarts, next *plan) map[string]bool {
+	names := map[string]bool{}
+	for name := range r.locations {
+		was := g.locations[name]
+		sameFlow := was.Listens && was.flowFingerprint == next.locations[name].flowFingerprint
+		canStay := !was.draining && !r.handlers[was.handler] && !r.locations[was.Claims]
+		names[name] = sameFlow && canStay
 	}
 	return names
 }
@@ -148,21 +159,22 @@ func (g *group) changedPorts(r restarts, next *plan) map[string]bool {
 }
 
 // restartListener replaces a drained listener. It returns false if its handler is stuck or the group is ending.
-func (g *group) restartListener(ctx context.Context, name string, next *plan) bool {
+func (g *group) restartListener(ctx context.Context, name string, r restarts, next *plan) bool {
 	h := g.handlerOfLocation(name)
 	at := indexOfLocation(h.endpoints, name)
 	others := slices.Delete(slices.Clone(h.endpoints), at, at+1)
 	if !g.updateHandler(ctx, h, others) {
 		return false
 	}
-	g.exchange.DrainLocations(ctx, []string{name})
-	g.removeLocations([]string{name})
-	if !g.awaitOwnCommits() {
-		return false
+	g.endLocations(ctx, []string{name}, r, next)
+	if !r.keepsDeliveries[name] {
+		if !g.awaitOwnCommits() {
+			return false
+		}
+		g.stopCommands()
+		g.addLocation(next.locations[name])
+		g.stopCommands = g.startCommands(g.exchangeLocations())
 	}
-	g.stopCommands()
-	g.addLocation(next.locations[name])
-	g.stopCommands = g.startCommands(g.exchangeLocations())
 	planned := next.handlers[h.id].Endpoints[h.id.adapter]
 	return g.updateHandler(g.ctx, h, slices.Insert(slices.Clone(others), at, planned[indexOfLocation(planned, name)]))
 }

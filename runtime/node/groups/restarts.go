@@ -14,6 +14,13 @@ type restarts struct {
 	handlers  map[handlerID]bool
 	// handovers marks the locations that keep listening while they restart.
 	handovers map[string]bool
+	// keepsDeliveries marks the listeners of which only the endpoint restarts.
+	keepsDeliveries map[string]bool
+}
+
+// endingDeliveries returns those of the locations that do not keep their deliveries.
+func (r restarts) endingDeliveries(names ...string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return r.keepsDeliveries[name] })
 }
 
 func (r restarts) locationNames() []string { return slices.Sorted(maps.Keys(r.locations)) }
@@ -61,6 +68,7 @@ func (g *group) restartsFor(next *plan) restarts {
 		}
 	}
 	r.handovers = g.handovers(r, next)
+	r.keepsDeliveries = g.endpointChanges(r, next)
 	return r
 }
 

@@ -108,6 +108,14 @@ func (m *Machine) Attached() {
 	}
 }
 
+// Reopened follows a change of a listener's endpoint. Its handler still has the requests that it has offered.
+func (m *Machine) Reopened() {
+	m.schedule.restart(false)
+	m.effects.emit(Reschedule{})
+	m.window.reset()
+	m.stateChanged(&adapterpb.EndpointState{State: adapterpb.EndpointState_IDLE}) // a handler reports only changes
+}
+
 // Handle processes a message of the current handler.
 func (m *Machine) Handle(msg *adapterpb.FromAdapter) {
 	switch k := msg.GetKind().(type) {
