@@ -114,7 +114,7 @@ func (w *handoverWorld) run() {
 		w.deploy()
 	}
 	w.tasks.Wait()
-	time.Sleep(firstByteGrace)
+	time.Sleep(firstByteGrace + answerGrace)
 	synctest.Wait()
 	if w.open != 1 {
 		w.fail("%d sources are open after the last request", w.open)

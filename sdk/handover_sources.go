@@ -149,13 +149,17 @@ func (g *generation) awaitLastRequest(ctx context.Context) {
 		h.fireLocked(eventTimeout)
 	}
 	h.awaitLocked(ctx, func() time.Time { return g.graceEnd }, g.graceIsCut)
-	h.awaitLocked(ctx, g.uploadDeadline, func() bool { return g.begun == 0 })
+	h.awaitLocked(ctx, g.uploadDeadline, g.isIdle)
 	g.expired = true
+	h.awaitLocked(ctx, noDeadline, func() bool { return g.calls == 0 })
+	h.awaitLocked(ctx, deadlineIn(answerGrace), g.isIdle) // the source may be writing the last answer
 	h.awaitLocked(ctx, noDeadline, g.isUnused)
 	if g == h.current { // under the same lock, so that no successor inherits from it
 		h.fireLocked(eventClose)
 	}
 }
+
+func (g *generation) isIdle() bool { return g.begun == 0 }
 
 func (g *generation) graceIsCut() bool { return g.graceEnd.IsZero() }
 
