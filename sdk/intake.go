@@ -84,8 +84,8 @@ type Request struct {
 	Remember time.Duration
 	// Fingerprint identifies the content. A request with a known key and another fingerprint gets
 	// [Conflict]. Set it if repeats differ in their bytes, such as by a timestamp, or to an empty
-	// slice if Key includes a hash of the content. With neither Content nor Fingerprint, the key alone
-	// decides, and a repeat that may have other content raises an alert.
+	// slice if Key includes a hash of the content. With neither Content nor Fingerprint, the runtime
+	// compares what Open returns.
 	Fingerprint []byte
 	// Ambiguous means that a request with a known key may be a new, identical message. It still
 	// counts as a repeat, and the runtime records a delivery-inferred notice for the earlier message.
@@ -257,7 +257,6 @@ func (r *Request) applyDefaults() error {
 	if r.Timeout <= 0 {
 		r.Timeout = defaultRequestTimeout
 	}
-	// Without a fingerprint, a longer memory would drop more messages that reuse a key.
 	if r.Remember == 0 && (r.Content != nil || r.Fingerprint != nil) {
 		r.Remember = defaultRemember
 	}

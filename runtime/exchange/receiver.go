@@ -102,8 +102,8 @@ func (r *receiver) perform(effect intake.Effect) {
 			defer r.handler.Close(session)
 			delivery.RepeatRefusal(ctx, r.delivery, e.Job, session)
 		})
-	case intake.ReportAmbiguous:
-		r.reportAmbiguous(e)
+	case intake.CheckRepeat:
+		r.checkRepeat(e)
 	case intake.RecordConflict:
 		r.tasks.start(func(context.Context) { r.delivery.Observers.RecordConflict(e.Key, e.MessageID) })
 	case intake.SenderLeft:
@@ -159,15 +159,18 @@ func (r *receiver) perform(effect intake.Effect) {
 	}
 }
 
-func (r *receiver) reportAmbiguous(e intake.ReportAmbiguous) {
+func (r *receiver) checkRepeat(e intake.CheckRepeat) {
 	link := r.handler.Link()
+	session := r.handler.Open(e.Key())
 	r.tasks.start(func(ctx context.Context) {
-		if delivery.ReportAmbiguous(ctx, r.delivery, e.Candidate, e.MessageID) != nil {
-			return // the tenure has ended, and the sender repeats the request
+		err := delivery.CheckRepeat(ctx, r.delivery, e.Job, e.MessageID, session)
+		r.handler.Close(session)
+		if err != nil {
+			return // its sender has an answer, or the tenure has ended
 		}
 		r.intake.do(func(m *intake.Machine) {
 			if r.handler.Link() == link {
-				m.Requests.Reported(e.Candidate)
+				m.Requests.Checked(e.Candidate)
 			}
 		})
 	})

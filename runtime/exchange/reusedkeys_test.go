@@ -9,59 +9,91 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-func TestOfferOfAnotherExactSizeIsSetAside(t *testing.T) {
+func TestOtherContentUnderAKnownKeyIsANewMessage(t *testing.T) {
 	withEachBroker(t, func(b anonymousBroker) {
 		offer := func(content string) {
 			b.w.put("x", content)
-			o := offerOf("x", int64(len(content)))
-			o.GetOffer().Item.ExactSize = true
-			b.e.Handle(b.link, o)
+			b.e.Handle(b.link, offerOf("x", int64(len(content))))
 			waitIdle()
 		}
-		offer("order")
-		offer("order")
+		offer("order 1")
+		offer("order 1")
 		b.w.wantRepeats(1, 0)
-		offer("another order")
-		b.w.wantRepeats(1, 1)
-		if b.w.left() != 1 {
-			b.w.t.Error("the second message was removed from the broker")
-		}
+		offer("order 2")
+		offer("order 2")
+		b.w.wantRepeats(2, 0)
 	})
 }
 
-func TestRequestWithoutAFingerprintIsNotDroppedSilently(t *testing.T) {
-	empty := sha256.Sum256(nil)
+// A counter that starts again gives the key of an earlier process to another message.
+func TestReusedKeyLosesNothingAfterARestart(t *testing.T) {
 	for name, c := range map[string]struct {
-		keyOnly, stored, failover bool
-		second                    string
-		notices                   int
+		trouble           func(*world)
+		arrivals, notices int
 	}{
-		"same content":                {keyOnly: true, second: "a"},
-		"other content":               {keyOnly: true, second: "b", notices: 1},
-		"stored":                      {keyOnly: true, stored: true, second: "b", notices: 1},
-		"new owner":                   {keyOnly: true, failover: true, second: "b", notices: 1},
-		"released SDK, same content":  {second: "a"},
-		"released SDK, other content": {second: "b", notices: 1},
+		"settled":     {func(*world) {}, 2, 0},
+		"unconfirmed": {func(w *world) { w.settleFails = true }, 2, 1},
+		"unsent":      {func(w *world) { w.setFail(portIsDown) }, 1, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			race.Synctest(t, func(t *testing.T) {
+				w := newWorld(t)
+				for _, content := range []string{"order 1", "order 2"} {
+					w.settleFails = false
+					w.setFail(nil)
+					if content == "order 1" {
+						c.trouble(w)
+					}
+					e, s := w.owner(map[string]PortPolicy{"out": retrying(3)})
+					w.put("x", content)
+					e.Handle(s, offerOf("x", int64(len(content))))
+					waitIdle()
+					e.Drain(t.Context())
+					s.end()
+					e.Close()
+				}
+				w.wantAt("out", c.arrivals, c.notices)
+			})
+		})
+	}
+}
+
+func TestRequestWithoutAFingerprintIsComparedByContent(t *testing.T) {
+	empty := sha256.Sum256(nil)
+	request := &adapterpb.Request{Fingerprint: binary.BigEndian.Uint64(empty[:]), RememberMs: rememberFor.Milliseconds(), KeyOnly: true}
+	for name, c := range map[string]struct{ stored, failover, portDown bool }{
+		"same owner":             {},
+		"new owner":              {failover: true},
+		"stored":                 {stored: true},
+		"stored, new owner":      {stored: true, failover: true},
+		"stored, still not sent": {stored: true, portDown: true},
 	} {
 		race.Synctest(t, func(t *testing.T) {
 			w := newWorld(t)
 			if c.stored {
 				w.servers = newQueueServers(w)
 			}
-			request := &adapterpb.Request{Fingerprint: binary.BigEndian.Uint64(empty[:]), RememberMs: rememberFor.Milliseconds(), KeyOnly: c.keyOnly}
-			e, s := w.owner(map[string]PortPolicy{"out": {}})
+			if c.portDown {
+				w.setFail(portIsDown)
+			}
+			e, s := w.owner(map[string]PortPolicy{"out": retrying(3)})
 			s.requestWith("a", request)
 			if c.failover {
 				s.end()
 				e.Close()
-				e, s = w.owner(map[string]PortPolicy{"out": {}})
+				e, s = w.owner(map[string]PortPolicy{"out": retrying(3)})
 			}
 			defer e.Close()
-			wantVerdict(t, name, s.requestWith(c.second, request), accepted)
-			if got := w.events("delivery-inferred"); got != c.notices {
-				t.Errorf("%s: got %d notices, want %d", name, got, c.notices)
+			if other := s.requestWith("b", request); other == nil || other.GetAnswer().GetFingerprint() == request.GetFingerprint() {
+				t.Errorf("%s: other content got %v, want a conflict", name, other)
 			}
-			w.want(name, "out", "a")
+			wantVerdict(t, name, s.requestWith("a", request), accepted)
+			if got := w.events("delivery-inferred"); got != 0 {
+				t.Errorf("%s: got %d notices, want none", name, got)
+			}
+			if !c.portDown {
+				w.want(name, "out", "a")
+			}
 		})
 	}
 }

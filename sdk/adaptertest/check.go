@@ -1,6 +1,9 @@
 package adaptertest
 
 import (
+	"fmt"
+	"os"
+	"strings"
 	"sync"
 	"testing"
 )
@@ -58,5 +61,26 @@ func (c Check) subtest(t *testing.T) {
 			t.Log(c.Duty)
 		}
 	}()
-	c.run(t)
+	c.run(gapReporter{t})
+}
+
+// gapReporter prints what a check has not tested, which go test shows only with -v.
+type gapReporter struct{ *testing.T }
+
+func (t gapReporter) Log(args ...any) {
+	t.Helper()
+	t.printGap(fmt.Sprint(args...))
+	t.T.Log(args...)
+}
+
+func (t gapReporter) Skip(args ...any) {
+	t.Helper()
+	t.printGap(fmt.Sprint(args...))
+	t.T.Skip(args...)
+}
+
+func (t gapReporter) printGap(text string) {
+	if strings.HasPrefix(text, notTested) && !testing.Verbose() {
+		fmt.Fprintf(os.Stderr, "%s: %s\n", t.Name(), text)
+	}
 }

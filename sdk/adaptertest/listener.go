@@ -21,8 +21,6 @@ type Request struct {
 	// Ambiguous, Feed and Record are as in [sdk.Request].
 	Ambiguous    bool
 	Feed, Record string
-
-	keyOnly bool
 }
 
 // NextRequest waits for the oldest request of a location that it has not returned yet.
@@ -40,7 +38,6 @@ func (h *Handler) NextRequest(location string) Request {
 	return Request{
 		Item: item(o.GetItem()), Location: location, Fingerprint: r.GetFingerprint(), Ambiguous: r.GetAmbiguous(), Feed: r.GetFeed(), Record: o.GetItem().GetRecord(),
 		Remember: time.Duration(r.GetRememberMs()) * time.Millisecond, Timeout: time.Duration(o.GetTimeoutMs()) * time.Millisecond,
-		keyOnly: r.GetKeyOnly(),
 	}
 }
 

@@ -66,7 +66,7 @@ func ListenerChecks(c ListenerCase) (checks []Check) {
 	add("finishes requests that have begun", "Declare sdk.Listens, and call Intake.Begin before you read a request's content. "+
 		"Otherwise every deployment cuts the uploads in progress.", (*listenerCheck).finishesRequests)
 	add("submits no cut upload", "Submit only complete content. Otherwise half a message is delivered, and its repeat is refused.", (*listenerCheck).dropsCutUpload)
-	add("keeps requests apart", "Give each request its own buffer. Different requests need different keys, or none.", (*listenerCheck).separatesRequests)
+	add("keeps requests apart", "Give each request its own buffer. Different requests need different keys, also after a restart, or none.", (*listenerCheck).separatesRequests)
 	add("confirms no request in progress", "The first request may still fail, so do not answer sdk.InProgress with success.", (*listenerCheck).reportsInProgress)
 	add(fenceCheck, "Use sdk.Listen, so that a process that resumes after a failover confirms nothing.", (*listenerCheck).fencesAnswers)
 	add("opens once its address is free", "Call sdk.Listen in the open function and return its error, so that the runtime retries. "+

@@ -61,13 +61,14 @@ func (c *listenerCheck) separatesRequests() {
 	}
 	second := h.NextRequest(location)
 	c.answerRequest(h, second, secondSender, contents[1], sdk.Accepted)
-	switch {
-	case first.Key == second.Key && first.Fingerprint == second.Fingerprint:
-		c.t.Errorf("two different requests have the same key %q and fingerprint, so the second would be confirmed and dropped", first.Key)
-	case first.Key == second.Key:
-		c.t.Logf(notTested+"two requests have the key %q, so a node would refuse the second; Send must use a new ID each time", first.Key)
-	case first.keyOnly:
-		c.t.Log(notTested + "requests have a Key, but neither Content nor Fingerprint, so a correction under the same key would count as a repeat")
+	if first.Key == second.Key {
+		c.t.Fatalf("two different requests have the same key %q, so a node would refuse the second; if the key comes from the sender, Send must use a new one each time", first.Key)
+	}
+	h.Kill()
+	h = c.start(c.endpoint())
+	c.submit(h, c.Encode(randomBytes(uploadSize)))
+	if key := h.NextRequest(location).Key; key == first.Key || key == second.Key {
+		c.t.Errorf("after a restart, another request has the key %q again, so a node would refuse it", key)
 	}
 }
 

@@ -93,7 +93,7 @@ func (c *sinkCheck) showsNothingPartial() {
 		}
 	}
 	if err := s.finish(); err != nil {
-		c.t.Skipf("not tested: the send failed when its content came from a pipe: %v", err)
+		c.t.Skip(notTested + "the send failed when its content came from a pipe: " + err.Error())
 	}
 	c.arrived(m)
 }

@@ -43,7 +43,7 @@ func newProcessCheck(c SourceCase, all *fixtures[SourceFixture]) Check {
 		if !c.SecondProcess {
 			t.Skip(notTested + "the case does not set SecondProcess")
 		}
-		if _, isTest := t.(*testing.T); !isTest {
+		if _, isTest := t.(gapReporter); !isTest {
 			t.Skip(notTested + "a second process can only be started from go test")
 		}
 		check := &sourceCheck{SourceCase: c, t: t, put: map[string][]byte{}}

@@ -63,6 +63,8 @@ func SourceChecks(c SourceCase) []Check {
 	if c.Launch == nil { // otherwise every restart is a new process
 		checks = append(checks, newProcessCheck(c, all))
 	}
+	add("keys are not reused", "Derive the key from the item. A constant, or a counter that starts again with the process, "+
+		"makes new items look like repeats.", (*sourceCheck).usesNewKeys, settles)
 	add("keys change with the content", "A key identifies one version of an item, so include its modification time or version. "+
 		"Name and size are not enough.", (*sourceCheck).noticesRewrite, rewrite)
 	add("lists every item", "A listing must be complete, so fetch every page. The runtime treats a missing item as removed.", (*sourceCheck).listsEverything)

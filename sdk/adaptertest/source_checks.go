@@ -119,6 +119,29 @@ func (c *sourceCheck) keysStable() {
 	}
 }
 
+func (c *sourceCheck) usesNewKeys() {
+	used := map[string]string{} // names by key
+	for process := range 2 {
+		h := c.start()
+		for i := range 2 {
+			name := fmt.Sprintf("item-%d-%d.txt", process, i)
+			c.add(name, 100)
+			if h.polls(location) {
+				h.Poll(location)
+			}
+			taken := c.take(h, 1)
+			for name, it := range taken {
+				if earlier, ok := used[it.Key]; ok && earlier != name {
+					c.t.Fatalf("%s has the key %q, which %s had before", name, it.Key, earlier)
+				}
+				used[it.Key] = name
+			}
+			c.settle(h, taken)
+		}
+		h.Kill()
+	}
+}
+
 func (c *sourceCheck) addSome() {
 	c.t.Helper()
 	for i := range 3 {

@@ -3969,8 +3969,8 @@ type Request struct {
 	// If the key is known, the sender cannot tell a repeat from a new, identical message. The runtime
 	// treats it as a repeat, and records a notice.
 	Ambiguous bool `protobuf:"varint,6,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`
-	// Neither the key nor the fingerprint depends on the content. A repeat gets a notice, unless the
-	// runtime can see that its content is the same.
+	// Neither the key nor the fingerprint depends on the content. The runtime compares the content
+	// of a repeat, and records a notice if it cannot.
 	KeyOnly       bool `protobuf:"varint,7,opt,name=key_only,json=keyOnly,proto3" json:"key_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

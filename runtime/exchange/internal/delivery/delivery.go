@@ -145,7 +145,7 @@ func (d *Delivery) Run(ctx context.Context) items.Outcome {
 	behind := errors.Is(err, errBehind) || d.job.BeforeTurn && errors.Is(err, errParked)
 	return items.Outcome{
 		Delivered: d.fate.isDelivered(), Attempts: d.activity.attempts, Smooth: smooth, Confirmed: err == nil,
-		RepeatNoticed: d.repeatNoticed, Created: d.createdSample(), Behind: behind,
+		RepeatNoticed: d.repeatNoticed, Behind: behind,
 	}
 }
 
@@ -328,12 +328,4 @@ func (d *Delivery) end(ctx context.Context, err error) {
 	d.responses.free()
 	d.fate.flushRows(ctx)
 	d.fate.unlock(ctx)
-}
-
-// createdSample returns the offer's sample, unless its message existed before.
-func (d *Delivery) createdSample() items.Sample {
-	if d.job.Fate.GetMessageId() == d.recorder.id {
-		return items.Sample{}
-	}
-	return d.job.Sample()
 }

@@ -64,7 +64,7 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 		d.yieldsDuringRemoval = true
 	case items.Pushed:
 		base.archives = base.archives || d.cfg.ArchiveSuspendedOffers
-		d.origin = &pushedItem{wholeItem: base, job: &d.job, scheduler: d.cfg.Scheduler, noticed: &d.repeatNoticed, original: !c.Recalled}
+		d.origin = &pushedItem{wholeItem: base, job: &d.job, scheduler: d.cfg.Scheduler, noticed: &d.repeatNoticed, sends: &d.sends, original: !c.Recalled}
 	case items.Accepted:
 		d.origin = &request{wholeItem: base, responses: &d.responses, activity: d.activity, storesFirst: d.cfg.StoresFirst}
 		d.responses.replyFrom = d.cfg.ReplyFrom
@@ -123,6 +123,15 @@ func (o *wholeItem) Read(ctx context.Context, _ func(*adapterpb.Content) bool) (
 		o.content, _, err = o.reader.take(ctx, nil)
 	}
 	return o.content, nil, err
+}
+
+// differsFrom reads the offer, and reports whether it has other content than the message with a hash.
+func (o *wholeItem) differsFrom(ctx context.Context, first uint64) (_ bool, err error) {
+	if o.content == nil {
+		o.content, _, err = o.reader.take(ctx, nil)
+	}
+	hash := items.ContentHash(o.content.GetParts())
+	return hash != 0 && hash != first, err
 }
 
 func (o *wholeItem) Describe(i *pb.Intend, m *Message) {

@@ -17,6 +17,7 @@ type pushedItem struct {
 	wholeItem
 	job       *items.Job
 	scheduler Scheduler
+	sends     *fanOut
 	noticed   *bool // set by noticeRepeat
 	// original means that a verdict reaches the broker's own message, and not a recalled copy.
 	original bool
@@ -25,9 +26,16 @@ type pushedItem struct {
 func (o *pushedItem) Retains() bool { return true }
 
 func (o *pushedItem) Begin(ctx context.Context, a items.Action) (items.Action, error) {
-	isRepeat := a == items.ConfirmItem || a == items.SettleItem || a == items.RefuseItem
-	if isRepeat && o.job.Sample().Differs(o.job.First) {
-		return items.NoAction, o.settleReusedKey(ctx, a)
+	switch reused, err := o.reusesKey(ctx, a); {
+	case ports.KindOf(err) == adapterpb.Error_PERMANENT, reused && a == items.RefuseItem:
+		return items.NoAction, o.setAsideOther(ctx)
+	case err != nil && ports.KindOf(err) != adapterpb.Error_GONE:
+		return items.NoAction, fmt.Errorf("compare with the earlier message that had this key: %w", err)
+	case reused:
+		if err := o.forgetFirst(ctx); err != nil {
+			return items.NoAction, fmt.Errorf("forget the earlier message with this key: %w", err)
+		}
+		return items.DeliverNew, nil
 	}
 	switch a {
 	case items.RefuseItem:
@@ -46,24 +54,57 @@ func (o *pushedItem) Begin(ctx context.Context, a items.Action) (items.Action, e
 	return a, nil
 }
 
-// settleReusedKey ends an offer that has a known key and other content. It is not delivered, because
-// some sources change a message when they redeliver it.
-func (o *pushedItem) settleReusedKey(ctx context.Context, a items.Action) error {
-	const reason = "a message with the same key and other content arrived"
-	verdict := adapterpb.Verdict_VERDICT_DELIVERED
-	result := "acknowledged as a repeat"
-	if a == items.RefuseItem || o.job.Sample().DiffersInExactSize(o.job.First) {
-		verdict = adapterpb.Verdict_VERDICT_SUSPENDED
-		result = "set aside at the source"
+func (o *pushedItem) Describe(i *pb.Intend, m *Message) {
+	if o.original && o.fate.current() == nil { // later reads may be of a dead letter or a correction
+		i.Content = o.reader.hash
 	}
-	text := fmt.Sprintf("%s (%d bytes), and was %s; if it is a separate message, send it again with a new key", reason, o.job.Item.GetSize(), result)
-	if err := o.noticeRepeat(ctx, text); err != nil {
+	o.wholeItem.Describe(i, m)
+}
+
+// reusesKey reports whether the offer has the key of a known message, and other content.
+func (o *pushedItem) reusesKey(ctx context.Context, a items.Action) (bool, error) {
+	first := o.fate.current()
+	resumed := a == items.DeliverRest && (first.GetSuspensions() > 0 || o.reader.hash != 0)
+	isNew := a == items.DeliverAgain || a == items.ReplaceItem
+	if first.GetContent() == 0 || !o.original || resumed || isNew {
+		return false, nil
+	}
+	return o.differsFrom(ctx, first.GetContent())
+}
+
+// forgetFirst frees a key for a new message. Its source may still have the first one, unless it has
+// confirmed its verdict.
+func (o *pushedItem) forgetFirst(ctx context.Context) error {
+	const text = "another message has taken this message's key before the source confirmed it; " +
+		"if the source offers it again, it is delivered again; have the adapter use a new key for each message"
+	first := o.fate.current()
+	if err := o.sends.releaseAll(ctx); err != nil {
 		return err
 	}
-	if err := o.verdict(ctx, verdict, reason); err != nil || a != items.SettleItem {
+	for _, port := range slices.Concat(first.GetDelivered(), first.GetPending()) {
+		if first.GetState() == pb.Fate_SETTLED || !items.MayHaveReached(first, port) {
+			continue
+		}
+		if err := o.fate.report(ctx, "possible-duplicate", port, text); err != nil {
+			return err
+		}
+	}
+	if _, err := o.copy.discard(); err != nil {
 		return err
 	}
-	return o.wholeItem.Settle(ctx)
+	o.fate.recordEnd("settled", "another message has taken its key")
+	o.fate.inDoubt = false
+	o.job.Action = items.DeliverNew
+	return o.fate.startOver(ctx)
+}
+
+// setAsideOther ends an offer that cannot take its key over, and is not known to be a repeat.
+func (o *pushedItem) setAsideOther(ctx context.Context) error {
+	const reason = "a message with the same key arrived, whose content differs or cannot be read"
+	if err := o.noticeRepeat(ctx, reason+"; it was set aside at the source, so send it again with a new key"); err != nil {
+		return err
+	}
+	return o.verdict(ctx, adapterpb.Verdict_VERDICT_SUSPENDED, reason)
 }
 
 // refuse makes the broker set aside an offer of a suspended message. The notice follows the verdict,

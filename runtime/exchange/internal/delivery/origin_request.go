@@ -46,6 +46,9 @@ type request struct {
 func (o *request) Describe(i *pb.Intend, m *Message) {
 	r := o.recorder.item.GetRequest()
 	i.Request = &pb.RequestKey{Fingerprint: r.GetFingerprint(), RememberMs: r.GetRememberMs()}
+	if items.LacksFingerprint(o.recorder.item) && o.fate.current() == nil {
+		i.Content = o.reader.hash // for checkContent
+	}
 	o.wholeItem.Describe(i, m)
 }
 
@@ -112,16 +115,57 @@ func RepeatRefusal(ctx context.Context, cfg *Config, job items.Job, session *sou
 	New(cfg, job, session).origin.(*request).answer(ctx, adapterpb.Verdict_VERDICT_REJECTED, "")
 }
 
-// ReportAmbiguous records that a request counts as a repeat of message id, although it may be a new one.
-func ReportAmbiguous(ctx context.Context, cfg *Config, c items.Candidate, id string) error {
-	c.Kind = items.Accepted
-	d := New(cfg, items.Job{Candidate: c}, nil)
+// CheckRepeat examines a request that would count as a repeat of the accepted message id. It returns nil
+// if the request may be confirmed.
+func CheckRepeat(ctx context.Context, cfg *Config, job items.Job, id string, session *sources.Session) error {
+	job.Kind = items.Accepted
+	d := New(cfg, job, session)
+	defer func() { d.reader.room.Free() }()
 	d.recorder.id = id
-	if !c.Item.GetRequest().GetAmbiguous() {
-		return d.fate.report(ctx, "delivery-inferred", "", reasonKeyOnly)
+	if !job.Item.GetRequest().GetAmbiguous() {
+		return d.origin.(*request).checkContent(ctx)
 	}
 	return d.fate.report(ctx, "delivery-inferred", "", "an identical request counted as a repeat of this message, and was not delivered; "+
 		"if it was a new message, resend this one")
+}
+
+// checkContent compares a request that has no fingerprint with the first one under its key. It answers
+// the request, and returns errEnded, unless that counts as a repeat.
+func (o *request) checkContent(ctx context.Context) error {
+	r := o.recorder.item.GetRequest()
+	first := o.fate.current().GetContent()
+	if o.fate.current() == nil {
+		stored, _ := o.copy.find(ctx) // without it, the content is unknown
+		first = items.ContentHash(stored.GetParts())
+	}
+	if first == 0 && r.GetKeyOnly() {
+		return o.fate.report(ctx, "delivery-inferred", "", reasonKeyOnly)
+	}
+	if first == 0 {
+		return nil
+	}
+	switch differs, err := o.differsFrom(ctx, first); {
+	case err != nil:
+		o.refuseUnseen(ctx, r.GetFingerprint(), err.Error())
+	case differs:
+		o.conflict(ctx, ^r.GetFingerprint())
+	default:
+		return nil
+	}
+	return errEnded
+}
+
+// conflict tells the sender that the key belongs to a request with another fingerprint.
+func (o *request) conflict(ctx context.Context, first uint64) {
+	o.recorder.to.RecordConflict(o.recorder.key(), o.recorder.id)
+	o.refuseUnseen(ctx, first, "")
+}
+
+// refuseUnseen answers only this offer, which has had no effect.
+func (o *request) refuseUnseen(ctx context.Context, fingerprint uint64, reason string) {
+	a := &adapterpb.Answer{Fingerprint: fingerprint, Serial: o.recorder.item.GetRequest().GetSerial()}
+	o.session.Answer(ctx, adapterpb.Verdict_VERDICT_RETRY, reason, a)
+	o.answered = true
 }
 
 // StoreRequest writes a new request to the shared store, which queues it. It then calls finished, and
@@ -184,16 +228,14 @@ func (o *awaitedRequest) Begin(ctx context.Context, a items.Action) (items.Actio
 	r := o.recorder.item.GetRequest()
 	fate := o.fate.current()
 	repeated := fate != nil && a != items.DeferItem && fate.GetRequest().GetFingerprint() == r.GetFingerprint()
-	if repeated && o.job.IsDoubtfulRepeat(o.job.First) {
-		if err := o.fate.report(ctx, "delivery-inferred", "", reasonKeyOnly); err != nil {
+	if repeated && items.LacksFingerprint(o.recorder.item) && o.reader.hash == 0 {
+		if err := o.checkContent(ctx); err != nil {
 			return items.NoAction, err
 		}
 	}
 	switch first := fate.GetRequest().GetFingerprint(); {
 	case fate != nil && first != r.GetFingerprint(): // the key belongs to another request
-		o.recorder.to.RecordConflict(o.recorder.key(), fate.GetMessageId())
-		o.session.Answer(ctx, adapterpb.Verdict_VERDICT_RETRY, "", &adapterpb.Answer{Fingerprint: first, Serial: r.GetSerial()})
-		o.answered = true
+		o.conflict(ctx, first)
 		return items.NoAction, errEnded
 	case a == items.RefuseItem:
 		o.answer(ctx, adapterpb.Verdict_VERDICT_SUSPENDED, fate.GetReason())

@@ -114,9 +114,9 @@ func settleError(e *adapterpb.Error, err error) error {
 // After a failover or a restart, the hash in the fate is the only evidence.
 
 // deliveredHash returns the hash of the content that the ports got, or 0 if it cannot be compared. An item
-// that its source used to keep may have been read under other settings.
+// that its source used to keep may have been read under other settings, and an offer is compared when it arrives.
 func (d *Delivery) deliveredHash() uint64 {
-	rereadable := d.origin.Retains() && d.cfg.Claims.Location == ""
+	rereadable := d.origin.Retains() && d.job.Kind != items.Pushed && d.cfg.Claims.Location == ""
 	if fate := d.fate.current(); rereadable && fate.GetLikeness() == 0 {
 		return fate.GetContent()
 	}

@@ -84,7 +84,6 @@ func (m *Machine) begin(c items.Candidate) bool {
 		job.Fate = k.fate
 		job.InDoubt = k.inDoubt
 		job.RepeatNoticed = k.repeatNoticed
-		job.First = k.first
 	} else {
 		job.InDoubt = m.cfg.Store.Has(key) && !m.Store.unsent[key] // a previous owner's intent may have committed without a reply
 		job.InGap = m.Gap.covers(c)
@@ -170,9 +169,6 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	if k != nil && k.unsent {
 		k.unsent = !k.fate.HasUnconfirmedSend()
 		m.Fates.counts.update(key, k)
-	}
-	if k != nil && k.first == (items.Sample{}) {
-		k.first = o.Created
 	}
 	if k != nil && o.RepeatNoticed {
 		k.repeatNoticed = true

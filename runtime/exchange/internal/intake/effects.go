@@ -27,10 +27,10 @@ type (
 	ResumeRepeated struct{ items.Job }
 	// RepeatRefusal gives a repeated request its negative reply, without starting a delivery.
 	RepeatRefusal struct{ items.Job }
-	// ReportAmbiguous records a notice about a repeated request. Requests.Reported must follow, unless
-	// that fails or the handler has changed.
-	ReportAmbiguous struct {
-		items.Candidate
+	// CheckRepeat refuses a request that only looks like a repeat, or records a notice if that is unclear.
+	// Requests.Checked must follow, unless it was refused, the notice has failed or the handler has changed.
+	CheckRepeat struct {
+		items.Job
 		MessageID string
 	}
 	// RecordConflict adds a request whose key belongs to another message to the history.
@@ -74,27 +74,27 @@ type (
 	Drained struct{}
 )
 
-func (Start) effect()           {}
-func (Lock) effect()            {}
-func (StoreRequest) effect()    {}
-func (ResumeRepeated) effect()  {}
-func (RepeatRefusal) effect()   {}
-func (ReportAmbiguous) effect() {}
-func (RecordConflict) effect()  {}
-func (SenderLeft) effect()      {}
-func (Reclaim) effect()         {}
-func (Inherit) effect()         {}
-func (EndRecall) effect()       {}
-func (MarkOvertaken) effect()   {}
-func (Send) effect()            {}
-func (Proceed) effect()         {}
-func (Resume) effect()          {}
-func (WakeAt) effect()          {}
-func (CountActive) effect()     {}
-func (Park) effect()            {}
-func (Missing) effect()         {}
-func (Surveyed) effect()        {}
-func (Recall) effect()          {}
-func (Reschedule) effect()      {}
-func (Drain) effect()           {}
-func (Drained) effect()         {}
+func (Start) effect()          {}
+func (Lock) effect()           {}
+func (StoreRequest) effect()   {}
+func (ResumeRepeated) effect() {}
+func (RepeatRefusal) effect()  {}
+func (CheckRepeat) effect()    {}
+func (RecordConflict) effect() {}
+func (SenderLeft) effect()     {}
+func (Reclaim) effect()        {}
+func (Inherit) effect()        {}
+func (EndRecall) effect()      {}
+func (MarkOvertaken) effect()  {}
+func (Send) effect()           {}
+func (Proceed) effect()        {}
+func (Resume) effect()         {}
+func (WakeAt) effect()         {}
+func (CountActive) effect()    {}
+func (Park) effect()           {}
+func (Missing) effect()        {}
+func (Surveyed) effect()       {}
+func (Recall) effect()         {}
+func (Reschedule) effect()     {}
+func (Drain) effect()          {}
+func (Drained) effect()        {}

@@ -50,7 +50,6 @@ type knownItem struct {
 	beforeDiscard   *pb.Fate // the previous fate of a discarded item, if this node has seen it
 	overtaken       bool     // a newer version of its record has started before it
 	counted         countedAs
-	first           items.Sample // see items.Job
 	// entry is the listing entry of a suspended item; see rememberEntry.
 	entry *adapterpb.Item
 }
@@ -78,9 +77,6 @@ func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool, now time.Time) *kn
 	if k == nil {
 		k = &knownItem{}
 		t.byKey[key] = k
-	}
-	if k.fate.GetMessageId() != f.GetMessageId() {
-		k.first = items.Sample{}
 	}
 	k.noteState(f.GetState())
 	k.overtaken = k.overtaken && isUndelivered(f)

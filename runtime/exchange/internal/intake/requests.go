@@ -33,24 +33,13 @@ type requests struct {
 func (r *requests) requested(o *adapterpb.Offer) {
 	c := items.Candidate{Item: o.GetItem(), Content: o.GetContent(), Kind: items.Awaited, Offered: r.cfg.Now()}
 	c.Deadline = c.Offered.Add(time.Duration(o.GetTimeoutMs()) * time.Millisecond)
-	// Other repeats get a delivery, which reports the doubt.
-	doubtful := r.isAccepted(c.Key()) && c.IsDoubtfulRepeat(r.firstSample(c.Key()))
+	// Other repeats get a delivery, which compares their content.
+	doubtful := r.isAccepted(c.Key()) && items.LacksFingerprint(c.Item)
 	r.admit(c, doubtful || c.Item.GetRequest().GetAmbiguous())
 }
 
-// firstSample returns the sample of the stored request with a key.
-func (r *requests) firstSample(key string) items.Sample {
-	if f := r.flights.byKey[key]; f != nil {
-		return f.Sample()
-	}
-	if k := r.fates.byKey[key]; k != nil {
-		return k.first
-	}
-	return items.Sample{}
-}
-
-// Reported continues with a request after ReportAmbiguous.
-func (r *requests) Reported(c items.Candidate) { r.admit(c, false) }
+// Checked continues with a request after CheckRepeat.
+func (r *requests) Checked(c items.Candidate) { r.admit(c, false) }
 
 func (r *requests) admit(c items.Candidate, ambiguous bool) {
 	key := c.Key()
@@ -62,7 +51,7 @@ func (r *requests) admit(c items.Candidate, ambiguous bool) {
 	case r.holds.draining:
 		r.refuse(c, items.ErrDraining.Error())
 	case ambiguous && repeated && r.fates.isSafe(key):
-		r.emit(ReportAmbiguous{c, id}) // before the answer, which lets the sender consume it
+		r.emit(CheckRepeat{items.Job{Candidate: c, Fate: fate}, id}) // before the answer, which lets the sender consume it
 	case r.isPastReply(key) && sameContent:
 		r.emit(RepeatRefusal{items.Job{Candidate: c, Fate: fate}})
 	case r.cfg.isShared(): // the fate is known only once the key is locked

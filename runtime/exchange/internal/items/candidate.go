@@ -103,8 +103,6 @@ type Job struct {
 	Resubmitted bool
 	// Reached lists the ports that may have the discarded message that ReplaceItem replaces.
 	Reached []string
-	// First is the sample of the offer that created the fate, if this owner has seen it.
-	First Sample
 	// RepeatNoticed means that a repeat of the message has a notice, so further ones need none.
 	RepeatNoticed bool
 	// Backlog means that other items are waiting or in flight.
@@ -131,8 +129,6 @@ type Outcome struct {
 	Behind bool
 	// Confirmed means that the job ran to its end, so a broker has confirmed the verdict.
 	Confirmed bool
-	// Created is the sample of the offer, if the job has created its message.
-	Created Sample
 	// RepeatNoticed means that the job has reported a repeat in a notice.
 	RepeatNoticed bool
 }
