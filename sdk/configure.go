@@ -107,7 +107,7 @@ func (o *opening) run() {
 
 // readyOf tells the runtime which endpoints were rejected, and what each send port supports.
 func readyOf(all ...*opening) *adapterpb.Ready {
-	r := &adapterpb.Ready{Reconfigurable: true}
+	r := &adapterpb.Ready{Reconfigurable: true, Confirms: true}
 	for _, o := range all {
 		name := o.config.GetName()
 		if o.err != nil {

@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -20,6 +21,7 @@ type faultyListener struct {
 	io.Closer
 	defect string
 	shared sdk.Buffer
+	count  atomic.Int64
 }
 
 func withDefect(defect string) sdk.Adapter {
@@ -67,6 +69,8 @@ func (f *faultyListener) serve(conn net.Conn) {
 	case "shared buffer":
 		request.Content = &f.shared
 		f.shared.Truncate(0)
+	case "counter":
+		request.Key = fmt.Sprint(f.count.Add(1))
 	case "one key":
 		request.Key = "acme"
 		request.Fingerprint = []byte("acme")
@@ -90,6 +94,7 @@ func TestListenerChecksFindDefects(t *testing.T) {
 		"no Begin":               {"finishes requests that have begun", "did not wait"},
 		"shared buffer":          {"keeps requests apart", "the request has"},
 		"one key":                {"keeps requests apart", "the same key"},
+		"counter":                {"keeps requests apart", "after a restart"},
 		"cut upload":             {"submits no cut upload", "was cut"},
 		"confirms undecided":     {"confirms only accepted requests", "undecided"},
 		"confirms in-progress":   {"confirms no request in progress", "in-progress"},

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -38,6 +37,7 @@ type polled struct {
 	inOrder           bool // see Env.Ordered
 
 	pollCh      chan struct{}
+	confirmCh   chan struct{}
 	positionCh  chan *adapterpb.SetPosition
 	changedCh   chan struct{} // see Env.Changed
 	sourceErrCh chan error    // receives Disconnected errors from reads and settles
@@ -62,10 +62,10 @@ type polled struct {
 	complete bool
 	// settled holds the keys settled since the current listing began. It is nil between listings.
 	settled map[string]bool
-	// removed holds the versions of the items settled since the previous listing, by key. If the
-	// source still lists one, it is offered without waiting for Item.StableFor, so that the runtime
+	// removed holds the settled items whose removal the source may still undo, by key. If the
+	// source lists one, it is offered without waiting for Item.StableFor, so that the runtime
 	// recognizes it instead of delivering it again.
-	removed map[string]string
+	removed map[string]removedItem
 	// awaiting is the number of settles waiting for a new listing.
 	awaiting int
 	// active is the number of items being read or settled, including those waiting for a slot.
@@ -115,11 +115,12 @@ func newPolled(e *endpoint, src PolledSource, c *adapterpb.Endpoint) *polled {
 		src:         src,
 		every:       time.Duration(max(0, c.GetPollEveryMs())) * time.Millisecond,
 		pollCh:      make(chan struct{}, 1),
+		confirmCh:   make(chan struct{}, 1),
 		positionCh:  make(chan *adapterpb.SetPosition, 1),
 		sourceErrCh: make(chan error, 1),
 		items:       map[string]*entry{},
 		listedCh:    make(chan struct{}),
-		removed:     map[string]string{},
+		removed:     map[string]removedItem{},
 		settleErrs:  map[string]error{},
 	}
 	if b, ok := src.(Batcher); ok {
@@ -186,6 +187,9 @@ func (l *polled) run() {
 			continue
 		case m := <-l.positionCh:
 			l.emit(positionSet(m, l.setPosition(m.GetPosition())))
+			continue
+		case <-l.confirmCh:
+			l.confirmRemovals()
 			continue
 		case <-l.changedCh:
 			pollsPeriodically := !paused && l.every != 0
@@ -420,7 +424,7 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 		case e == nil:
 			e = &entry{key: key, since: now}
 			e.mayHaveFate = l.lastFullListing == 0 || l.truncated
-			if version, ok := l.removed[key]; ok && version == it.Version {
+			if r, ok := l.removed[key]; ok && r.version == it.Version {
 				e.since = time.Time{} // just settled, so already stable; see polled.removed
 			}
 			l.items[key] = e
@@ -458,7 +462,7 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 		}
 	}
 	m.offer = append(m.offer, l.sweepUnlistedLocked(started, now)...)
-	maps.DeleteFunc(l.removed, func(key, _ string) bool { return !l.settled[key] })
+	l.forgetRemovedLocked(started)
 	l.lastListing = l.listingsStarted
 	l.truncated = truncated
 	if !truncated {

@@ -153,9 +153,7 @@ func (s *session) handle(m *adapterpb.ToAdapter) error {
 	case *adapterpb.ToAdapter_FinishRequests:
 		s.finishRequests(k.FinishRequests)
 	case *adapterpb.ToAdapter_Poll:
-		if l := s.location(k.Poll.GetLocation()); l != nil {
-			l.poll()
-		}
+		s.poll(k.Poll)
 	case *adapterpb.ToAdapter_Pause:
 		if l := s.location(k.Pause.GetLocation()); l != nil {
 			l.pause(k.Pause.GetPaused())
@@ -216,6 +214,15 @@ func (s *session) errNoEndpoint(id endpointID) error {
 
 func (s *session) errNoLocation(name string) error { return s.errNoEndpoint(endpointID{name, true}) }
 func (s *session) errNoPort(name string) error     { return s.errNoEndpoint(endpointID{name, false}) }
+
+func (s *session) poll(m *adapterpb.Poll) {
+	l := s.location(m.GetLocation())
+	if p, ok := l.(*polled); ok && m.GetConfirm() {
+		notify(p.confirmCh)
+	} else if l != nil {
+		l.poll()
+	}
+}
 
 func (s *session) take(t *adapterpb.Take) {
 	if l := s.holder(t.GetLocation(), t.GetKey()); l != nil {

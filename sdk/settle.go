@@ -202,7 +202,7 @@ func (l *polled) answerSettle(key string, err error) {
 		if done && !e.item.Kept {
 			delete(l.items, key)
 			if err == nil {
-				l.removed[key] = e.item.Version
+				l.removed[key] = removedItem{e.item.Version, time.Now()}
 			}
 			if l.settled != nil {
 				// The listing in progress may have seen the item, and must not offer it again.

@@ -74,7 +74,7 @@ func (r *receiver) handle(link Link, msg *adapterpb.FromAdapter) {
 		r.tasks.start(r.checkpoint.answer(link, msg.GetCheckpoint()))
 	case msg.GetPositionSet() != nil:
 		r.checkpoint.positionSet(msg.GetPositionSet())
-	case msg.GetListing() != nil && r.files != nil:
+	case msg.GetListing() != nil && r.files != nil && !msg.GetListing().GetConfirming():
 		r.files.Listed(msg.GetListing())
 	}
 	m.Handle(msg)

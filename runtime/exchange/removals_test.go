@@ -115,6 +115,49 @@ func TestRemovalThatAPowerCutUndoesIsNotDeliveredAgain(t *testing.T) {
 	})
 }
 
+func TestRemovalIsConfirmedWithoutAnotherPoll(t *testing.T) {
+	for name, c := range map[string]struct {
+		answers, undone      bool
+		requests, deliveries int
+	}{
+		"gone":                  {answers: true, requests: 1, deliveries: 2},
+		"undone by a power cut": {answers: true, undone: true, requests: 1, deliveries: 1},
+		"server closed":         {requests: 5, deliveries: 1},
+	} {
+		inBothModes(t, func(t *testing.T, w *world, _ *Exchange, s *source) {
+			w.mu.Lock()
+			s.confirms = c.answers
+			w.mu.Unlock()
+			s.listEvery(time.Second, 1)
+			w.put("two", "arrives between the polls")
+			if c.undone {
+				w.put("one", "content of one")
+			}
+			time.Sleep(24 * time.Hour)
+			w.mu.Lock()
+			requests := s.confirmations
+			delete(w.items, "two")
+			w.mu.Unlock()
+			w.put("one", "content of one")
+			s.listEvery(time.Second, 1)
+			if got := w.contents("out"); len(got) != c.deliveries || requests != c.requests {
+				t.Errorf("%s: delivered %q after %d confirming requests, want %d after %d", name, got, requests, c.deliveries, c.requests)
+			}
+		})
+	}
+}
+
+func TestFrequentPollsNeedNoConfirmation(t *testing.T) {
+	inBothModes(t, func(t *testing.T, w *world, _ *Exchange, s *source) {
+		s.listEvery(30*time.Second, 10)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if s.confirmations > 0 {
+			t.Errorf("got %d confirming requests", s.confirmations)
+		}
+	})
+}
+
 func TestRemovalIsForgottenAtTheFirstListingAfterTheGracePeriod(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world, _ *Exchange, s *source) {
 		s.listEvery(time.Second, 4)

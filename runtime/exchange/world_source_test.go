@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -20,6 +21,9 @@ type source struct {
 	once    sync.Once
 	done    chan struct{}
 	settled map[string]bool // the settled parts of a mail
+	// confirms makes it answer Poll.confirm, and confirmations counts those. The world's lock guards both.
+	confirms      bool
+	confirmations int
 }
 
 func (s *source) Done() <-chan struct{} { return s.done }
@@ -50,7 +54,12 @@ func (s *source) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	case *adapterpb.ToAdapter_Pause:
 		s.w.told = append(s.w.told, fmt.Sprintf("pause %v", k.Pause.GetPaused()))
 	case *adapterpb.ToAdapter_Poll:
-		s.w.told = append(s.w.told, "poll")
+		if !k.Poll.GetConfirm() {
+			s.w.told = append(s.w.told, "poll")
+		} else if s.confirmations++; s.confirms {
+			l := &adapterpb.Listing{Location: "in", Confirming: true, Final: true, UnstableKeys: slices.Collect(maps.Keys(s.w.items))}
+			answer = &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: l}}
+		}
 	}
 	reading := s.w.reading
 	s.w.mu.Unlock()

@@ -25,6 +25,9 @@ import (
 // context with a deadline, because an adapter that is blocked writing may not be reading either.
 // Only the handler itself sends Lease, Ping and Configure.
 func (h *Handler) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
+	if m.GetPoll().GetConfirm() && !h.Ready().GetConfirms() {
+		return nil // the adapter would take it for an ordinary poll
+	}
 	queue := h.content
 	switch m.GetKind().(type) {
 	case *adapterpb.ToAdapter_Send, *adapterpb.ToAdapter_Probe, *adapterpb.ToAdapter_Publish:

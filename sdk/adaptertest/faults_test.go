@@ -182,6 +182,8 @@ func (p *pooled) List(ctx context.Context) (items []sdk.Item, err error) {
 		switch p.Broken {
 		case "key without version":
 			key = fmt.Sprint(r.Name, "|", r.Size)
+		case "key is the position":
+			key = fmt.Sprint(i)
 		case "key with node":
 			key += p.node
 		case "key with position":
@@ -449,6 +451,7 @@ func TestKitFindsPlantedBugs(t *testing.T) {
 		{"polled", "lists one page", "lists every item", timesOut},
 		{"polled", "lists archived rows", settled, "still listed"},
 		{"polled", "key without version", rewrite, timesOut},
+		{"polled", "key is the position", "keys are not reused", "had before"},
 		{"polled", "key with node", "keys outlive a restart", "after a restart"},
 		{"polled", "key with position", "settle takes only what was delivered", "do not use positions"},
 		{"polled", "any read error is gone", outage, "open returned Gone"},

@@ -3005,8 +3005,10 @@ type Ready struct {
 	Reopens bool `protobuf:"varint,13,opt,name=reopens,proto3" json:"reopens,omitempty"`
 	// Locations that answer FinishRequests.
 	RequestFinishers []string `protobuf:"bytes,14,rep,name=request_finishers,json=requestFinishers,proto3" json:"request_finishers,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The adapter supports Poll.confirm.
+	Confirms      bool `protobuf:"varint,15,opt,name=confirms,proto3" json:"confirms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Ready) Reset() {
@@ -3107,6 +3109,13 @@ func (x *Ready) GetRequestFinishers() []string {
 		return x.RequestFinishers
 	}
 	return nil
+}
+
+func (x *Ready) GetConfirms() bool {
+	if x != nil {
+		return x.Confirms
+	}
+	return false
 }
 
 // Open adds an endpoint to a running handler. No endpoint of this name and side is open.
@@ -3566,8 +3575,11 @@ func (x *Lease) GetMaskingNames() []string {
 
 // Poll asks a polled source to list now, even while it is paused.
 type Poll struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	// The runtime only wants to see which items are gone. Answer with a Listing that has confirming, or
+	// not at all, and leave the schedule and the state as they are. Sent only after Ready.confirms.
+	Confirm       bool `protobuf:"varint,2,opt,name=confirm,proto3" json:"confirm,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3607,6 +3619,13 @@ func (x *Poll) GetLocation() string {
 		return x.Location
 	}
 	return ""
+}
+
+func (x *Poll) GetConfirm() bool {
+	if x != nil {
+		return x.Confirm
+	}
+	return false
 }
 
 // Pause pauses or resumes a location. While paused, a polled source lists only on
@@ -4236,7 +4255,9 @@ type Listing struct {
 	// does not take them, and does not treat them as gone. Allowed only with Configure.unstable_keys.
 	UnstableKeys []string `protobuf:"bytes,6,rep,name=unstable_keys,json=unstableKeys,proto3" json:"unstable_keys,omitempty"`
 	// With final: the source has further items that it has never listed. They follow in later listings.
-	More          bool `protobuf:"varint,20,opt,name=more,proto3" json:"more,omitempty"`
+	More bool `protobuf:"varint,20,opt,name=more,proto3" json:"more,omitempty"`
+	// The listing answers Poll.confirm. It has the keys of all items, as unstable_keys.
+	Confirming    bool `protobuf:"varint,21,opt,name=confirming,proto3" json:"confirming,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4316,6 +4337,13 @@ func (x *Listing) GetUnstableKeys() []string {
 func (x *Listing) GetMore() bool {
 	if x != nil {
 		return x.More
+	}
+	return false
+}
+
+func (x *Listing) GetConfirming() bool {
+	if x != nil {
+		return x.Confirming
 	}
 	return false
 }
@@ -7889,7 +7917,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x0econfined_paths\x18\v \x03(\tR\rconfinedPaths\x12!\n" +
 	"\fholds_claims\x18\f \x01(\bR\vholdsClaims\x12\x1d\n" +
 	"\n" +
-	"multi_node\x18\r \x01(\bR\tmultiNode\"\x89\x03\n" +
+	"multi_node\x18\r \x01(\bR\tmultiNode\"\xa5\x03\n" +
 	"\x05Ready\x12>\n" +
 	"\brejected\x18\x01 \x03(\v2\".fairlead.adapter.v1.EndpointStateR\brejected\x12\x1c\n" +
 	"\tfollowers\x18\x02 \x03(\tR\tfollowers\x12\x18\n" +
@@ -7902,7 +7930,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"interfaces\x12/\n" +
 	"\x13connection_checkers\x18\f \x03(\tR\x12connectionCheckers\x12\x18\n" +
 	"\areopens\x18\r \x01(\bR\areopens\x12+\n" +
-	"\x11request_finishers\x18\x0e \x03(\tR\x10requestFinishers\"A\n" +
+	"\x11request_finishers\x18\x0e \x03(\tR\x10requestFinishers\x12\x1a\n" +
+	"\bconfirms\x18\x0f \x01(\bR\bconfirms\"A\n" +
 	"\x04Open\x129\n" +
 	"\bendpoint\x18\x01 \x01(\v2\x1d.fairlead.adapter.v1.EndpointR\bendpoint\"p\n" +
 	"\x06Opened\x12\x1a\n" +
@@ -7930,9 +7959,10 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05Lease\x12\x1f\n" +
 	"\vdeadline_ns\x18\x01 \x01(\x03R\n" +
 	"deadlineNs\x12#\n" +
-	"\rmasking_names\x18\x02 \x03(\tR\fmaskingNames\"\"\n" +
+	"\rmasking_names\x18\x02 \x03(\tR\fmaskingNames\"<\n" +
 	"\x04Poll\x12\x1a\n" +
-	"\blocation\x18\x01 \x01(\tR\blocation\";\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x18\n" +
+	"\aconfirm\x18\x02 \x01(\bR\aconfirm\";\n" +
 	"\x05Pause\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\"6\n" +
@@ -7991,7 +8021,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a:\n" +
 	"\fSummaryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfb\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x02\n" +
 	"\aListing\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12/\n" +
 	"\x05items\x18\x02 \x03(\v2\x19.fairlead.adapter.v1.ItemR\x05items\x12\x14\n" +
@@ -7999,7 +8029,10 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\theld_back\x18\x04 \x03(\v2\x19.fairlead.adapter.v1.ItemR\bheldBack\x12\x1c\n" +
 	"\ttruncated\x18\x05 \x01(\bR\ttruncated\x12#\n" +
 	"\runstable_keys\x18\x06 \x03(\tR\funstableKeys\x12\x12\n" +
-	"\x04more\x18\x14 \x01(\bR\x04more\"|\n" +
+	"\x04more\x18\x14 \x01(\bR\x04more\x12\x1e\n" +
+	"\n" +
+	"confirming\x18\x15 \x01(\bR\n" +
+	"confirming\"|\n" +
 	"\n" +
 	"Checkpoint\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x0e\n" +

@@ -559,7 +559,8 @@ class Listeners(_message.Message):
     def __init__(self, deployed: _Optional[_Iterable[_Union[Listener, _Mapping]]] = ...) -> None: ...
 
 class Listing(_message.Message):
-    __slots__ = ["final", "held_back", "items", "location", "more", "truncated", "unstable_keys"]
+    __slots__ = ["confirming", "final", "held_back", "items", "location", "more", "truncated", "unstable_keys"]
+    CONFIRMING_FIELD_NUMBER: _ClassVar[int]
     FINAL_FIELD_NUMBER: _ClassVar[int]
     HELD_BACK_FIELD_NUMBER: _ClassVar[int]
     ITEMS_FIELD_NUMBER: _ClassVar[int]
@@ -567,6 +568,7 @@ class Listing(_message.Message):
     MORE_FIELD_NUMBER: _ClassVar[int]
     TRUNCATED_FIELD_NUMBER: _ClassVar[int]
     UNSTABLE_KEYS_FIELD_NUMBER: _ClassVar[int]
+    confirming: bool
     final: bool
     held_back: _containers.RepeatedCompositeFieldContainer[Item]
     items: _containers.RepeatedCompositeFieldContainer[Item]
@@ -574,7 +576,7 @@ class Listing(_message.Message):
     more: bool
     truncated: bool
     unstable_keys: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, location: _Optional[str] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., final: bool = ..., held_back: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., truncated: bool = ..., unstable_keys: _Optional[_Iterable[str]] = ..., more: bool = ...) -> None: ...
+    def __init__(self, location: _Optional[str] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., final: bool = ..., held_back: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., truncated: bool = ..., unstable_keys: _Optional[_Iterable[str]] = ..., more: bool = ..., confirming: bool = ...) -> None: ...
 
 class Mark(_message.Message):
     __slots__ = ["action", "call", "marker", "port", "receipt"]
@@ -709,10 +711,12 @@ class Ping(_message.Message):
     def __init__(self, number: _Optional[int] = ...) -> None: ...
 
 class Poll(_message.Message):
-    __slots__ = ["location"]
+    __slots__ = ["confirm", "location"]
+    CONFIRM_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
+    confirm: bool
     location: str
-    def __init__(self, location: _Optional[str] = ...) -> None: ...
+    def __init__(self, location: _Optional[str] = ..., confirm: bool = ...) -> None: ...
 
 class Pong(_message.Message):
     __slots__ = ["metrics", "number"]
@@ -830,9 +834,10 @@ class Reading(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., part: _Optional[_Union[Part, _Mapping]] = ..., available: _Optional[int] = ...) -> None: ...
 
 class Ready(_message.Message):
-    __slots__ = ["ahead_stagers", "batch_stagers", "connection_checkers", "followers", "interfaces", "reconfigurable", "rejected", "reopens", "request_finishers", "stagers"]
+    __slots__ = ["ahead_stagers", "batch_stagers", "confirms", "connection_checkers", "followers", "interfaces", "reconfigurable", "rejected", "reopens", "request_finishers", "stagers"]
     AHEAD_STAGERS_FIELD_NUMBER: _ClassVar[int]
     BATCH_STAGERS_FIELD_NUMBER: _ClassVar[int]
+    CONFIRMS_FIELD_NUMBER: _ClassVar[int]
     CONNECTION_CHECKERS_FIELD_NUMBER: _ClassVar[int]
     FOLLOWERS_FIELD_NUMBER: _ClassVar[int]
     INTERFACES_FIELD_NUMBER: _ClassVar[int]
@@ -843,6 +848,7 @@ class Ready(_message.Message):
     STAGERS_FIELD_NUMBER: _ClassVar[int]
     ahead_stagers: _containers.RepeatedScalarFieldContainer[str]
     batch_stagers: _containers.RepeatedScalarFieldContainer[str]
+    confirms: bool
     connection_checkers: _containers.RepeatedScalarFieldContainer[str]
     followers: _containers.RepeatedScalarFieldContainer[str]
     interfaces: _containers.RepeatedScalarFieldContainer[str]
@@ -851,7 +857,7 @@ class Ready(_message.Message):
     reopens: bool
     request_finishers: _containers.RepeatedScalarFieldContainer[str]
     stagers: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ..., stagers: _Optional[_Iterable[str]] = ..., reconfigurable: bool = ..., batch_stagers: _Optional[_Iterable[str]] = ..., ahead_stagers: _Optional[_Iterable[str]] = ..., interfaces: _Optional[_Iterable[str]] = ..., connection_checkers: _Optional[_Iterable[str]] = ..., reopens: bool = ..., request_finishers: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ..., stagers: _Optional[_Iterable[str]] = ..., reconfigurable: bool = ..., batch_stagers: _Optional[_Iterable[str]] = ..., ahead_stagers: _Optional[_Iterable[str]] = ..., interfaces: _Optional[_Iterable[str]] = ..., connection_checkers: _Optional[_Iterable[str]] = ..., reopens: bool = ..., request_finishers: _Optional[_Iterable[str]] = ..., confirms: bool = ...) -> None: ...
 
 class Recall(_message.Message):
     __slots__ = ["key", "location"]

@@ -67,6 +67,10 @@ func (s *listing) has(key string) bool {
 
 // listed adds one chunk of a listing.
 func (m *Machine) listed(l *adapterpb.Listing) {
+	if l.GetConfirming() {
+		m.Expiries.expireNext(m.Removals.confirmed(l))
+		return
+	}
 	s := m.Listing
 	if s.keys == nil {
 		s.keys = map[string]uint64{}

@@ -27,7 +27,8 @@ type removals struct {
 
 	byKey map[string]*removal
 	// failed summarizes the items that the source has kept.
-	failed apitypes.Left
+	failed  apitypes.Left
+	confirm confirmation
 }
 
 type removal struct {
@@ -92,6 +93,7 @@ func (t *removals) drop(key string, expirable []string) []string {
 // listed applies a complete listing.
 func (t *removals) listed(has func(key string) bool, now time.Time) (expirable []string) {
 	t.failed = apitypes.Left{}
+	t.confirm.quietSince = now
 	for key, r := range t.byKey {
 		if has(key) {
 			r.absent = 0
@@ -148,6 +150,8 @@ func (t *removals) of(key string) *removal {
 // Removed starts tracking an item whose removal the source has confirmed.
 func (t *removals) Removed(key string, content uint64) {
 	t.byKey[key] = &removal{settled: t.cfg.Now(), content: content}
+	t.confirm.quietSince = t.cfg.Now()
+	t.confirm.attempts = 0
 }
 
 // RemovedContent returns the hash of a settled item's content, or 0.

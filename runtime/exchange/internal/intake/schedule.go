@@ -73,11 +73,15 @@ func (m *Machine) Schedule() (requests []*adapterpb.ToAdapter, next time.Duratio
 		s.poll.request(now)
 		requests = append(requests, items.Poll(m.cfg.Name))
 	}
+	confirm, confirmAt := m.requestConfirmation(now)
+	if confirm != nil {
+		requests = append(requests, confirm)
+	}
 	next = maxSchedulerSleep
 	if watch {
 		next = outageCheckInterval
 	}
-	for _, t := range []time.Time{change, s.times.at, s.times.again} {
+	for _, t := range []time.Time{change, s.times.at, s.times.again, confirmAt} {
 		if !t.IsZero() {
 			next = min(next, max(t.Sub(now), time.Millisecond))
 		}
