@@ -22,7 +22,7 @@ type settings struct {
 	Properties map[string]string `json:"properties,omitempty" jsonschema_description:"Values to extract, by name. Each sets the property custom.NAME. A value is an XPath, a JSON path, a CSV column's name or number, an EDI element such as BEG03, or an HL7 field such as PID-3.1."`
 	Required   []string          `json:"required,omitempty" jsonschema_description:"Names under properties whose value must be present and not empty. Other missing values leave their property unset."`
 	Namespaces map[string]string `json:"namespaces,omitempty" jsonschema_description:"For XML: namespace URIs, by the prefix that the XPaths use."`
-	HeadOnly   bool              `json:"head_only,omitempty" jsonschema_description:"For XML: evaluate XPaths on the first 1 MiB only, to read the header of a document of any size. For CSV: use the first record, even if others have different values."`
+	HeadOnly   bool              `json:"head_only,omitempty" jsonschema_description:"For XML: evaluate XPaths on the first 1 MiB only, to read the header of a document of any size. For CSV, X12 and EDIFACT: use the first record or message, even if others have different values."`
 	csvfile.Settings
 }
 
@@ -38,7 +38,7 @@ func Step() sdk.StepType {
 // Validate checks the settings and compiles the expressions.
 func (s settings) Validate() error {
 	err := formats.Check(s.Format, []string{"xml", "json", "csv", "x12", "edifact", "hl7"}, s.Settings,
-		formats.Only("namespaces", len(s.Namespaces) > 0, "xml"), formats.Only("head_only", s.HeadOnly, "xml", "csv"))
+		formats.Only("namespaces", len(s.Namespaces) > 0, "xml"), formats.Only("head_only", s.HeadOnly, "xml", "csv", "x12", "edifact"))
 	if err == nil {
 		_, err = newStep(s)
 	}
