@@ -73,10 +73,25 @@ var defaultChanges = []defaultChange{
 	},
 	{
 		since: "0.9", subject: "Mappings", isStep: true,
-		text: "An object's values come in written order, so a header made with keys needs the values as .[keys[]]. A search without exactly one result, and text used as a number, suspend the message. Try real messages with the new `fairlead test step`.",
+		text:    "An object's values come in written order, so a header made with keys needs the values as .[keys[]]. A search without exactly one result, and text used as a number, suspend the message. Try real messages with the new `fairlead test step`.",
+		affects: func(e previewedEndpoint) bool { return e.hasStep("transform") },
+	},
+	{
+		since: "0.9", subject: "Records and cells", isStep: true,
+		text: "Unlisted trailers, undeclared XML prefixes, records that differ in an extracted value, hidden or merged cells, and formulas in CSV suspend their message. Try real messages with the new `fairlead test step`.",
 		affects: func(e previewedEndpoint) bool {
-			return slices.ContainsFunc(e.steps, func(s config.Step) bool { return s.Step == "transform" })
+			return e.hasStep("split", "convert", "extract", "xlsx") || e.uses("sql") && e.text("format") == "csv"
 		},
+	},
+	{
+		since: "0.9", subject: "Character sets", isStep: true,
+		text:    "Text that contradicts its character set suspends its message. Set encoding if X12, EDIFACT or HL7 has accents that are neither UTF-8 nor declared, and send no UTF-8 to a step that expects another set.",
+		affects: previewedEndpoint.readsLegacyText,
+	},
+	{
+		since: "0.9", subject: "SQL values", isStep: true,
+		text:    "A value that the server would round, a date such as 03/04/2027, or a time whose zone would be dropped suspends its message. Use ROUND, state the date's order, or declare the time as instant.",
+		affects: func(e previewedEndpoint) bool { return e.sends && e.uses("sql") && e.text("driver") != "sqlite" },
 	},
 	{
 		since: "0.9", subject: "Unencrypted logins", isStep: true,

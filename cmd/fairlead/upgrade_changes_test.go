@@ -3,6 +3,8 @@ package main
 import (
 	"slices"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 func TestPreviewNamesOnlyTheEndpointsThatANewDefaultStops(t *testing.T) {
@@ -29,8 +31,10 @@ func TestPreviewNamesOnlyTheEndpointsThatANewDefaultStops(t *testing.T) {
 		{location("queue", properties{"broker": "amqps://mq", "password": "p"}), ""},
 		{location("pop3", properties{"part_names": []any{"*.pdf"}}), "Skipped attachments"},
 		{location("imap", properties{"part_names": []any{"*.pdf"}}), ""},
-		{port("sql", properties{"statement": "update invoices set paid = 1"}), "Updates of no row"},
-		{port("sql", properties{"statement": "insert into invoices (updated_at) values (:at)"}), ""},
+		{port("sql", properties{"driver": "sqlite", "statement": "update invoices set paid = 1"}), "Updates of no row"},
+		{port("sql", properties{"statement": "insert into invoices (updated_at) values (:at)"}), "SQL values"},
+		{previewedEndpoint{steps: []config.Step{{Step: "xlsx"}}}, "Records and cells"},
+		{previewedEndpoint{steps: []config.Step{{Step: "xslt", With: properties{"encoding": "latin1"}}}}, "Character sets"},
 		{location("http-poll", properties{"records": "$.orders", "paging": properties{"by": "link"}}), "Changed records"},
 	} {
 		var got []string

@@ -24,6 +24,17 @@ type previewedEndpoint struct {
 func (e previewedEndpoint) uses(adapters ...string) bool { return slices.Contains(adapters, e.adapter) }
 func (e previewedEndpoint) sets(property string) bool    { return e.properties[property] != nil }
 
+func (e previewedEndpoint) hasStep(names ...string) bool {
+	return slices.ContainsFunc(e.steps, func(s config.Step) bool { return slices.Contains(names, s.Step) })
+}
+
+func (e previewedEndpoint) readsLegacyText() bool {
+	return slices.ContainsFunc(e.steps, func(s config.Step) bool {
+		isEDI := func(key string) bool { return slices.Contains([]any{"x12", "edifact", "hl7"}, s.With[key]) }
+		return s.With["encoding"] != nil || s.Step == "charset" || isEDI("format") || isEDI("from")
+	})
+}
+
 func (e previewedEndpoint) hasDefaultWait() bool {
 	return !e.sends && !e.setsAny("stable_for", "max_write_pause", "done_file")
 }
