@@ -1,6 +1,7 @@
 package kept
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -9,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -168,6 +170,28 @@ func readHeader(path string) (*header, error) {
 
 // decodeHeader decodes the output of encodeHeader. path is only used in errors.
 func decodeHeader(path string, b []byte) (*header, error) {
+	text, err := verifyHeader(path, b)
+	if err != nil {
+		return nil, err
+	}
+	return parseHeader(path, text)
+}
+
+// decodeMetadata is like decodeHeader, but omits Content, which would take most of the time.
+func decodeMetadata(path string, b []byte) (*header, error) {
+	text, err := verifyHeader(path, b)
+	if err != nil {
+		return nil, err
+	}
+	if before, rest, ok := bytes.Cut(text, []byte(`,"Content":"`)); ok { // quotes in strings are escaped
+		_, after, _ := bytes.Cut(rest, []byte(`"`))
+		text = slices.Concat(before, after)
+	}
+	return parseHeader(path, text)
+}
+
+// verifyHeader checks the checksum, and returns the text after it.
+func verifyHeader(path string, b []byte) ([]byte, error) {
 	const digits = 2 * sha256.Size
 	if len(b) <= digits {
 		return nil, fmt.Errorf("%s is truncated", path)
@@ -176,6 +200,10 @@ func decodeHeader(path string, b []byte) (*header, error) {
 	if sum := sha256.Sum256(text); hex.EncodeToString(sum[:]) != string(b[:digits]) {
 		return nil, fmt.Errorf("%s is corrupt: SHA-256 mismatch", path)
 	}
+	return text, nil
+}
+
+func parseHeader(path string, text []byte) (*header, error) {
 	h := &header{}
 	if err := json.Unmarshal(text, h); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

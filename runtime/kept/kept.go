@@ -318,7 +318,12 @@ func (s *Store) Items(record string) (items []Item) {
 }
 
 func sortByAge(items []Item) {
-	slices.SortFunc(items, func(a, b Item) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Message, b.Message)) })
+	slices.SortFunc(items, func(a, b Item) int {
+		if order := a.At.Compare(b.At); order != 0 { // cmp.Or would compare all IDs too
+			return order
+		}
+		return cmp.Compare(a.Message, b.Message)
+	})
 }
 
 // Confirm marks an item as known to the ledger. If the ledger no longer has a known item,

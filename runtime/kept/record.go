@@ -88,6 +88,7 @@ func (r *record) mayHave(key string) bool {
 func (r *record) list() (items []Item) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	items = make([]Item, 0, len(r.items))
 	for _, h := range r.items {
 		items = append(items, h.Item)
 	}
@@ -171,32 +172,6 @@ func (r *record) canClaim(ctx context.Context) bool {
 	}
 	owner, err := r.claim(ctx, s)
 	return err == nil && owner != 0
-}
-
-// stored reads the headers of all items.
-func (r *record) stored(ctx context.Context, s *session, owner uint64) (map[string]*sharedItem, error) {
-	subjects, err := subjectsBelow(ctx, s, itemSubjects(r.name), owner)
-	if err != nil {
-		return nil, err
-	}
-	found := map[string]*sharedItem{}
-	for _, subject := range subjects {
-		m, err := lastOf(ctx, s, subject)
-		if err != nil {
-			return nil, err
-		}
-		h, err := decodeHeader(subject, m.Data)
-		if err != nil {
-			r.cfg.Log.Error("kept content on the queue servers is damaged: the item is in doubt", "error", err)
-			continue
-		}
-		item := &adapterpb.Item{}
-		if err := proto.Unmarshal(h.Item, item); err != nil {
-			return nil, fmt.Errorf("kept content: %s: %w", subject, err)
-		}
-		found[h.Key] = &sharedItem{Item: Item{h.Message, item, h.At, h.Known, h.Direct}, sequence: m.Sequence, pieces: h.Pieces, size: h.size()}
-	}
-	return found, nil
 }
 
 // subjectsBelow lists the subjects that start with prefix. It only accepts a response from a
