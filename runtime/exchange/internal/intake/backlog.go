@@ -59,16 +59,30 @@ func olderFirst(a, b *backlogItem) bool {
 
 // add tracks an item that is listed or stored, and not delivered.
 func (l *backlog) add(key string, item *adapterpb.Item) *backlogItem {
-	i := l.items[key]
-	if i == nil {
-		i = &backlogItem{key: key, since: l.now(), name: items.Name(item)}
-		if since, ok := l.earlier[key]; ok {
-			i.since = since
-			delete(l.earlier, key)
-		}
-		l.items[key] = i
-		l.addToGroup(i)
+	if i := l.items[key]; i != nil {
+		return i
 	}
+	return l.addSince(key, item, l.now())
+}
+
+// addSince is like add, for an item that has been waiting at least since the given time.
+func (l *backlog) addSince(key string, item *adapterpb.Item, since time.Time) *backlogItem {
+	if earlier, ok := l.earlier[key]; ok && earlier.Before(since) {
+		since = earlier
+	}
+	delete(l.earlier, key)
+	i := l.items[key]
+	switch {
+	case i == nil:
+		i = &backlogItem{key: key, name: items.Name(item)}
+		l.items[key] = i
+	case since.Before(i.since):
+		l.groups[i.group].Delete(i)
+	default:
+		return i
+	}
+	i.since = since
+	l.addToGroup(i)
 	return i
 }
 

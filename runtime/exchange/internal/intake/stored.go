@@ -3,6 +3,7 @@ package intake
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/internal/responsekey"
@@ -116,7 +117,7 @@ func (s *storedItems) enqueue(stored kept.Item) {
 	key := stored.Item.GetKey()
 	fate := s.fates.ofAnyNode(key)
 	if fate == nil || fate.GetState() == pb.Fate_INTENDED {
-		s.backlog.add(key, stored.Item)
+		s.backlog.addSince(key, stored.Item, s.waitingSince(stored, fate))
 	}
 	taken := s.queued[key] || s.flights.has(key)
 	if s.holds.stopped || taken {
@@ -141,6 +142,16 @@ func (s *storedItems) enqueue(stored kept.Item) {
 	c.Restored = fate == nil && stored.Message != "" && s.gap.predatesRestore(stored.Message)
 	s.queued[key] = true
 	s.enqueuer.Enqueue(c)
+}
+
+// waitingSince returns when a stored item began to wait. A resumed item starts again.
+func (s *storedItems) waitingSince(stored kept.Item, fate *pb.Fate) time.Time {
+	resumed := fate.GetRecall() || fate.GetSuspensions() > 0
+	now := s.cfg.Now()
+	if resumed || stored.At.IsZero() || stored.At.After(now) {
+		return now
+	}
+	return stored.At
 }
 
 // awaitsFirstIntent reports whether no earlier owner can have sent a stored item that has no fate.

@@ -3,6 +3,7 @@ package intake
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -18,6 +19,7 @@ type simulatedStore struct {
 	s           *simulation
 	polled      bool // otherwise the items are requests
 	unavailable string
+	at          time.Time
 }
 
 func (f simulatedStore) Ready(string) string    { return f.unavailable }
@@ -29,7 +31,7 @@ func (f simulatedStore) Items(string) (all []kept.Item) {
 		if !f.polled {
 			item.Request = &adapterpb.Request{}
 		}
-		all = append(all, kept.Item{Item: item})
+		all = append(all, kept.Item{Item: item, At: f.at})
 	}
 	return all
 }
@@ -99,6 +101,32 @@ func TestALoadingStoreIsNoFailure(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%s: got the alert %q, want %q", why, got, want)
+		}
+	}
+}
+
+func TestAStoredBacklogKeepsItsAge(t *testing.T) {
+	const key = "/out/1"
+	for name, c := range map[string]struct {
+		before func(s *simulation)
+		want   time.Duration
+	}{
+		"after a move":             {func(*simulation) {}, time.Hour},
+		"listed before the load":   {func(s *simulation) { s.Backlog.add(key, nil) }, time.Hour},
+		"waited at its source too": {func(s *simulation) { s.Backlog.earlier[key] = s.cfg.Now().Add(-2 * time.Hour) }, 2 * time.Hour},
+		"paused during the load":   {func(s *simulation) { s.setPaused(true) }, time.Hour},
+		"resumed": {func(s *simulation) {
+			s.Fates.byKey[key] = &knownItem{fate: &pb.Fate{State: pb.Fate_INTENDED, Suspensions: 1}}
+		}, 0},
+	} {
+		s := newSimulation(t, false)
+		s.cfg.Store.Contents = simulatedStore{s: s, at: s.cfg.Now().Add(-time.Hour)}
+		s.source = []string{key}
+		c.before(s)
+		s.Store.StoreChecked()
+		left := s.Status().Left
+		if len(left) != 1 || left[0].Count != 1 || s.cfg.Now().Sub(left[0].Since).Round(time.Minute) != c.want {
+			t.Errorf("%s: got %+v, want one item that has waited for %v", name, left, c.want)
 		}
 	}
 }
