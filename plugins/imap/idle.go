@@ -14,7 +14,7 @@ import (
 // idleDelay is how long the connection must be unused before IDLE starts.
 const idleDelay = 100 * time.Millisecond
 
-// watch holds the state of the goroutine that runs IDLE.
+// watch holds the state of the goroutine that holds the connection while it is unused.
 type watch struct {
 	usedCh  chan struct{} // the connection was used
 	wantCh  chan struct{} // a caller is waiting for the connection
@@ -61,16 +61,60 @@ func (s *source) watchIdle() {
 	}
 }
 
-// idle runs IDLE until a caller needs the connection.
+// idle holds the unused connection until a caller needs it, or another location needs its place.
 func (s *source) idle() {
-	se := s.session
-	if se == nil || !se.client.Caps().Has(imap.CapIdle) {
+	stop := s.startIdle()
+	if s.session == nil {
 		return
+	}
+	began, closedCh := time.Now(), s.session.client.Closed()
+	wanted := s.waitUntil(s.turns.account.IsSessionWanted, closedCh)
+	if stop != nil {
+		stop()
+	}
+	if wanted {
+		s.logOut()
+	}
+	if stop == nil || s.session != nil {
+		return
+	}
+	resumes := time.Since(began) >= s.watch.minLifetime
+	if wanted {
+		resumes = s.waitUntil(func() bool { return !s.turns.account.IsSessionWanted() }, nil)
+	}
+	if resumes {
+		s.onNewMail() // trigger a listing, which reconnects and finds any new emails
+	}
+}
+
+// waitUntil returns true once cond holds. It returns false if a caller needs the connection first, or
+// if the source or closedCh is closed.
+func (s *source) waitUntil(cond func() bool, closedCh <-chan struct{}) bool {
+	ticker := time.NewTicker(wantedCheck)
+	defer ticker.Stop()
+	for !cond() {
+		select {
+		case <-ticker.C:
+			continue
+		case <-s.watch.wantCh:
+		case <-s.ctx.Done():
+		case <-closedCh:
+		}
+		return false
+	}
+	return true
+}
+
+// startIdle starts IDLE, and returns the function that ends it. It returns nil if IDLE is not running.
+func (s *source) startIdle() (stop func()) {
+	se := s.session
+	if se == nil || !s.props.Idle || !se.client.Caps().Has(imap.CapIdle) {
+		return nil
 	}
 	if len(s.props.mailboxes()) > 1 && se.mailbox != s.props.Mailbox {
 		if err := se.during(s.ctx, func() error { return se.open(s.props, s.props.Mailbox) }); err != nil {
 			s.log.Debug("cannot select the first mailbox for IDLE", "error", err)
-			return
+			return nil
 		}
 	}
 	release := se.bind(s.ctx)
@@ -81,19 +125,12 @@ func (s *source) idle() {
 		if !isServerReply(err) {
 			s.drop()
 		}
-		return
+		return nil
 	}
-	began := time.Now()
-	select {
-	case <-s.watch.wantCh:
-	case <-s.ctx.Done():
-	case <-se.client.Closed():
-		if time.Since(began) >= s.watch.minLifetime {
-			s.onNewMail() // trigger a listing, which reconnects and finds any new emails
+	return func() {
+		defer se.bind(context.WithoutCancel(s.ctx))()
+		if idle.Close() != nil || idle.Wait() != nil {
+			s.drop()
 		}
-	}
-	defer se.bind(context.WithoutCancel(s.ctx))()
-	if idle.Close() != nil || idle.Wait() != nil {
-		s.drop()
 	}
 }

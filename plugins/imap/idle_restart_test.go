@@ -27,6 +27,7 @@ func TestIdleSurvivesItsRestart(t *testing.T) {
 		se.client = imapclient.New(se.conn, nil)
 		defer se.close()
 		s := &source{ctx: t.Context(), session: se, watch: newWatch(), log: slog.New(slog.DiscardHandler), onNewMail: func() {}}
+		s.props.Idle = true
 		time.AfterFunc(time.Hour, func() { notify(s.watch.wantCh) })
 		s.idle()
 		if got := idles.Load(); got != 3 || s.session == nil {

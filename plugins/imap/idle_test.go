@@ -16,9 +16,11 @@ import (
 // newWatched returns a source that has listed its mailbox. The test starts IDLE itself.
 func newWatched(t *testing.T, server *testServer) *source {
 	t.Helper()
-	s := newTestSource(t, mailtest.With(server.props, "idle", false))
+	s := newTestSource(t, server.props)
+	s.stop()
+	s.watch.running.Wait()
+	s.ctx = t.Context()
 	mustList(t, s, 0)
-	s.watch = newWatch()
 	s.watch.minLifetime = 0
 	return s
 }

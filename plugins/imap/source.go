@@ -24,7 +24,7 @@ const (
 )
 
 // source reads mailboxes over at most one connection. The connection stays open between polls,
-// since it does not lock out other clients.
+// unless another location of the account needs its place.
 type source struct {
 	props receiveProperties
 	log   *slog.Logger
@@ -46,10 +46,11 @@ type source struct {
 	copied   map[ref]bool
 	progress *progress // nil unless after_delivery is mark
 
-	watch       *watch // nil if IDLE is disabled
+	turns       turns
+	watch       *watch
 	onNewMail   func()
 	reportError func(error)
-	ctx         context.Context // for the IDLE goroutine; canceled by Close
+	ctx         context.Context // for the watch goroutine; canceled by Close
 	stop        context.CancelFunc
 }
 
@@ -75,15 +76,13 @@ func openWithStore(ctx context.Context, p receiveProperties, env sdk.Env, store 
 	s := &source{
 		props: p, log: env.Log, onNewMail: env.Changed, reportError: env.ReportError,
 		busyCh: make(chan struct{}, 1), sizeBatch: fetchMax, copied: map[ref]bool{}, matches: map[ref]bool{},
+		turns: newTurns(p), watch: newWatch(),
 	}
 	if p.AfterDelivery == afterMark {
 		s.progress = &progress{store: store, warn: env.WarnAbout}
 	}
 	s.ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
-	if p.Idle {
-		s.watch = newWatch()
-		s.watch.running.Go(s.watchIdle)
-	}
+	s.watch.running.Go(s.watchIdle)
 	if env.Examining {
 		return examinedSource{p.Source(s, env, env), s}, nil
 	}
@@ -97,9 +96,7 @@ func (s *source) acquire(ctx context.Context) error {
 		return nil
 	default:
 	}
-	if s.watch != nil {
-		notify(s.watch.wantCh)
-	}
+	notify(s.watch.wantCh)
 	select {
 	case s.busyCh <- struct{}{}:
 		return nil
@@ -111,9 +108,7 @@ func (s *source) acquire(ctx context.Context) error {
 // free releases the connection.
 func (s *source) free() {
 	<-s.busyCh
-	if s.watch != nil {
-		notify(s.watch.usedCh)
-	}
+	notify(s.watch.usedCh)
 }
 
 // begin connects if necessary. Its errors are marked as [sdk.Disconnected].
@@ -126,7 +121,7 @@ func (s *source) begin(ctx context.Context) error {
 			return nil
 		}
 	}
-	se, err := connect(ctx, s.props, s.onNewMail)
+	se, err := s.connectInTurn(ctx)
 	if err != nil {
 		return err
 	}
@@ -262,15 +257,18 @@ func (s *source) Read(ctx context.Context, item sdk.Item) (io.ReadCloser, error)
 // Close logs out.
 func (s *source) Close() error {
 	s.stop()
-	if s.watch != nil {
-		s.watch.running.Wait()
-	}
+	s.watch.running.Wait()
+	s.logOut()
+	return nil
+}
+
+// logOut ends the session, if any.
+func (s *source) logOut() {
 	if s.session == nil {
-		return nil
+		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), closeTime)
 	defer cancel()
 	_ = s.session.during(ctx, func() error { return s.session.client.Logout().Wait() }) // best effort
 	s.drop()
-	return nil
 }
