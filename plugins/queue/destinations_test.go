@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
+	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/fairlead-io/fairlead/demo/natsd"
 	"github.com/fairlead-io/fairlead/integration/servers"
@@ -81,6 +82,17 @@ func TestMessagesChooseTheirSubject(t *testing.T) {
 	})
 }
 
+func TestAnErrorNamesTheChosenSubject(t *testing.T) {
+	t.Parallel()
+	b := queuetest.NewNATS(t, natsd.Config{})
+	b.Stream(t, jetstream.StreamConfig{MaxMsgs: 1, Discard: jetstream.DiscardNew})
+	port := queuetest.NewStreamSink(t, b.Server.URL(), map[string]any{"subject": "orders.{{custom.to}}", "destinations": []string{"*"}})
+	mustSend(t, port, addressed(t, "de"))
+	if err := port.Send(t.Context(), addressed(t, "fr")); err == nil || !strings.Contains(err.Error(), "publish to orders.fr:") {
+		t.Errorf("got %v, want it to name the subject", err)
+	}
+}
+
 func TestChosenSubjectNeedsAConsumerWithInterestRetention(t *testing.T) {
 	t.Parallel()
 	b := queuetest.NewNATS(t, natsd.Config{})
@@ -109,6 +121,18 @@ func (r *rabbit) choosesRoutingKeys(t *testing.T) {
 		if got := r.messages(t, queue); len(got) != 1 || got[0].RoutingKey != queue {
 			t.Errorf("%s has %v", queue, got)
 		}
+	}
+	full := r.queue(t, amqp.Table{"x-max-length": 0, "x-overflow": "reject-publish"})
+	if err := r.channel(t).QueueBind(full, full, "amq.topic", false, nil); err != nil {
+		t.Fatal(err)
+	}
+	var err error
+	await.Until(t, "the full queue rejects a message", func() bool {
+		err = port.Send(t.Context(), addressed(t, full))
+		return err != nil
+	})
+	if !strings.Contains(err.Error(), `routing key "`+full+`" rejected`) {
+		t.Errorf("got %v, want it to name the key %s", err, full)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/amqp10"
 	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -162,6 +163,21 @@ func (p *sendProperties) compositionProblems() []error {
 		errs = append(errs, sdk.PropertyErrorf("reply_addresses", "cannot be combined with split; use the split step instead"))
 	}
 	return errs
+}
+
+// headerNameWarnings reports the headers that JMS clients cannot see. They are not errors, because
+// other AMQP 1.0 clients read any name.
+func (p *sendProperties) headerNameWarnings() (warnings []error) {
+	if driverOf(p.Broker) != driver(amqp10Driver) || os.Getenv(checkwarning.Env) == "" {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.SetHeaders)) {
+		if !amqp10.IsJMSName(name) {
+			warnings = append(warnings, sdk.PropertyErrorf("set_headers."+name, "%sis not a valid JMS property name, so Qpid JMS clients do not see it; "+
+				"if a consumer uses JMS, choose a Java identifier such as order_id, or set jms.validatePropertyNames=false in that client", checkwarning.Prefix))
+		}
+	}
+	return warnings
 }
 
 // timeToLiveWarning reports a time to live that the broker ignores. It is not an error, because the

@@ -91,3 +91,26 @@ func TestTimeToLiveWarnsWhereTheBrokerIgnoresIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAHeaderThatJMSClientsCannotSeeIsAWarning(t *testing.T) {
+	check := func(broker, name string) error {
+		_, err := sdk.DecodeProperties[sendProperties](fmt.Appendf(nil, `{"broker": %q, "queue": "q", "set_headers": {%q: "x"}}`, broker, name))
+		return err
+	}
+	t.Setenv(checkwarning.Env, "1")
+	for name, hidden := range map[string]bool{
+		"X-Tenant": true, "trace.id": true, "1st": true, "NOT": true, "X_Tenant": false, "größe2": false, "$a": false, "_a": false,
+	} {
+		err := check("amqp1://b:1", name)
+		if warned := strings.Contains(fmt.Sprint(err), "set_headers."+name+": "+checkwarning.Prefix); warned != hidden || !hidden && err != nil {
+			t.Errorf("%s: got %v, want a warning: %t", name, err, hidden)
+		}
+	}
+	if err := check("amqp://b:1", "X-Tenant"); err != nil {
+		t.Errorf("AMQP 0-9-1: got %v", err)
+	}
+	t.Setenv(checkwarning.Env, "")
+	if err := check("amqp1://b:1", "X-Tenant"); err != nil {
+		t.Errorf("the port cannot start: %v", err)
+	}
+}

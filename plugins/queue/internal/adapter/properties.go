@@ -169,6 +169,7 @@ func (p sendProperties) Validate() error {
 		errs = append(errs, d.checkSend(&p)...)
 		errs = append(errs, p.compositionProblems()...)
 		errs = append(errs, p.checkDestinations(), p.timeToLiveWarning())
+		errs = append(errs, p.headerNameWarnings()...)
 		if d != driver(amqp10Driver) {
 			errs = append(errs, unsupported(p.Broker, map[string]string{"group_id": p.GroupID.String()})...)
 		}

@@ -120,13 +120,13 @@ func (s *sender) listen(closed chan *amqp.Error, returns chan amqp.Return, confi
 			}
 			r, isBack := returned[w.id]
 			delete(returned, w.id)
-			w.doneCh <- s.outcome(c.Ack, isBack, r, w.size)
+			w.doneCh <- s.outcome(c.Ack, isBack, r, w)
 		}
 	}
 }
 
 // outcome returns the result of a publish.
-func (s *sender) outcome(ack, isBack bool, r amqp.Return, size int) error {
+func (s *sender) outcome(ack, isBack bool, r amqp.Return, w *pendingConfirm) error {
 	switch {
 	case isBack && s.to.Reply && s.direct:
 		return s.to.Refused(missingReplyQueue(s.key))
@@ -135,12 +135,18 @@ func (s *sender) outcome(ack, isBack bool, r amqp.Return, size int) error {
 	case ack:
 		return nil
 	case s.direct:
-		return mq.Full(fmt.Errorf("the broker rejected the message: queue %q is full or its node is unhealthy", s.key), int64(size), s.b.capacity.Load())
+		return mq.Full(fmt.Errorf("the broker rejected the message: queue %q is full or its node is unhealthy", s.key), int64(w.size), s.b.capacity.Load())
 	}
-	return fmt.Errorf("a queue bound to %s rejected the message because it is full or its node is unhealthy; other queues may have received it", s.target())
+	return fmt.Errorf("a queue bound to %s rejected the message because it is full or its node is unhealthy; other queues may have received it", s.describe(w.key))
 }
 
-func (s *sender) target() string { return s.describe(s.key) }
+// target describes the destination in an error that concerns no single message.
+func (s *sender) target() string {
+	if s.to.Templated {
+		return fmt.Sprintf("exchange %q", s.exchange)
+	}
+	return s.describe(s.key)
+}
 
 func (s *sender) describe(key string) string {
 	if s.direct {
@@ -177,7 +183,7 @@ func (s *sender) end(reason *amqp.Error) {
 			continue
 		}
 		if refused && tag == s.lastTag {
-			w.doneCh <- sdk.Disconnected(fmt.Errorf("the broker refused the message to %s: %w; check that it exists and that the user has the write permission", s.target(), reason))
+			w.doneCh <- sdk.Disconnected(fmt.Errorf("the broker refused the message to %s: %w; check that it exists and that the user has the write permission", s.describe(w.key), reason))
 			continue
 		}
 		w.doneCh <- sdk.Interrupted(fmt.Errorf("message not confirmed: %w", err))
@@ -319,7 +325,7 @@ func (s *sender) confirmation(ctx context.Context, w *pendingConfirm, tag uint64
 		s.mu.Lock()
 		delete(s.waiting, tag)
 		s.mu.Unlock()
-		return sdk.Interrupted(fmt.Errorf("message to %s: no confirmation from the broker: %w", s.target(), err))
+		return sdk.Interrupted(fmt.Errorf("message to %s: no confirmation from the broker: %w", s.describe(w.key), err))
 	}
 }
 
@@ -347,7 +353,7 @@ func (s *sender) write(w *pendingConfirm, m *mq.Message) (tag uint64, err error)
 	if errors.Is(err, amqp.ErrClosed) {
 		return 0, sdk.Disconnected(s.c.cause())
 	}
-	return 0, sdk.Interrupted(fmt.Errorf("publish to %s: %w", s.target(), err)) // the message may have been partly sent
+	return 0, sdk.Interrupted(fmt.Errorf("publish to %s: %w", s.describe(w.key), err)) // the message may have been partly sent
 }
 
 // checkEncodable returns an error for a message that the protocol cannot encode. Sending it

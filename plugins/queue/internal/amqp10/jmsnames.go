@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// A JMS client can read any property, but can set or select by only those whose names are Java identifiers.
+// JMS requires property names to be Java identifiers. Clients cannot set or select by other names, and
+// Qpid JMS hides them by default.
 
 const (
 	contextPrefix, jmsContextPrefix = "Fairlead-Context-", "Fairlead_Context_"
@@ -18,6 +19,16 @@ const (
 
 // jmsName matches the JMS forms of Fairlead's other properties, as far as an underscore stands for a hyphen.
 var jmsName = regexp.MustCompile(`^Fairlead_(Property_|(Original|Dead_Letter)(_[A-Za-z]+)+$|Original_|(Id|Message_Id|Part_Name|Redelivered|Unreadable)$)`)
+
+var (
+	javaIdentifier = regexp.MustCompile(`^[\pL\p{Nl}\p{Sc}\p{Pc}][\pL\p{Nl}\p{Sc}\p{Pc}\p{Nd}\p{Mn}\p{Mc}]*$`)
+	selectorWords  = []string{"NULL", "TRUE", "FALSE", "NOT", "AND", "OR", "BETWEEN", "LIKE", "IN", "IS", "ESCAPE"}
+)
+
+// IsJMSName reports whether JMS allows a property's name.
+func IsJMSName(name string) bool {
+	return javaIdentifier.MatchString(name) && !slices.Contains(selectorWords, name)
+}
 
 // toJMSName returns the JMS form of one of Fairlead's own names, and any other name unchanged.
 func toJMSName(name string) string {

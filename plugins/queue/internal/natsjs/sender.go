@@ -186,7 +186,7 @@ func (s *sender) result(m *mq.Message, answer *nats.Msg, err error, began time.T
 	if subject := subjectOf(m); errors.Is(err, context.DeadlineExceeded) && s.c.deniedSince(subject, began) {
 		return s.to.Refused(fmt.Errorf("publish to %s: permission denied; allow the broker user to publish to this subject", subject))
 	}
-	return s.b.cfg.markUnreached(s.b.publishError(err))
+	return s.b.cfg.markUnreached(s.b.publishError(subjectOf(m), err))
 }
 
 // CheckSize implements mq.SizeChecker.
@@ -209,8 +209,8 @@ func (s *sender) Close() {}
 
 // publishError classifies a publish error. It marks errors that prove the message was not
 // stored. After any other error, the message is in doubt.
-func (b *Broker) publishError(err error) error {
-	err = fmt.Errorf("publish to %s: %w", b.cfg.Subject, err)
+func (b *Broker) publishError(subject string, err error) error {
+	err = fmt.Errorf("publish to %s: %w", subject, err)
 	var api *jetstream.APIError
 	switch {
 	case errors.Is(err, errInDoubt), errors.Is(err, errLeaderChanged):
@@ -219,7 +219,7 @@ func (b *Broker) publishError(err error) error {
 		// A reconnect lowered the limit after the size check.
 		return sdk.TooLarge(fmt.Errorf("%w; raise max_payload in the broker's configuration", err), 0)
 	case errors.Is(err, nats.ErrReconnectBufExceeded):
-		return sdk.Unreached(fmt.Errorf("publish to %s: connection to broker is down", b.cfg.Subject))
+		return sdk.Unreached(fmt.Errorf("publish to %s: connection to broker is down", subject))
 	case errors.Is(err, jetstream.ErrNoStreamResponse):
 		b.forgetStream()
 		return sdk.Disconnected(fmt.Errorf("%w: no stream is accepting this subject", err))

@@ -77,7 +77,7 @@ func TestSendCachesStreamCheck(t *testing.T) {
 func TestIngestRateLimitPausesPort(t *testing.T) {
 	reply := &nats.Msg{Data: []byte(`{"error":{"code":429,"err_code":10167,"description":"too many requests"},"stream":"ORDERS","seq":0}`)}
 	b := &Broker{cfg: &Config{}}
-	if err := b.publishError(confirmation(reply, nil)); !sdk.IsDisconnected(err) {
+	if err := b.publishError("orders", confirmation(reply, nil)); !sdk.IsDisconnected(err) {
 		t.Errorf("got %v, want a Disconnected error", err)
 	}
 }
