@@ -67,21 +67,24 @@ func (c *columns) inspect(q *gojq.Query) {
 	}
 }
 
-// guard makes headers and rows report their names. A program without a header stays unchanged.
-func (c *columns) guard() {
+// guard makes headers and rows report their names. A program without a header or CSV stays unchanged.
+func (c *columns) guard(writesCSV bool) {
 	isIgnored := func(t *gojq.Term) bool { return c.ignored[t] }
 	headers := slices.DeleteFunc(c.headers, isIgnored)
-	if len(headers) == 0 {
+	row, each := "_row", "_each_column"
+	if len(headers) == 0 && !writesCSV {
 		return
+	} else if len(headers) == 0 { // with one, only sorted rows pass
+		row, each = "_csv_row", "_each_csv_column"
 	}
 	for _, t := range headers {
 		replace(t, pipe(withoutSuffixes(t), call("_header")))
 	}
 	for _, t := range slices.DeleteFunc(c.terms, isIgnored) {
 		if t.Func != nil && slices.Contains(listValues, t.Func.Name) {
-			replace(t, pipe(call("_row"), withoutSuffixes(t)))
+			replace(t, pipe(call(row), withoutSuffixes(t)))
 		}
-		rewriteIteration(t, "_each_column")
+		rewriteIteration(t, each)
 	}
 }
 
@@ -130,7 +133,47 @@ func outerLoop(q *gojq.Query) *gojq.Term {
 const maxColumns = 10_000
 
 // columnNames has the names in a message's headers, and those in its rows that are not sorted.
-type columnNames struct{ headers, rows map[string]bool }
+type columnNames struct {
+	headers, rows map[string]bool
+	orders        map[string][]string // the first order of each set of names
+	lastOrder     []string
+	widths        map[string]int // by place in the program
+}
+
+func newColumnNames() columnNames {
+	return columnNames{headers: map[string]bool{}, rows: map[string]bool{}, orders: map[string][]string{}, widths: map[string]int{}}
+}
+
+// checkRowOrder refuses an object that has the members of an earlier one in another order.
+func (p *Program) checkRowOrder(v any, _ []any) any {
+	object, _ := v.(map[string]any)
+	if len(object) < 2 {
+		return v
+	}
+	names := p.order.keys(object)
+	if slices.Equal(names, p.columns.lastOrder) {
+		return v
+	}
+	set := strings.Join(slices.Sorted(slices.Values(names)), "\x00")
+	if first, seen := p.columns.orders[set]; seen && !slices.Equal(first, names) {
+		return p.refuse(errors.New("objects have the same members in different orders, so their values would change columns; " +
+			"name the values, as in [.net, .tax], or take them with .[$names[]]"))
+	}
+	p.columns.orders[set] = names
+	p.columns.lastOrder = names
+	return v
+}
+
+// checkWidth refuses a loop in the middle of a row that has another length than in an earlier row.
+func (p *Program) checkWidth(v any, args []any) any {
+	place, width := args[0].(string), len(v.([]any))
+	if first, seen := p.columns.widths[place]; seen && first != width {
+		return p.refuse(fmt.Errorf("a loop gives %d columns in this row and %d in an earlier one, which shifts the columns after it; "+
+			`make it one value, as in (.notes | join(" ")), or allow that with [EXPRESSION][]`, width, first))
+	}
+	p.columns.widths[place] = width
+	return v
+}
 
 func (p *Program) checkHeader(v any, _ []any) any {
 	var names []string

@@ -2,6 +2,8 @@
 # jq's syntax to calls of these functions. This file is not rewritten, so its syntax is gojq's own.
 
 def _each: if _is_object then .[keys_unsorted[]] else .[] end;
+def _same_width(items; $place): [items] | _width($place) | .[];
+def _each_csv_column: _csv_row | _each;
 def _each_column: _row | _each;
 
 def _sum(left; right): right as $r | left as $l | $l + $r | _order_merged($l; $r);

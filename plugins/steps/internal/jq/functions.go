@@ -36,6 +36,8 @@ func (p *Program) functions() []gojq.CompilerOption {
 		gojq.WithFunction("_exactly_one", 3, 3, p.exactlyOne),
 		gojq.WithFunction("_header", 0, 0, p.checkHeader),
 		gojq.WithFunction("_row", 0, 0, p.checkRow),
+		gojq.WithFunction("_csv_row", 0, 0, p.checkRowOrder),
+		gojq.WithFunction("_width", 1, 1, p.checkWidth),
 		gojq.WithFunction("_cells", 0, 0, p.guardFormulas),
 		gojq.WithFunction("_refuse", 1, 1, p.refuseWith),
 

@@ -47,22 +47,22 @@ func guardValues(query *gojq.Query) {
 		case *gojq.Query:
 			g.operands(n)
 		case *gojq.If:
-			g.pick("a condition", orNull, n.Cond)
+			g.condition(n.Cond)
 		case *gojq.IfElif:
-			g.pick("a condition", orNull, n.Cond)
+			g.condition(n.Cond)
 		case *gojq.Func:
 			if n.Name == "select" && len(n.Args) == 1 && g.of(n.Args[0])&(looping|searched) != 0 {
 				wrap(n.Args[0], "_true_once")
 			}
 		case *gojq.String:
-			g.pick("a part of a string", orEmptyText, n.Queries...)
+			g.parts(n.Queries)
 		case *gojq.Array:
 			if items := commaItems(n.Query); len(items) > 1 {
 				g.items(items)
 			}
 		}
 	})
-	c.guard()
+	c.guard(g.writesRows)
 }
 
 // markDefault marks the parts of A in A // B that run only once, because B does not replace one
@@ -109,6 +109,41 @@ func (g guards) member(member *gojq.ObjectKeyVal) {
 	}
 }
 
+// condition does not take .tags[] == "rush" for a loop, because it is meant as any.
+func (g guards) condition(q *gojq.Query) {
+	if g.loopsOverData(q) && !g.mayBeEmpty[q] {
+		exactlyOnce("a condition", `to test all items, write any(.tags[]; . == "rush")`, q)
+	} else {
+		g.pick("a condition", orNull, q)
+	}
+}
+
+// loopsOverData reports whether a query iterates, other than in the explicit form [EXPRESSION][].
+func (g guards) loopsOverData(q *gojq.Query) bool {
+	iterates := func(t *gojq.Term) bool {
+		return slices.ContainsFunc(t.SuffixList, func(s *gojq.Suffix) bool { return s.Iter })
+	}
+	loops := slices.DeleteFunc(find[*gojq.Term](q), func(t *gojq.Term) bool { return !iterates(t) })
+	isExplicit := func(t *gojq.Term) bool { return t.Array != nil }
+	return g.of(q)&iterating != 0 && len(loops) > 0 && !slices.ContainsFunc(loops, isExplicit)
+}
+
+func (g guards) isField(q *gojq.Query) bool {
+	return g.of(q)&^unknown == 0 && find[*gojq.Index](q) != nil
+}
+
+// parts guards a string. Beside a field, a loop is like a member that loops.
+func (g guards) parts(parts []*gojq.Query) {
+	hasField := slices.ContainsFunc(parts, g.isField)
+	for _, part := range parts {
+		if hasField && g.loopsOverData(part) {
+			g.need("a part of a string", orEmptyText, part)
+		} else {
+			g.pick("a part of a string", orEmptyText, part)
+		}
+	}
+}
+
 func (g guards) operands(q *gojq.Query) {
 	_, isUpdate := updates[q.Op]
 	_, isArithmetic := arithmetic[q.Op]
@@ -133,9 +168,13 @@ func isRowFormat(t *gojq.Term) bool { return t.Format == "@csv" || t.Format == "
 
 // items guards an array. In a row, positions matter. Other arrays are lists, whose items select may leave out.
 func (g guards) items(items []*gojq.Query) {
-	isField := func(q *gojq.Query) bool { return g.of(q) == 0 && find[*gojq.Index](q) != nil }
-	isRow := g.writesRows || slices.ContainsFunc(items, isField)
-	for _, item := range items {
+	isRow := g.writesRows || slices.ContainsFunc(items, g.isField)
+	for i, item := range items {
+		isSingle := func(q *gojq.Query) bool { return g.of(q)&looping == 0 }
+		if g.writesRows && g.loopsOverData(item) && slices.ContainsFunc(items[i+1:], isSingle) {
+			wrap(item, "_same_width", fmt.Sprintf("%p", item))
+			continue
+		}
 		if y := g.of(item); y&looping == 0 && (isRow || y == unknown) {
 			g.mayBeEmpty[item] = y&omitted != 0
 			g.need("an array item", orLoop, item)
@@ -162,9 +201,13 @@ func (g guards) need(subject, remedy string, q *gojq.Query) {
 	case g.mayBeEmpty[q]:
 		wrap(q, "_at_most_one", subject)
 	default:
-		*q = gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeArray, Array: &gojq.Array{Query: new(*q)}}}
-		wrap(q, "_exactly_one", subject, missingValue(subject, remedy))
+		exactlyOnce(subject, remedy, q)
 	}
+}
+
+func exactlyOnce(subject, remedy string, q *gojq.Query) {
+	*q = gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeArray, Array: &gojq.Array{Query: new(*q)}}}
+	wrap(q, "_exactly_one", subject, missingValue(subject, remedy))
 }
 
 func missingValue(subject, remedy string) string {
@@ -195,6 +238,9 @@ func (p *Program) exactlyOne(_ any, args []any) any {
 		return p.refuseWith(nil, args[2:])
 	case 1:
 		return results[0]
+	}
+	if args[1] == "a condition" {
+		return p.refuse(fmt.Errorf(`a condition has %d values, which duplicates its data; to test all items, write any(.tags[]; . == "rush")`, len(results)))
 	}
 	return p.refuse(fmt.Errorf("%s has %d values, which duplicates or shifts the data around it; narrow the search, "+
 		"take one with first(EXPRESSION), collect them with [EXPRESSION], or loop over them with [EXPRESSION][]", args[1], len(results)))

@@ -112,3 +112,32 @@ func TestLoopsAndFiltersHaveAnyNumberOfValues(t *testing.T) {
 		check(t, source, statement, want)
 	}
 }
+
+func TestLoopDropsAndShiftsNoRecord(t *testing.T) {
+	const uneven = `[{"id":1,"tags":["a"]},{"id":2,"tags":[]}]`
+	const even = `[{"id":1,"tags":["a","b"]},{"id":2,"tags":["c","d"]}]`
+	for _, c := range []struct{ source, input, want string }{
+		{`map(if .tags[] == "a" then 1 else 0 end)`, uneven, "error: any(.tags[];"},
+		{`map(if .tags[] == "a" then 1 else 0 end)`, even, "error: any(.tags[];"},
+		{`map(if any(.tags[]; . == "a") then 1 else 0 end)`, uneven, `[1,0]`},
+		{`map(if [.tags[]][] == "a" then 1 else 0 end)`, even, `[1,0,0,0]`},
+		{`.[] | "\(.id);\(.tags[])"`, uneven, "error: has no value"},
+		{`.[] | "\(.id);\(.tags[])"`, even, `"1;a" "1;b" "2;c" "2;d"`},
+		{`.[] | "tag \(.tags[])"`, uneven, `"tag a"`},
+		{`.[] | [.tags[], .id] | @tsv`, uneven, "error: shifts the columns"},
+		{`.[] | [.tags[], .id] | @tsv`, even, `"a\tb\t1" "c\td\t2"`},
+		{`.[] | [[.tags[]][], .id] | @tsv`, uneven, `"a\t1" "2"`},
+		{`.[] | [.id, .tags[]] | @tsv`, uneven, `"1\ta" "2"`},
+		{`.[] | [(.id | tostring), (.tags[] | select(. == "a"))] | join(";")`, uneven, "error: has no value"},
+		{`.[] | [.[]] | @csv`, `[{"net":1,"tax":2},{"tax":20,"net":10}]`, "error: different orders"},
+		{`.[] | [.[]] | @csv`, `[{"tax":2,"net":1},{"id":3,"net":4},{"tax":20,"net":10}]`, `"2,1" "3,4" "20,10"`},
+		{`(.[0] | keys_unsorted) as $names | .[] | [.[$names[]]] | @csv`, `[{"net":1,"tax":2},{"tax":20,"net":10}]`, `"1,2" "10,20"`},
+		{`max`, `["31.01.27","01.02.27"]`, "error: the dates"},
+		{`max`, `["10.20.30.1","10.20.30.2"]`, `"10.20.30.2"`},
+		{`. == true`, `"Y"`, "error: never equals"},
+		{`. == true`, `"N"`, `false`},
+		{`add`, `["$12.50","$7.25"]`, "error: parse_amount"},
+	} {
+		check(t, c.source, c.input, c.want)
+	}
+}

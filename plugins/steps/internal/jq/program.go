@@ -176,8 +176,8 @@ func (p *Program) Run(record any, number int) iter.Seq2[any, error] {
 	return func(yield func(any, error) bool) {
 		p.refusal = nil
 		p.note = ""
-		if number == 1 || len(p.columns.headers)+len(p.columns.rows) > maxColumns {
-			p.columns = columnNames{map[string]bool{}, map[string]bool{}}
+		if number == 1 || len(p.columns.headers)+len(p.columns.rows)+len(p.columns.orders) > maxColumns {
+			p.columns = newColumnNames()
 		}
 		clear(p.calendar.offsets)
 		p.decimalComma = hasDecimalComma(record)

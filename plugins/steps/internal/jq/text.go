@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/itchyny/gojq"
 
@@ -15,7 +16,7 @@ import (
 // change once such text is converted.
 
 const (
-	typeAsNumber  = "convert text with tonumber, as in (.amount | tonumber), or set type: number for the field in the convert step"
+	typeAsNumber  = "convert text with tonumber, as in (.amount | tonumber), or with parse_amount if it has other separators, or set type: number for the field in the convert step"
 	typeAsBoolean = `compare it with text, as in .paid == "true", or set type: boolean for the field in the convert step`
 	orJoin        = `; to join text, write "\(A)\(B)" or join("")`
 	orOrderAsText = "; to order text by its characters, use explode, as in sort_by(.code | explode)"
@@ -24,12 +25,14 @@ const (
 var (
 	withPoint, _ = decimal.FormatLike("1,234.50")
 	withComma, _ = decimal.FormatLike("1.234,50")
-	yearLast     = regexp.MustCompile(`^\d\d?[./-]\d\d?[./-]\d{4}\b`)
+	booleanTexts = map[bool][]string{true: {"true", "t", "yes", "y", "1"}, false: {"false", "f", "no", "n", "0"}}
+	yearLast     = regexp.MustCompile(`^(\d\d?[./-]\d\d?[./-]\d{4}|\d\d[./]\d\d[./]\d\d)($|[ ,T])`)
 )
 
 // numberIn returns the number that a string spells. One with an exponent, such as 12E3, is taken for a code.
 func numberIn(v any) (decimal.Number, bool) {
 	text, _ := v.(string)
+	text = strings.TrimFunc(text, func(r rune) bool { return unicode.Is(unicode.Sc, r) })
 	if digits := strings.Trim(text, "+-() "); digits == "" || strings.Trim(digits, "0123456789., ") != "" {
 		return decimal.Zero, false
 	}
@@ -87,7 +90,7 @@ func (p *Program) checkEquality(text string, other any) error {
 	var isSpelled bool
 	if _, isBoolean := other.(bool); isBoolean {
 		remedy = typeAsBoolean
-		isSpelled = strings.EqualFold(text, fmt.Sprint(other))
+		isSpelled = slices.Contains(booleanTexts[other == true], strings.ToLower(text))
 	} else if a, ok := numberIn(text); ok {
 		b, err := toDecimal(other)
 		isSpelled = err == nil && a.Compare(b) == 0

@@ -158,7 +158,7 @@ func (y yields) ofCall(f *gojq.Func) yield {
 		return searched
 	case "empty/0", "values/0":
 		return omitted
-	case "required/1", "_at_least_one/2", "_at_most_one/2":
+	case "required/1", "_same_width/2", "_at_least_one/2", "_at_most_one/2":
 		return y.of(f.Args[0])
 	case "lookup/2", "lookup/3":
 		return y.of(f.Args[1:]...)
