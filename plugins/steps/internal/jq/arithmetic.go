@@ -96,7 +96,7 @@ func (p *Program) calculate(op gojq.Operator, o operation, l, r any) any {
 	case (op == gojq.OpAdd || op == gojq.OpDiv) && spellsNumber(l) && spellsNumber(r): // jq would join or split the text
 		return p.refuse(errCannotCalculate(op, l, r, typeAsNumber+orJoin))
 	case op == gojq.OpAdd && isLeftText && isRightText:
-		return left + right
+		return p.texts.join(nil, []any{l, r})
 	case op == gojq.OpMul && (isLeftText && isNumber(r) || isRightText && isNumber(l)): // jq would repeat the text
 		remedy := `to repeat text, as in padding, write ([range(COUNT) as $_ | TEXT] | join(""))`
 		if spellsNumber(left + right) {

@@ -27,9 +27,18 @@ func (p *Program) functions() []gojq.CompilerOption {
 		gojq.WithFunction("_order_merged", 2, 2, p.orderMerged),
 		gojq.WithFunction("_order_added", 1, 1, p.orderAdded),
 		gojq.WithFunction("_order_parsed", 1, 1, p.orderParsed),
-		gojq.WithFunction("_draft", 0, 0, newDraft),
+		gojq.WithFunction("_draft", 0, 1, p.newDraft),
+		gojq.WithFunction("_draft_value", 0, 0, func(d any, _ []any) any { return d.(*draft).value }),
+		gojq.WithFunction("_draft_release", 1, 1, releaseDraft),
+		gojq.WithFunction("_draft_set", 2, 2, setDraft),
 		gojq.WithFunction("_draft_share", 1, 1, shareDraft),
-		gojq.WithFunction("_draft_set", 2, 2, p.setDraft),
+		gojq.WithFunction("_draft_add", 2, 2, p.withDigitLimit(p.addToDraft)),
+		gojq.WithFunction("_draft_commit", 1, 1, commitDraft),
+		gojq.WithFunction("_draft_undo", 2, 2, undoDraft),
+		gojq.WithFunction("_draft_changes", 0, 0, func(d any, _ []any) any { return len(d.(*draft).undo) }),
+		gojq.WithFunction("_search", 2, 2, p.search),
+		gojq.WithFunction("_slice_text", 2, 2, p.texts.slice),
+		gojq.WithFunction("_join_text", 2, 2, p.texts.join),
 		gojq.WithFunction("_delete", 1, 1, p.deletePaths),
 
 		// For missing.go and columns.go.
@@ -131,26 +140,34 @@ func (p *Program) orderParsed(v any, args []any) any {
 	return v
 }
 
-func newDraft(v any, _ []any) any { return &draft{value: v} }
+// newDraft starts a draft of its input, or continues the given one.
+func (p *Program) newDraft(v any, args []any) any {
+	if len(args) == 0 {
+		return &draft{value: v, order: p.order}
+	}
+	args[0].(*draft).value = v
+	return args[0]
+}
 
-// shareDraft returns a draft's whole value, of which the program may keep only the given path.
-func shareDraft(v any, args []any) any {
-	d := v.(*draft)
-	d.share(args[0].([]any))
-	return d.value
+func releaseDraft(v any, args []any) any {
+	args[0].(*draft).release(v)
+	return v
 }
 
 var errNotPath = errors.New("a path must be an array of keys and indexes")
 
-func (p *Program) setDraft(v any, args []any) any {
+func setDraft(v any, args []any) any {
 	path, ok := args[0].([]any)
 	if !ok {
 		return errNotPath
 	}
-	if err := v.(*draft).set(p.order, path, args[1]); err != nil {
+	d := v.(*draft)
+	changed, err := d.set(d.value, path, args[1])
+	if err != nil {
 		return fmt.Errorf("cannot set %s: %w", gojq.Preview(path), err)
 	}
-	return v
+	d.value = changed
+	return d
 }
 
 func (p *Program) deletePaths(v any, args []any) any {

@@ -44,6 +44,7 @@ func (p *Program) prepare(query *gojq.Query) {
 				replace(n, pipe(call("_cells"), withoutSuffixes(n)))
 			}
 			rewriteIteration(n, "_each")
+			rewriteSlice(n)
 		}
 	})
 }

@@ -41,6 +41,8 @@ type Options struct {
 	Review bool
 	// Formulas applies to @csv and @tsv.
 	Formulas formula.Policy
+
+	copyAlways bool // gives tests a reference for reduceInPlace
 }
 
 // Program is a compiled program. It is not safe for concurrent use.
@@ -66,6 +68,8 @@ type Program struct {
 	comparedTexts []string
 	calendar      calendar
 	columns       columnNames
+	texts         longTexts
+	patterns      map[string]pattern
 
 	tables, context map[string]any
 	filename        string
@@ -109,6 +113,9 @@ func (p *Program) rewrite(query *gojq.Query, beforeDefinitions func()) {
 	prepend(query, strictSource)
 	makeStrict(query)
 	prepend(query, writtenSource, preludeSource)
+	if !p.options.copyAlways {
+		reduceInPlace(query)
+	}
 	p.prepare(query)
 	prepend(query, coreSource)
 }
@@ -176,6 +183,7 @@ func (p *Program) Run(record any, number int) iter.Seq2[any, error] {
 	return func(yield func(any, error) bool) {
 		p.refusal = nil
 		p.note = ""
+		p.texts = longTexts{}
 		if number == 1 || len(p.columns.headers)+len(p.columns.rows)+len(p.columns.orders) > maxColumns {
 			p.columns = newColumnNames()
 		}

@@ -1,9 +1,11 @@
 package jq
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/itchyny/gojq"
 )
@@ -14,102 +16,148 @@ var (
 	setStep = compileSnippet("setpath([$a]; $b)")
 )
 
-// draft is a value that one assignment is changing. Consecutive paths share their copies, so that
-// assigning to every item takes linear time.
+// draft is a value that one assignment or one reduce is changing. It copies an object or array for
+// the first change, and then owns the copy and changes it in place.
+//
+// Only the draft's value refers to an owned container, and only through other owned containers.
 type draft struct {
-	value  any
-	copied bool
-	keys   []string // of a copied object
-	// last is the child that was changed last, and lastStep its key or index.
-	last     *draft
-	lastStep any
+	value any
+	order *keyOrder
+	owned map[any]*container // by identity
+	// largest is the length of the largest container that has been changed.
+	largest int
+	// undo reverts the changes of a reduce's current item. It is nil for an assignment.
+	undo []func()
 }
 
-func (d *draft) child(step, value any) *draft {
-	if d.lastStep != step {
-		d.lastStep = step
-		d.last = &draft{value: value}
+// container is an object with its keys, or an array.
+type container struct {
+	object map[string]any
+	keys   []string
+	items  []any
+}
+
+// identity is nil for other values than containers. An array shares its identity with its slices.
+func identity(v any) any {
+	if object, ok := v.(map[string]any); ok {
+		return address(object)
+	} else if items, _ := v.([]any); cap(items) > 0 {
+		return &items[:cap(items)][cap(items)-1]
 	}
-	return d.last
+	return nil
 }
 
-// share lets the program keep the value at a path: a later change copies it again.
-func (d *draft) share(path []any) {
-	if len(path) == 0 || !isPlainStep(path[0]) {
-		*d = draft{value: d.value}
-	} else if d.lastStep == path[0] {
-		d.last.share(path[1:])
+// release gives up a part of the draft's value, so that the program can keep it.
+func (d *draft) release(v any) {
+	id := identity(v)
+	if c := d.owned[id]; c != nil {
+		delete(d.owned, id)
+		for _, member := range c.object {
+			d.release(member)
+		}
+		for _, item := range c.items {
+			d.release(item)
+		}
 	}
 }
 
-func isPlainStep(step any) bool {
-	_, isKey := step.(string)
-	i, isIndex := step.(int)
-	return isKey || isIndex && i >= 0
+func (d *draft) own(v any, c *container) {
+	if d.owned == nil {
+		d.owned = map[any]*container{}
+	}
+	d.owned[identity(v)] = c
+	d.largest = max(d.largest, len(c.object)+len(c.items))
 }
 
-func (d *draft) set(o *keyOrder, path []any, value any) error {
+func (d *draft) set(v any, path []any, value any) (any, error) {
 	if len(path) == 0 {
-		*d = draft{value: value}
-		return nil
-	}
-	switch step := path[0].(type) {
-	case string:
-		if _, ok := d.value.(map[string]any); ok || d.value == nil {
-			return d.setMember(o, step, path[1:], value)
+		if identity(v) != identity(value) {
+			d.release(v)
 		}
-	case int:
-		items, isArray := d.value.([]any)
-		if inRange := step >= 0 && step <= len(items); isArray && inRange {
-			return d.setItem(o, step, path[1:], value)
-		}
+		return value, nil
 	}
-	old, err := getStep(d.value, path[0], nil)
+	object, isObject := v.(map[string]any)
+	if key, ok := path[0].(string); ok && (isObject || v == nil) {
+		member, err := d.set(object[key], path[1:], value)
+		return d.setMember(object, key, member), err
+	}
+	items, isArray := v.([]any)
+	if i, ok := asIndex(path[0], len(items)); ok && isArray && i == len(items) {
+		item, err := d.set(nil, path[1:], value)
+		return d.append(items, item), err
+	} else if ok && i < len(items) {
+		item, err := d.set(items[i], path[1:], value)
+		return d.setItem(items, i, item), err
+	}
+	d.owned = nil // gojq's copies and slices share their items
+	defer func() { d.owned = nil }()
+	old, err := getStep(v, path[0], nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	child := draft{value: old}
-	if err := child.set(o, path[1:], value); err != nil {
-		return err
+	if value, err = d.set(old, path[1:], value); err != nil {
+		return nil, err
 	}
-	changed, err := setStep(d.value, path[0], child.value)
-	*d = draft{value: changed}
-	return err
+	return setStep(v, path[0], value)
 }
 
-func (d *draft) setMember(o *keyOrder, key string, rest []any, value any) error {
-	object, _ := d.value.(map[string]any)
-	if !d.copied {
-		original := object
-		object = make(map[string]any, len(original)+1)
-		maps.Copy(object, original)
-		*d = draft{value: object, copied: true, keys: o.keys(original)}
+// asIndex returns a whole number as an index from the start.
+func asIndex(v any, length int) (int, bool) {
+	i, ok := v.(int)
+	if text, isText := v.(json.Number); isText {
+		n, err := strconv.Atoi(string(text))
+		i, ok = n, err == nil
 	}
-	old, exists := object[key]
+	if i < 0 {
+		i += length
+	}
+	return i, ok && i >= 0
+}
+
+func (d *draft) setMember(object map[string]any, key string, value any) map[string]any {
+	c := d.owned[address(object)]
+	if c == nil {
+		c = &container{object: make(map[string]any, len(object)+1), keys: d.order.keys(object)}
+		maps.Copy(c.object, object)
+	}
+	keys := c.keys
+	old, exists := c.object[key]
 	if !exists {
-		d.keys = append(d.keys, key)
+		c.keys = append(keys, key)
 	}
-	child := d.child(key, old)
-	err := child.set(o, rest, value)
-	object[key] = child.value
-	o.set(object, d.keys)
-	return err
+	if d.undo != nil {
+		d.undo = append(d.undo, func() {
+			if c.object[key] = old; !exists {
+				delete(c.object, key)
+			}
+			d.order.set(c.object, keys)
+		})
+	}
+	c.object[key] = value
+	d.order.set(c.object, c.keys)
+	d.own(c.object, c)
+	return c.object
 }
 
-func (d *draft) setItem(o *keyOrder, i int, rest []any, value any) error {
-	items, _ := d.value.([]any)
-	if !d.copied {
+func (d *draft) setItem(items []any, i int, value any) []any {
+	items = d.append(items)
+	if old := items[i]; d.undo != nil {
+		d.undo = append(d.undo, func() { items[i] = old })
+	}
+	items[i] = value
+	return items
+}
+
+// append returns an array that the draft owns.
+func (d *draft) append(items []any, more ...any) []any {
+	if c := d.owned[identity(items)]; c != nil && len(c.items) == len(items) {
+		delete(d.owned, identity(items))
+	} else {
 		items = slices.Clone(items)
-		*d = draft{value: items, copied: true}
 	}
-	if i == len(items) {
-		items = append(items, nil)
-		d.value = items
-	}
-	child := d.child(i, items[i])
-	err := child.set(o, rest, value)
-	items[i] = child.value
-	return err
+	items = append(items, more...)
+	d.own(items, &container{items: items})
+	return items
 }
 
 // without returns a value without the given paths, which all refer to the original value.
