@@ -25,7 +25,7 @@ func run(ctx context.Context, dir string, args []string, o program.Options) (*os
 	return program.Run(ctx, cmd, o, mark)
 }
 
-// tool is xsltproc or xmllint with its files. It is started for each message.
+// tool is xsltproc or xmllint with its files.
 type tool struct {
 	args      []string
 	bundle    stylesheet.Bundle
@@ -35,17 +35,22 @@ type tool struct {
 	brokenCodes, messageCodes []int
 	// failure introduces the reason for a bad message.
 	failure string
+	linters program.Pool[*linter]
 }
 
 func newTool(bundle stylesheet.Bundle, maxMemory int64, args ...string) *tool {
 	t := &tool{args: args, bundle: bundle, maxMemory: maxMemory, dir: program.WorkDir{Files: map[string][]byte{}}}
+	t.linters.IdleTimeout, t.linters.Stop = linterIdleTimeout, func(l *linter) { l.stop() }
 	for _, f := range bundle {
 		t.dir.Files[f.Name] = f.Text
 	}
 	return t
 }
 
-func (t *tool) close() error { return t.dir.Close() }
+func (t *tool) close() error {
+	t.linters.Close()
+	return t.dir.Close()
+}
 
 // toleratedError matches compile errors that do not stop a tool. xsltproc skips unknown instructions.
 var toleratedError = regexp.MustCompile(`failed to compile|unknown xsl:|ignoring (misplaced|unknown)`)

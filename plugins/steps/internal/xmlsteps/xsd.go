@@ -91,7 +91,7 @@ func (s *xsdStep) compile(ctx context.Context) error {
 	return err
 }
 
-// Close removes the copies of the schemas.
+// Close stops the linters, and removes the copies of the schemas.
 func (s *xsdStep) Close() (err error) {
 	for _, t := range s.tools {
 		err = errors.Join(err, t.close())
@@ -121,6 +121,9 @@ const maxErrors = 100
 var errManyErrors = errors.New("too many errors")
 
 func lint(ctx context.Context, t *tool, m *message) error {
+	if decided, err := t.lintShared(ctx, m); decided {
+		return err
+	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	return t.processWithLog(ctx, m, io.Discard, &errorCounter{stop: stop})
