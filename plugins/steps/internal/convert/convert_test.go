@@ -2,6 +2,7 @@ package convert
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"runtime"
 	"strings"
@@ -41,6 +42,20 @@ const (
 	toLines  = "from: csv, to: json, json_style: lines"
 	payments = `fields: [{name: account, width: 5, pad: "0"}, {width: 1}, {name: payee, width: 6}, {name: amount, type: number, width: 6, pad: "0", decimals: 2}]`
 )
+
+func TestWideCSV(t *testing.T) {
+	for with, columns := range map[string]int{toLines: maxColumns, toLines + ", other_fields: drop, fields: [{name: a}]": 2 * maxColumns} {
+		content := []byte("a")
+		for i := range columns - 1 {
+			content = fmt.Appendf(content, ",q%d", i)
+		}
+		content = append(content, "\n1"+strings.Repeat(",2", columns-1)+"\n"...)
+		out, err := run(t, with, steptest.Input{Content: content})
+		if err != nil || !strings.HasPrefix(string(out.Content), `{"a":"1"`) {
+			t.Errorf("%s: got %.40q, %v", with, out.Content, err)
+		}
+	}
+}
 
 func TestConversions(t *testing.T) {
 	for _, c := range []struct{ name, with, input, want string }{
@@ -114,7 +129,7 @@ func TestErrorsNamePositionCauseAndRemedy(t *testing.T) {
 		{toLines, "Report\na,b\n1,2\n", "line 1: this line looks like a title"},
 		{toLines, "a,b\n1,2\n3\n", "line 3: expected 2 fields but found 1"},
 		{toLines, "a,a\n1,2\n", `two columns named "a"`},
-		{toLines, strings.Repeat("a,", maxColumns) + "a\n", "more than 2000"},
+		{toLines, strings.Repeat("a,", maxColumns) + "a\n", "set other_fields: drop"},
 		{toLines + ", fields: [{name: a, source: b}]", "a,b\n1,2\n", `already has a field "a"`},
 		{toLines + ", header: false, fields: [{name: a}]", "1,2\n", "line 1: the record has 2 fields, but fields lists 1"},
 		{number, "m,o\n", `line 1: the header has no column "n"`},

@@ -45,7 +45,7 @@ func (s settings) newCSVReader(content io.Reader) (*csvReader, error) {
 // columnNames returns the names of the columns, given the file's first record.
 func (s settings) columnNames(first []string) ([]string, error) {
 	switch {
-	case len(first) > maxColumns:
+	case len(first) > maxColumns && s.otherFields() != "drop":
 		return nil, errTooManyColumns
 	case s.positional() && len(first) != len(s.Fields):
 		return nil, fmt.Errorf("the record has %d fields, but fields lists %d; without a header, list every field", len(first), len(s.Fields))

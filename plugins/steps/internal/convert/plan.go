@@ -9,12 +9,12 @@ import (
 
 // Limits on the columns of a table.
 const (
-	maxColumns   = 2000
+	maxColumns   = 16384 // as in Excel
 	maxNameBytes = 1024
 )
 
 var (
-	errTooManyColumns = fmt.Errorf("the input has more than %d different fields; check the format settings", maxColumns)
+	errTooManyColumns = fmt.Errorf("the input has more than %d different fields; list the ones that you need under fields, and set other_fields: drop", maxColumns)
 	errNameTooLong    = fmt.Errorf("a field name is longer than the limit of %d bytes; check the format settings", maxNameBytes)
 )
 

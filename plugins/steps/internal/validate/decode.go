@@ -13,13 +13,13 @@ import (
 
 // Limits on a document that is validated against a schema, which needs all of it in memory.
 const (
-	maxDocumentBytes  = 16 << 20
-	maxDocumentValues = 500_000
+	maxDocumentBytes  = 32 << 20
+	maxDocumentValues = 1_000_000
 	// maxExponentDigits keeps the validator's exact arithmetic cheap.
 	maxExponentDigits = 3
 )
 
-var errTooLarge = fmt.Errorf("schema validation is limited to documents of %d MiB and %d values; split the document first", maxDocumentBytes>>20, maxDocumentValues)
+var errTooLarge = fmt.Errorf("schema validation is limited to documents of %d MiB and %d values; put a split step before this one, and give the schema of one part", maxDocumentBytes>>20, maxDocumentValues)
 
 // decoder builds the values that the validator takes. The scanner limits its recursion.
 type decoder struct {

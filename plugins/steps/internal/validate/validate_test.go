@@ -66,8 +66,9 @@ func TestSchema(t *testing.T) {
 		`{"id":1,"x":1,"day":"","lines":[{"amount":0.001}]}`: "'x' not allowed; at /day: is not a valid date; at /id: got number, want string; and 1 more",
 	}
 	if large := testsize.Pick(t, false, true); large {
-		messages["["+strings.Repeat("0,", maxDocumentValues)+"0]"] = "500000 values"
-		messages[`"`+strings.Repeat("x", maxDocumentBytes)+`"`] = "16 MiB"
+		messages["["+strings.Repeat("0,", maxDocumentValues)+"0]"] = "1000000 values"
+		messages[`"`+strings.Repeat("x", maxDocumentBytes)+`"`] = "32 MiB"
+		messages[`{"id":"A","lines":[`+strings.Repeat(`[1,2,3,4,5,6,7,"`+strings.Repeat("x", 170)+`"],`, 100_000)+`null]}`] = ""
 	}
 	check(t, steptest.Config{With: with{"format": "json", "schema": "./s/order 1.json"}, Files: schemas}, messages)
 }

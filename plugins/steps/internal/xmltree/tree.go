@@ -13,15 +13,15 @@ import (
 // Limits on a tree.
 const (
 	// MaxBytes is the maximum size of a document.
-	MaxBytes = 16 << 20
+	MaxBytes = 64 << 20
 	// MaxNodes is the maximum number of elements, attributes, texts and comments.
-	MaxNodes = 1_000_000
+	MaxNodes = 3_000_000
 	// HeadBytes is how much of a document a partial tree covers.
 	HeadBytes = 1 << 20
 )
 
 // ErrTooLarge is returned for a document that exceeds a limit.
-var ErrTooLarge = fmt.Errorf("XPath is limited to documents of %d MiB and %d nodes; split the document first", MaxBytes>>20, MaxNodes)
+var ErrTooLarge = fmt.Errorf("XPath is limited to documents of %d MiB and %d nodes; put a split step before this one, or set head_only", MaxBytes>>20, MaxNodes)
 
 // Tree is a parsed document. Its zero value is ready for Load, and it can be reused.
 type Tree struct {

@@ -19,9 +19,13 @@ func load(doc string) (*Tree, error) {
 	return &tree, tree.Load(s, false)
 }
 
-func TestLargeDocumentsAreRefused(t *testing.T) {
+func TestOnlyVeryLargeDocumentsAreRefused(t *testing.T) {
 	if testing.Short() {
-		t.Skip("parses 20 MiB")
+		t.Skip("parses 100 MiB")
+	}
+	row := "\n  <row>" + strings.Repeat("\n    <field>a value</field>", 8) + "\n  </row>"
+	if _, err := load("<r>" + strings.Repeat(row, 100_000) + "</r>"); err != nil {
+		t.Errorf("100,000 rows: %v", err)
 	}
 	for _, content := range []string{strings.Repeat("x", MaxBytes), strings.Repeat("<a/>", MaxNodes)} {
 		if _, err := load("<r>" + content + "</r>"); !errors.Is(err, ErrTooLarge) {
