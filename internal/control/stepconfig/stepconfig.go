@@ -8,8 +8,10 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/formula"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/route"
@@ -37,8 +39,15 @@ func Build(steps []config.Step, env Env) ([]pipeline.Step, error) {
 		if built[i], err = env.build(s); err != nil {
 			return nil, fmt.Errorf("step %d (%s): %w", i+1, s.Step, err)
 		}
+		if s.Step == "xlsx" && slices.ContainsFunc(steps[i:], convertsFromCSV) {
+			built[i].Hints = map[string]string{formula.ConvertedProperty: "true"}
+		}
 	}
 	return built, nil
+}
+
+func convertsFromCSV(s config.Step) bool {
+	return s.Step == "convert" && s.When == "" && s.With["from"] == "csv" && s.With["to"] != "csv"
 }
 
 func (env Env) build(s config.Step) (pipeline.Step, error) {

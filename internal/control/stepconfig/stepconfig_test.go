@@ -59,3 +59,21 @@ func TestBuildRefusesMissingFile(t *testing.T) {
 		t.Errorf("got %v, want an error that names the file", err)
 	}
 }
+
+func TestXLSXLearnsThatItsCSVIsConverted(t *testing.T) {
+	xlsx, toJSON := config.Step{Step: "xlsx"}, config.Step{Step: "convert", With: map[string]any{"from": "csv", "to": "json"}}
+	for name, c := range map[string]struct {
+		later     []config.Step
+		converted bool
+	}{
+		"alone":         {nil, false},
+		"after a split": {[]config.Step{{Step: "split"}, toJSON}, true},
+		"conditional":   {[]config.Step{{Step: "convert", With: toJSON.With, When: "false"}}, false},
+		"to CSV":        {[]config.Step{{Step: "convert", With: map[string]any{"from": "csv", "to": "csv"}}}, false},
+	} {
+		built, err := Build(append([]config.Step{toJSON, xlsx}, c.later...), Env{})
+		if err != nil || (built[1].Hints != nil) != c.converted {
+			t.Errorf("%s: got %+v, %v", name, built, err)
+		}
+	}
+}

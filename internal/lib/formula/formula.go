@@ -19,7 +19,8 @@ const (
 	separator = `[,;\t\r\n]`
 	padding   = `["\pZ\pC]*`
 	// call matches a function call, or a link to another program, as in cmd|'/c calc'!A0.
-	call = `(?:\pL[\d.]*\(|\|.*!)`
+	// Only words in the parentheses, as in box(es), give a function no address, command or cell.
+	call = `(?:\pL[\d.]*\([\pL ]*(?:[^\pL )]|$)|\|.*!)`
 )
 
 var (
@@ -44,6 +45,9 @@ func Escape(text string) string {
 // IsActive reports whether text has a formula that starts with an equals sign, or that calls
 // something. Unlike [Escape], it passes text such as "- none -" and "@ann", which can do no harm.
 func IsActive(text string) bool { return strings.ContainsAny(text, signs) && active.MatchString(text) }
+
+// ConvertedProperty is set for the xlsx step if a later step converts its CSV to another format.
+const ConvertedProperty = "fairlead.converted_later"
 
 // Policy says what happens to formulas.
 type Policy int

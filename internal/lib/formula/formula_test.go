@@ -16,7 +16,12 @@ func TestFormulas(t *testing.T) {
 		{"-1+\nLOG10(A1)", "'-1+\nLOG10(A1)", true},
 		{"+2+prog|'x'!A0", "'+2+prog|'x'!A0", true},
 		{"=#N/A&SUM(A1)", "'=#N/A&SUM(A1)", true},
+		{`- 2 box(es)&LEN("a")`, `'- 2 box(es)&LEN("a")`, true},
+		{"-LEN( T(a))", "'-LEN( T(a))", true},
+		{"-LEN(a", "'-LEN(a", true},
 
+		{"- 2 box(es) damaged", "'- 2 box(es) damaged", false},
+		{"Note, +1 Stück(für Müller)", "Note, '+1 Stück(für Müller)", false},
 		{"@ann", "'@ann", false},
 		{"- none (yet)", "'- none (yet)", false},
 		{"=> see note", "'=> see note", false},

@@ -32,6 +32,8 @@ type Step struct {
 	// Files holds the files from the deployment that the step may use.
 	Files   map[string][]byte
 	Timeout time.Duration
+	// Hints are message properties that only this step sees.
+	Hints map[string]string
 }
 
 // Chain is the steps of one endpoint. Safe for concurrent use.

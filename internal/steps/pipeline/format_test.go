@@ -76,3 +76,12 @@ func TestAPartThatFailsMidwayLeavesNoTrace(t *testing.T) {
 		equal(t, len(traces), 1)
 	}
 }
+
+func TestOnlyItsOwnStepSeesAHint(t *testing.T) {
+	f := newFixture(t)
+	report := func(c *call) { c.send(passed(inline(c.text + "," + c.in.GetContext()["hint"]))) }
+	first := f.step("first", report)
+	first.Hints = map[string]string{"hint": "yes"}
+	r := f.mustRun("a", first, f.step("second", report))
+	equal(t, string(messages(t, r)[0].GetParts()[0].GetInline()), "a,yes,")
+}

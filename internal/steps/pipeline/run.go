@@ -193,6 +193,7 @@ func (s *stage) enqueue(e *entry) error {
 	s.bytes += e.SizeVT()
 	if e.GetKind() == adapterpb.StepResult_PASSED {
 		q.input = messageOf(s.root, e)
+		maps.Copy(q.input.Context, s.step.Hints)
 		if s.inputParts > 0 {
 			setPartProperties(q.input.Context, s.root.GetId(), q.index, s.inputParts)
 		}

@@ -1,6 +1,12 @@
 package xlsx
 
-import "testing"
+import (
+	"bytes"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/lib/formula"
+	"github.com/fairlead-io/fairlead/sdk/steptest"
+)
 
 func TestHiddenDataNeedsADecision(t *testing.T) {
 	const column = `<cols><col min="2" max="2" hidden="1"/><col min="3" max="9"/></cols><sheetData>`
@@ -42,4 +48,15 @@ func TestTextIsNoFormula(t *testing.T) {
 	check(t, nil, b, "error: cell A2: the text would run as a formula")
 	check(t, with{"spreadsheet_safe": true}, b, "a,b|'=A1,+49 30")
 	check(t, with{"spreadsheet_safe": false}, b, "a,b|=A1,+49 30")
+
+	for _, settings := range []with{nil, {"spreadsheet_safe": true}} {
+		step := must(steptest.Open(t, Step(), steptest.Config{With: settings}))
+		out, err := step.Run(t.Context(), steptest.Input{Content: b.bytes(), Context: map[string]string{formula.ConvertedProperty: "true"}})
+		if err != nil || string(out[0].Content) != "a,b\n=A1,+49 30\n" {
+			t.Errorf("%v, before a conversion: got %v, %v", settings, out, err)
+		}
+		if out, _ := step.Run(t.Context(), steptest.Input{Content: b.bytes()}); len(out) > 0 && bytes.Contains(out[0].Content, []byte("\n=A1")) {
+			t.Errorf("%v: the next message is not guarded", settings)
+		}
+	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"github.com/fairlead-io/fairlead/internal/lib/filename"
+	"github.com/fairlead-io/fairlead/internal/lib/formula"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/archive"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
@@ -89,7 +90,11 @@ func (s *step) Process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	if err != nil {
 		return err
 	}
-	return memory.Hold(ctx, 2*c.size, func() error { return s.convert(c, in, out) })
+	own := *s
+	if in.Context[formula.ConvertedProperty] != "" { // no spreadsheet opens this CSV
+		own.SpreadsheetSafe = new(false)
+	}
+	return memory.Hold(ctx, 2*c.size, func() error { return own.convert(c, in, out) })
 }
 
 func (s *step) convert(c *container, in *sdk.StepInput, out *sdk.StepOutput) error {
