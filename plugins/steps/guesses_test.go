@@ -34,7 +34,14 @@ func TestAFirstRowOfValuesIsNoHeader(t *testing.T) {
 		{csvToLines + ", fields: [{name: sku}]", sizes, `{"sku":"A","38":"1"}`},
 		{"extract format: csv, properties: {a: SKU}", sizes, "sku,38A,1"},
 		{csvToLines, "sku,2026,2027-01-04\nA,1,2\n", `{"sku":"A","2026":"1","2027-01-04":"2"}`},
+		{csvToLines, "sku,31 Dec 2026\nA,$1\n", `{"sku":"A","31 Dec 2026":"$1"}`},
 	})
+	for _, value := range []string{"27 Feb 2018", "27-FEB-18 10:00", "Feb 27, 2018", "£67.40", "-$0.50", "(12.50)", "1.200,50 €", "12,50 EUR"} {
+		checkOutcomes(t, []chainCase{{csvToLines + ", delimiter: ';'", "Acme;" + value + "\nBeta;" + value + "\n", refused}})
+	}
+	for _, name := range []string{"Feb 2018", "Feb-18", "12 months 2027", "£000", "Net (£)", "$", "(2027)", "ISO 9001", "1st"} {
+		checkOutcomes(t, []chainCase{{csvToLines, "a;" + name + "\nb;1\n", `{"a":"b","` + name + `":"1"}`}})
+	}
 }
 
 func TestJoinedCSVFiles(t *testing.T) {
@@ -59,4 +66,25 @@ func TestRecordsThatDisagreeSetNoProperty(t *testing.T) {
 		{byPath, "<r><c>a</c><c>a</c></r>", "<r><c>a</c><c>a</c></r>"},
 		{"extract format: xml, properties: {c: '(/r/c)[1]'}", "<r><c>a</c><c>b</c></r>", "<r><c>a</c><c>b</c></r>"},
 	})
+}
+
+func TestXPathNeverReadsTheFirstOfDifferentNodes(t *testing.T) {
+	const document = "<r>\n <o><c>A</c><n>1</n><k> x</k></o>\n <o><c>B</c><n>2</n><k>x</k></o>\n</r>"
+	for refused, paths := range map[bool][]string{
+		true: {
+			"normalize-space(/r/o/c)", "concat(/r/o/k, /r/o/c)", "/r/o/n * 2", "-/r/o/n", "number(/r/o/n)", "local-name(/r/o/*)",
+			"name(/r/o/*)", "matches(/r/o/c, 'B')", "count(/r[contains(o/c, 'B')])",
+		},
+		false: {
+			"normalize-space((/r/o/c)[1])", "normalize-space(/r/o/k)", "name(/r/*)", "sum(/r/o/n)", "/r/o/c = 'B'", "boolean(/r/o/c)",
+			"string-join(/r/o/c, ',')", "/r/o[contains(c, 'B')]/n", "//*[contains(text(), 'B')]",
+		},
+	} {
+		for _, path := range paths {
+			_, err := runChain(t, `extract format: xml, properties: {c: "`+path+`"}`, document)
+			if (err != nil) != refused || refused && !strings.Contains(err.Error(), "several nodes") {
+				t.Errorf("%s: got %v, want refused = %v", path, err, refused)
+			}
+		}
+	}
 }

@@ -65,7 +65,7 @@ func (l layout) hasNotes() bool {
 	return 3*notes < len(l.records)
 }
 
-var datePattern = regexp.MustCompile(`^\d{4}-\d\d\b`)
+var datePattern = regexp.MustCompile(`^\d{4}-\d\d\b|` + namedDate)
 
 // namesPeriods reports whether all values of a row are dates or months above columns of plain numbers, as in
 // the header of a forecast.

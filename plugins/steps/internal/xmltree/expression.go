@@ -29,25 +29,20 @@ func Compile(source string, namespaces map[string]string) (_ *Expression, err er
 	return &Expression{root}, nil
 }
 
-// Evaluate returns the expression's value as a string. For a set of nodes, that is the text of the
-// first one, and found is false if there is none.
+// Evaluate returns the expression's value as a string. For a set of nodes, that is the text that
+// they share, and found is false if there is none.
 func (x *Expression) Evaluate(ctx context.Context, t *Tree) (value string, found bool, _ error) {
 	return x.run(&evaluation{Tree: t, ctx: ctx})
 }
 
-var errAmbiguous = errors.New("the XPath matches several nodes with different values; split the document first, or select one node, as in (/Order/Line/Sku)[1]")
+var errAmbiguous = errors.New("the XPath, or a path in it, matches several nodes with different values; split the document first, or select one node, as in (/Order/Line/Sku)[1]")
 
 func (x *Expression) run(e *evaluation) (value string, found bool, err error) {
 	defer recoverAbort(&err)
 	v := x.root.eval(focus{e, 0, 1, 1})
 	nodes, isSet := v.(nodeSet)
 	value = e.toString(v)
-	for i := 1; i < len(nodes) && err == nil; i++ {
-		if e.stringValue(nodes[i]) != value {
-			err = errAmbiguous
-		}
-	}
-	return value, !isSet || len(nodes) > 0, err
+	return value, !isSet || len(nodes) > 0, e.ambiguity
 }
 
 // aborted is the panic value that unwinds the parser or an evaluation. It never leaves the package.
@@ -69,6 +64,7 @@ type evaluation struct {
 	ctx             context.Context
 	work, nextCheck int
 	cache           map[*term]any
+	ambiguity       error // set by oneValue
 }
 
 func (e *evaluation) charge(work int) {

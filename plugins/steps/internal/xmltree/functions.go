@@ -35,9 +35,9 @@ var functions = map[string]function{
 	"last":          {numberType, "", 0, onPosition, func(f focus, _ arguments) any { return float64(f.size) }},
 	"position":      {numberType, "", 0, onPosition, func(f focus, _ arguments) any { return float64(f.position) }},
 	"count":         {numberType, "N", 1, 0, func(_ focus, a arguments) any { return float64(len(a[0].(nodeSet))) }},
-	"local-name":    {stringType, "N", 0, 0, func(f focus, a arguments) any { return f.textOf(firstNode(f, a).name) }},
-	"namespace-uri": {stringType, "N", 0, 0, func(f focus, a arguments) any { return firstNode(f, a).space }},
-	"name":          {stringType, "N", 0, 0, qualifiedName},
+	"local-name":    {stringType, "N", 0, 0, nameFunction(func(f focus, n *node) string { return f.textOf(n.name) })},
+	"namespace-uri": {stringType, "N", 0, 0, nameFunction(func(_ focus, n *node) string { return n.space })},
+	"name":          {stringType, "N", 0, 0, nameFunction(qualifiedName)},
 
 	"string":           {stringType, "s", 0, 0, identity},
 	"concat":           {stringType, "ss", 2, 0, func(_ focus, a arguments) any { return fmt.Sprint(a...) }},
@@ -73,16 +73,14 @@ var functions = map[string]function{
 
 func identity(_ focus, a arguments) any { return a[0] }
 
-// firstNode returns the document, which has no name, for an empty set.
-func firstNode(f focus, a arguments) *node {
-	if nodes := a[0].(nodeSet); len(nodes) > 0 {
-		return &f.nodes[nodes[0]]
+func nameFunction(nameOf func(focus, *node) string) func(focus, arguments) any {
+	return func(f focus, a arguments) any {
+		f.charge(len(a[0].(nodeSet)))
+		return f.oneValue(a[0].(nodeSet), func(i int32) string { return nameOf(f, &f.nodes[i]) })
 	}
-	return &f.nodes[0]
 }
 
-func qualifiedName(f focus, a arguments) any {
-	n := firstNode(f, a)
+func qualifiedName(f focus, n *node) string {
 	return strings.TrimPrefix(f.textOf(n.prefix)+":"+f.textOf(n.name), ":")
 }
 

@@ -51,6 +51,19 @@ func (e *evaluation) stringValue(i int32) string {
 	return value
 }
 
+// oneValue returns the first node's value. The evaluation fails if another's differs by more than
+// the white space around it.
+func (e *evaluation) oneValue(nodes nodeSet, valueOf func(int32) string) (first string) {
+	for i := 0; i < len(nodes) && (i == 0 || e.ambiguity == nil); i++ {
+		if value := valueOf(nodes[i]); i == 0 {
+			first = value
+		} else if strings.TrimFunc(value, isSpace) != strings.TrimFunc(first, isSpace) {
+			e.ambiguity = errAmbiguous
+		}
+	}
+	return first
+}
+
 func (e *evaluation) convert(v any, to valueType) any {
 	switch to {
 	case stringType:
@@ -78,9 +91,7 @@ func compilePattern(pattern string) *regexp.Regexp {
 func (e *evaluation) toString(v any) string {
 	switch v := v.(type) {
 	case nodeSet:
-		if len(v) > 0 {
-			return e.stringValue(v[0])
-		}
+		return e.oneValue(v, e.stringValue)
 	case bool:
 		return strconv.FormatBool(v)
 	case float64:
