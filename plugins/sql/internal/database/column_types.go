@@ -22,8 +22,8 @@ func toBoolean(v Value, typeName string) Value {
 	return v
 }
 
-// postgresMoney is the OID of money, for which the driver has no name.
-const postgresMoney = "790"
+// The driver has no name for money, and reports its OID instead.
+const moneyOID, postgresMoney = 790, "790"
 
 var (
 	// amount matches money with two decimals in any locale. Three could also be thousands.

@@ -36,6 +36,9 @@ func (s *Statement) fitTime(i int, v Value) (Value, error) {
 	instant, _ := AsInstant(v.Text)
 	at, err := time.Parse(time.RFC3339Nano, instant)
 	keep := fmt.Sprintf("write CAST(:%s AS %s) to keep the time as written", name, t.typeName)
+	if t.castLater {
+		keep = fmt.Sprintf("cast it to timestamptz to use its zone, or write CAST(:%s AS text) to keep the time as written", name)
+	}
 	switch {
 	case err != nil && endsInUTC.MatchString(v.Text) && isInZone(time.Now().UTC(), zone):
 		return v, nil

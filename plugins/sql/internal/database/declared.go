@@ -40,6 +40,7 @@ var (
 	errUntyped    = errors.New("the server does not know its type, so it may confuse this number with text; declare it under types")
 	errRejected   = errors.New("the server does not accept its declared type here; change that type to text, or CAST the parameter in the statement")
 	errRounded    = fmt.Errorf("%w by rounding it to an integer; correct the message, or use ROUND in the statement", ErrAltered)
+	errNotAmount  = fmt.Errorf("%w by reading it in the server's locale; send a plain number such as 1250.50", ErrAltered)
 	errNotInteger = fmt.Errorf("%w, because it expects an integer here; correct the message, CAST the parameter to a decimal, or declare it as decimal under types", ErrAltered)
 )
 
@@ -68,10 +69,13 @@ func (s *Statement) fitInteger(i int, v Value) Value {
 // checkNumber compares a number with the type that PostgreSQL or SQL Server has deduced.
 func (s *Statement) checkNumber(i int, v Value) error {
 	t := s.target(i)
+	d, isNumber := parseDecimal(strings.TrimSpace(v.Text))
+	if s.driver == Postgres && t.typeName == "money" && !isNumber && strings.TrimSpace(v.Text) != "" {
+		return errNotAmount
+	}
 	if !v.Kind.isNumber() && (v.Kind != Text || s.driver != Postgres || !t.mayRound) {
 		return nil
 	}
-	d, _ := parseDecimal(v.Text)
 	isWhole := strings.Trim(d.fraction, "0") == ""
 	switch {
 	case t.rounds && !isWhole:

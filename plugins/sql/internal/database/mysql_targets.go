@@ -46,7 +46,7 @@ func (db *DB) describeMySQL(ctx context.Context, s *Statement, d *description) e
 		}
 		t.rounds = integerTypes[stored.typeName]
 		t.scale, t.hasScale = stored.scale, stored.hasScale
-		t.guessesOrder = dateTypes[operand.typeName] || dateTypes[stored.typeName]
+		t.guessesOrder = dateTypes[operand.typeName] || dateTypes[stored.typeName] || dateTypes[p.CastType]
 		// A JSON number has its own type, but text is calculated in floating point and compared as text.
 		needsType := p.Verbatim && !p.Converted && !t.rounds || p.Operand == ":?"
 		t.untyped = needsType && s.declaredKind(i) == Null

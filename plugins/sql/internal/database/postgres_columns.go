@@ -34,9 +34,12 @@ func (db *DB) describePostgres(ctx context.Context, s *Statement, d *description
 	statesOrder := slices.ContainsFunc(slices.Collect(maps.Keys(db.Connection.Options)), isDateStyle)
 	for i, p := range s.placeholders {
 		t, stored := &d.targets[i], columns.byName[columns.destination(p)]
-		if t.typeName == "" && t.cast == "" && !p.Nested {
+		if isUnknown := t.typeName == "" && t.cast == ""; isUnknown && p.CastType != "" {
+			t.typeName, t.castLater = p.CastType, !p.Converted
+		} else if isUnknown && !p.Nested {
 			t.typeName = stored.typeName
 		}
+		t.rounds = t.rounds || t.mayRound && (p.IsDirect() || integerTypes[stored.typeName])
 		t.scale, t.hasScale = stored.scale, stored.hasScale
 		t.guessesOrder = dateTypes[t.typeName] && !statesOrder
 		t.dropsZone = (t.typeName == "timestamp" || t.typeName == "time") && !p.Converted

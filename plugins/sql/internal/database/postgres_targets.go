@@ -25,7 +25,7 @@ var postgresTypes = map[Kind]struct {
 
 // postgresTypeNames has the types whose values are checked.
 var postgresTypeNames = map[uint32]string{
-	pgtype.Int2OID: "smallint", pgtype.Int4OID: "int", pgtype.Int8OID: "bigint",
+	pgtype.Int2OID: "smallint", pgtype.Int4OID: "int", pgtype.Int8OID: "bigint", moneyOID: "money",
 	pgtype.DateOID: "date", pgtype.TimeOID: "time", pgtype.TimestampOID: "timestamp", pgtype.TimestamptzOID: "timestamptz",
 }
 
@@ -106,6 +106,9 @@ func (db *DB) postgresTargets(ctx context.Context, s *Statement) ([]target, erro
 		targets[i].typeName = postgresTypeNames[t.deduced[i]]
 		switch t.given[i] {
 		case 0:
+			if t.deduced[i] == moneyOID { // in some locales, its own parser takes the point for a thousands separator
+				targets[i].cast = "numeric::money"
+			}
 			targets[i].untyped = p.defaultsToText(ctx, t, i)
 			targets[i].mayRound = isIntegerOID(t.deduced[i])
 			targets[i].inIntegerMath = targets[i].mayRound && kind != Integer && s.mayDivide(i)

@@ -39,7 +39,7 @@ func (b *binding) null(i int) {
 		return
 	}
 	name, kind := d.targets[i].nullType, b.declaredKind(i)
-	if p.HasSentinel && !strings.HasPrefix(name, "nvarchar") {
+	if p.Sentinel != "" && !strings.HasPrefix(name, "nvarchar") {
 		name = "" // the sentinel may not convert to that type
 	}
 	switch declared := declaredNullTypes[kind]; {

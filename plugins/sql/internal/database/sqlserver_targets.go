@@ -53,7 +53,7 @@ func (s *Statement) sqlServerTarget(i int, d deducedType) target {
 	p := s.placeholders[i]
 	t := d.target(p.Site)
 	t.nullType = d.nullType()
-	t.guessesOrder = dateTypes[t.typeName] && !slices.Contains(s.Words, "DATEFORMAT")
+	t.guessesOrder = (dateTypes[t.typeName] || dateTypes[p.CastType]) && !slices.Contains(s.Words, "DATEFORMAT")
 	if p.Converted {
 		return t
 	}

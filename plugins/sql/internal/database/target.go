@@ -30,6 +30,8 @@ type target struct {
 	guessesOrder bool
 	// dropsZone means that the server ignores the zone of a time, without an error or a warning.
 	dropsZone bool
+	// castLater means that the value is text until the statement casts it, as in NULLIF(:at, '')::timestamp.
+	castLater bool
 	// column is the MySQL column that receives the value, in upper case, if it is known.
 	column string
 	// mayRound means that the server expects an integer, although a fraction may be valid, as in qty * :price.
@@ -136,7 +138,7 @@ func exceedsScale(text string, scale int) bool {
 	return err == nil && math.Abs(f-math.Round(f)) > max(1e-6, math.Abs(f)*1e-15)
 }
 
-// testsFor reports whether the statement handles this value itself, as in :id = 'all' OR id = :id.
+// testsFor reports whether the statement handles this value itself, as in :id = 'all' OR id = :id, or in NULLIF(:id, 'all').
 func (s *Statement) testsFor(i int, text string) bool {
 	for j := range s.placeholders {
 		operand := s.placeholders[j].Operand
@@ -144,5 +146,5 @@ func (s *Statement) testsFor(i int, text string) bool {
 			return true
 		}
 	}
-	return false
+	return text != "" && strings.EqualFold(s.placeholders[i].Sentinel, text)
 }

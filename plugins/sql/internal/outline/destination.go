@@ -7,15 +7,20 @@ import (
 
 var (
 	valueStart  = wordSet("( , = SELECT DISTINCT")
-	valueEnd    = wordSet(") , ; AS FROM WHERE ORDER LIMIT ON UNION RETURNING")
+	valueEnd    = wordSet(") , ; AS FROM WHERE ORDER LIMIT ON UNION RETURNING WHEN")
 	insertStart = wordSet("INSERT REPLACE IGNORE INTO")
 	addition    = wordSet("+ -")
+	// exactTypes keep every digit in PostgreSQL, unless they have a scale.
+	exactTypes = wordSet("NUMERIC DECIMAL TEXT")
 )
 
 // destination returns the column, or the position in a CALL, that receives the expression from first
 // to last with its fraction intact. It returns "" if there is none: :a * 100 and :a + :b may be whole
 // numbers even if :a is not.
 func (o outline) destination(first, last int) string {
+	if typeAt, start, end, ok := o.cast(first, last); ok && o.driver == postgres && exactTypes[o.at(typeAt)] && o.at(typeAt+1) != "(" {
+		return o.destination(start, end)
+	}
 	before, after := o.at(first-1), o.at(last+1)
 	if start, ok := o.name(first-2, -1); ok && addition[before] {
 		return o.incrementedColumn(first-2, start+1, last)
@@ -36,7 +41,7 @@ func (o outline) destination(first, last int) string {
 	case l.parent >= 0 && clause == "":
 		return o.listDestination(first)
 	}
-	return ""
+	return o.followColumn(first, last, o.destination)
 }
 
 // incrementedColumn returns the destination of a sum if it is the sum's other operand, as in
@@ -89,7 +94,8 @@ func (o outline) insertColumn(end, position int) string {
 	if o.at(end) != ")" {
 		return ""
 	}
-	if beforeTable, _ := o.name(o.lexemes[end].partner-1, -1); !insertStart[o.at(beforeTable)] {
+	table := o.lexemes[end].partner - 1 // MERGE has INSERT in its place
+	if beforeTable, _ := o.name(table, -1); !insertStart[o.at(beforeTable)] && o.at(table) != "INSERT" {
 		return ""
 	}
 	return Unquote(o.element(end, position))

@@ -15,8 +15,10 @@ type Site struct {
 	Destination string
 	// Nested means that the placeholder is only part of the value: an operand or a function's argument.
 	Nested bool
-	// HasSentinel means that a nonempty string stands for NULL, as in NULLIF(:v, 'n/a').
-	HasSentinel bool
+	// CastType is the result of [outline.castType].
+	CastType string
+	// Sentinel is the nonempty string that stands for NULL, as in NULLIF(:v, 'n/a'), in upper case.
+	Sentinel string
 	// Converted means that the statement converts the value explicitly.
 	Converted bool
 	// Verbatim means that the statement relies on the form of the text, as CONVERT with a style does.
@@ -38,11 +40,12 @@ func (o outline) site(i int) Site {
 	function := o.at(l.parent - 1)
 	calculated := arithmetic[before] || arithmetic[after]
 	s := Site{
-		HasSentinel: function == "NULLIF" && o.endsWithText(l.parent),
-		Converted:   converters[function] || after == "::",
-		Verbatim:    calculated || strings.HasSuffix(function, "CONVERT") && after == ",",
-		Pattern:     patternOperators[before] || function == "CONCAT" && patternOperators[o.at(l.parent-2)],
-		InExec:      strings.HasPrefix(o.at(l.clause), "EXEC"),
+		CastType:  o.castType(i, i),
+		Sentinel:  o.sentinel(l.parent),
+		Converted: converters[function] || after == "::",
+		Verbatim:  calculated || strings.HasSuffix(function, "CONVERT") && after == ",",
+		Pattern:   patternOperators[before] || function == "CONCAT" && patternOperators[o.at(l.parent-2)],
+		InExec:    strings.HasPrefix(o.at(l.clause), "EXEC"),
 	}
 	switch {
 	case calculated:
@@ -64,10 +67,12 @@ func (o outline) site(i int) Site {
 	return s
 }
 
-// endsWithText reports whether the list that starts at open ends with a nonempty string.
-func (o outline) endsWithText(open int) bool {
-	last := o.at(o.lexemes[open].partner - 1)
-	return strings.HasPrefix(last, "'") && last != "''"
+// sentinel returns the string that ends the list at open, if that list belongs to NULLIF.
+func (o outline) sentinel(open int) string {
+	if o.at(open-1) != "NULLIF" || !strings.HasPrefix(o.at(o.lexemes[open].partner-1), "'") {
+		return ""
+	}
+	return strings.Trim(o.at(o.lexemes[open].partner-1), "'")
 }
 
 // Unquote removes the quotes around a name.

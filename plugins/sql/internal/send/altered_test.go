@@ -67,7 +67,10 @@ func TestAmountIsNeverRoundedAway(t *testing.T) {
 			storeCase{insert, "decimal", "3.7981", remedy},
 			storeCase{insert, "", `"3.7981"`, remedy},
 			storeCase{"INSERT INTO t VALUES (NULL, :v, NULL, NULL)", "", "0.0049", remedy},
-			storeCase{"INSERT INTO t VALUES (:v, NULL, NULL, NULL)", "", "7.5", "an integer"},
+			storeCase{"INSERT INTO t VALUES (:v, NULL, NULL, NULL)", "", "7.5", "use ROUND"},
+			storeCase{"UPDATE t SET qty = COALESCE(:v, 0)", "", "7.5", "use ROUND"},
+			storeCase{"INSERT INTO t (qty) VALUES (ROUND(:v))", "", "7.5", "8"},
+			storeCase{"INSERT INTO t (total) VALUES (COALESCE(:v, 0.0))", "", "7.5", "7.50"},
 			storeCase{"INSERT INTO t (total) SELECT :v", "", "0.0049", remedy},
 			storeCase{"UPDATE t SET total = total + :v", "", "0.0049", remedy},
 			storeCase{"UPDATE t SET total = COALESCE(:v, total)", "", "0.0049", remedy},
@@ -91,6 +94,7 @@ func TestDateOrderIsNeverGuessed(t *testing.T) {
 		checkStored(t, db, nil,
 			storeCase{insert, "", `"03.04.2027"`, remedy},
 			storeCase{insert, "text", `"3/4/27"`, remedy},
+			storeCase{"INSERT INTO t (due) VALUES (CAST(NULLIF(:v, '') AS date))", "", `"3/4/27"`, remedy},
 			storeCase{"INSERT INTO t VALUES (NULL, NULL, NULL, :v)", "", `"03-04-27 10:00"`, remedy},
 			storeCase{"UPDATE t SET qty = 1 WHERE due < :v", "", `"03/04/27"`, remedy},
 
@@ -145,6 +149,57 @@ func TestPostgreSQLDomainsAreCheckedAsTheirBaseTypes(t *testing.T) {
 			storeCase{"INSERT INTO t (total) VALUES (:v)", "", "0.0049", "ROUND"},
 			storeCase{"INSERT INTO t (due) VALUES (:v)", "", "0.0049", "ROUND"},
 			storeCase{`INSERT INTO public."t" (at) VALUES (:v)`, "", `"03.04.2027"`, "to_date"},
+		)
+	}, database.Postgres)
+}
+
+func TestPostgreSQLValuesAreFollowedToTheirCasts(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createValues(t, db)
+		insert := func(column, value string) string { return "INSERT INTO t (" + column + ") VALUES (" + value + ")" }
+		merge := func(source, column, value string) string {
+			return "MERGE INTO t USING (SELECT 1 AS k, " + source + " AS v) AS s ON t.qty = s.k WHEN NOT MATCHED THEN INSERT (" + column + ") VALUES (" + value + ")"
+		}
+		const day, tokyo = `"03.04.2027"`, `"2027-01-04T18:00:00+09:00"`
+		checkStored(t, db, settings{"timezone": "UTC"},
+			storeCase{insert("due", "NULLIF(:v, '')::date"), "", day, "to_date"},
+			storeCase{insert("due", "(COALESCE(NULLIF(TRIM(:v::text), ''), '2000-01-01'))::date"), "", day, "to_date"},
+			storeCase{insert("due", "CASE WHEN :v = '' THEN NULL ELSE :v END::date"), "", day, "to_date"},
+			storeCase{merge(":v", "due", "s.v::date"), "", day, "to_date"},
+			storeCase{insert("due", "NULLIF(:v, '')::date"), "", `""`, ""},
+			storeCase{insert("due", "NULLIF(:v, '00.00.0000')::date"), "", `"00.00.0000"`, ""},
+			storeCase{insert("due", "CASE WHEN :v <> '' THEN to_date(NULLIF(:v, ''), 'DD.MM.YYYY') END::date"), "", day, "2027-04-03"},
+
+			storeCase{insert("at", "NULLIF(:v, '')::timestamp"), "", tokyo, "timestamptz to use its zone, or write CAST(:v AS text)"},
+			storeCase{insert("at", "NULLIF(:v, '')::timestamp"), "instant", tokyo, "2027-01-04 09:00:00"},
+			storeCase{insert("at", "NULLIF(:v, '')::timestamptz"), "", tokyo, "2027-01-04 09:00:00"},
+			storeCase{insert("at", "NULLIF(:v, '')::timestamp(3) with time zone"), "", tokyo, "2027-01-04 09:00:00"},
+			storeCase{insert("at", "NULLIF(CAST(:v AS text), '')::timestamp"), "", tokyo, "2027-01-04 18:00:00"},
+
+			storeCase{insert("total", "NULLIF(:v, '')::numeric"), "", `"3.7981"`, "ROUND"},
+			storeCase{insert("qty", "CAST(:v AS decimal)"), "", "7.5", "ROUND"},
+			storeCase{merge(":v", "total", "s.v"), "decimal", "3.7981", "ROUND"},
+			storeCase{merge("1", "total", ":v"), "", "3.7981", "ROUND"},
+			storeCase{"MERGE INTO t USING (SELECT :v::numeric AS v) s ON true WHEN MATCHED THEN UPDATE SET total = s.v WHEN NOT MATCHED THEN DO NOTHING", "", "3.7981", "ROUND"},
+			storeCase{merge("ROUND(:v, 2)", "total", "s.v"), "decimal", "3.7981", "3.80"},
+			storeCase{merge(":v", "total", "s.v * 100"), "decimal", "3.7981", "379.81"},
+			storeCase{insert("total", "ROUND(NULLIF(:v, '')::numeric, 2)"), "", `"3.7981"`, "3.80"},
+			storeCase{insert("total", "NULLIF(:v, '')::numeric(12,2)"), "", `"3.7981"`, "3.80"},
+		)
+	}, database.Postgres)
+}
+
+func TestPostgreSQLMoneyIsAPlainNumber(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		db.Run(t, "CREATE TABLE t (qty int, total int, due money, at date)")
+		const insert, optional = "INSERT INTO t (due) VALUES (:v)", "INSERT INTO t (due) VALUES (NULLIF(:v, '')::money)"
+		checkStored(t, db, settings{"lc_monetary": "C"},
+			storeCase{insert, "", `"12,50"`, "plain number"},
+			storeCase{optional, "", `"12,50"`, "plain number"},
+			storeCase{insert, "", `"12.50"`, "$12.50"},
+			storeCase{insert, "decimal", "12.5", "$12.50"},
+			storeCase{optional, "", `""`, ""},
+			storeCase{"UPDATE t SET qty = 1 WHERE COALESCE(due, '12.50') = :v", "", "12.5", "1"},
 		)
 	}, database.Postgres)
 }
