@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
@@ -50,41 +51,52 @@ func (d *Deployment) RouteTable() (*route.Table, error) {
 // check, failed_to and response ports, in order of first mention.
 func (d *Deployment) PortsOf(location string) (ports []string) { return d.Reach()(location) }
 
-// Reach returns a faster [Deployment.PortsOf] for many locations, which inspects the route
-// conditions only once.
+// Reach returns a faster [Deployment.PortsOf] for many locations. It inspects the route conditions only
+// once, and locations that have the same routes share the work.
 func (d *Deployment) Reach() func(location string) (ports []string) {
-	only, own := make([]string, len(d.Routes)), map[string][]int{}
+	general := map[string][]int{}  // the routes for any location, by application
+	specific := map[string][]int{} // by location
 	for i, r := range d.Routes {
-		only[i], own[r.Application()] = r.OnlyLocation(), append(own[r.Application()], i)
+		if only := r.OnlyLocation(); only != "" {
+			specific[only] = append(specific[only], i)
+		} else {
+			general[r.Application()] = append(general[r.Application()], i)
+		}
 	}
+	var shared sync.Map
 	return func(location string) []string {
-		next := d.ReceiveLocations[location].To
-		if len(next) == 0 {
-			for _, i := range own[appname.Of(location)] {
-				if only[i] == "" || only[i] == location {
-					next = append(next, d.Routes[i].To...)
-				}
-			}
+		l := d.ReceiveLocations[location]
+		if len(l.To) > 0 {
+			return d.withFurther(slices.Concat(l.To, []string{l.FailedTo}))
 		}
-		if failed := d.ReceiveLocations[location].FailedTo; failed != "" {
-			next = append(slices.Clip(next), failed)
+		application := appname.Of(location)
+		key := fmt.Sprint(application, specific[location], l.FailedTo)
+		if known, ok := shared.Load(key); ok {
+			return slices.Clone(known.([]string))
 		}
-		return d.withFurther(next)
+		routes := slices.Concat(general[application], specific[location])
+		slices.Sort(routes)
+		var first []string
+		for _, i := range routes {
+			first = append(first, d.Routes[i].To...)
+		}
+		ports := d.withFurther(append(first, l.FailedTo))
+		shared.Store(key, ports)
+		return slices.Clone(ports)
 	}
 }
 
 // withFurther adds the backup, claim check, failed_to and response ports that the given ports lead to.
+// It skips empty names, and may append to next.
 func (d *Deployment) withFurther(next []string) (ports []string) {
-	for ; len(next) > 0; next = next[1:] {
-		if slices.Contains(ports, next[0]) {
-			continue
-		}
-		ports = append(ports, next[0])
-		p := d.SendPorts[next[0]]
-		for _, further := range append([]string{p.Backup, p.ClaimCheck.Port, p.FailedTo}, p.ResponsePorts()...) {
-			if further != "" {
-				next = append(slices.Clone(next), further)
-			}
+	seen := map[string]bool{"": true}
+	for i := 0; i < len(next); i++ {
+		if name := next[i]; !seen[name] {
+			seen[name] = true
+			ports = append(ports, name)
+			p := d.SendPorts[name]
+			next = append(next, p.Backup, p.ClaimCheck.Port, p.FailedTo)
+			next = append(next, p.ResponsePorts()...)
 		}
 	}
 	return ports

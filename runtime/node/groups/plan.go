@@ -143,7 +143,7 @@ func (gs *Groups) planFor(group string, running chosenBinaries) *plan {
 	if newest != nil {
 		next.listeners = listenersOf(newest.Deployment, func(adapter string) bool { return mayListen(binaries, adapter) })
 		next.markIgnoredCase(newest.Deployment, node.Schemas)
-		next.portsOf = newest.Deployment.PortsOf
+		next.portsOf = newest.Deployment.Reach()
 		next.listenPaths, next.usesTLS = listenPathsOf(newest.Deployment, binaries)
 	}
 	return next
