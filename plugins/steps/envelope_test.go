@@ -43,6 +43,13 @@ func TestXMLOutsideTheRecordsIsAccountedFor(t *testing.T) {
 			"<L>" + order + "</L><Returns><Return>2</Return></Returns>": "Returns",
 			"<L><Rush><id>2</id></Rush></L><L>" + order + "</L>":        "Rush",
 			"<Head><L><Count>1</Count></L></Head><L>" + order + "</L>":  "Count, Head",
+
+			"<L><Iban>A</Iban>" + order + "</L><L><Iban>B</Iban>" + order + "</L>": "Iban",
+			"<L><Iban>A</Iban>" + order + "</L><L><Iban>A</Iban>" + order + "</L>": "",
+			"<N>1</N><L cur='EUR'>" + order + "</L><L cur='USD'>" + order + "</L>": "N, cur",
+			"<L cur='EUR'>" + order + "</L><L cur='USD'/>":                         "",
+			"<L page='1'>" + order + "</L><L page='2'>" + order + "</L>":           "",
+			"<L id='1'>" + order + "</L><L id='7'>" + order + "</L>":               "id",
 		} {
 			_, err := runChain(t, step, "<R>"+input+"</R>")
 			if remedy != "" {

@@ -2,9 +2,11 @@ package formats
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
@@ -17,6 +19,7 @@ const maxNames = 1000
 // Envelope accounts for the XML outside a document's records. An element beside a record, or beside
 // one of its ancestors, must be ignored explicitly unless it is a field of its parent: plain text
 // that occurs once, before the records. Once any element is ignored explicitly, all must be.
+// So must a field or attribute whose value tells the ancestors of different records apart.
 type Envelope struct {
 	Ignored IgnoredElements
 	// Skipped counts the outermost elements without records, other than the root.
@@ -28,19 +31,31 @@ type Envelope struct {
 	lists map[string]bool
 	// others has the elements without records that are not ignored, and whether they may be records.
 	others map[placement]bool
+	// values has the fields and attributes of the records' ancestors.
+	values map[placement]series
+}
+
+// series summarizes the values of one field or attribute.
+type series struct {
+	first string
+	count int
+	// hasData means that the values are not just the running numbers 1, 2, 3.
+	differs, hasData bool
 }
 
 type placement struct{ parent, name string }
 
 // container is an open element outside the records.
 type container struct {
-	name                       string
-	ignored, isNested, hasText bool
+	name              string
+	ignored, isNested bool
 	// isParent means that a child is a record. hasRecords includes all descendants.
 	isParent, hasRecords bool
-	// skipped counts its children without records, and fields names the plain ones.
+	// skipped counts its children without records.
 	skipped int64
-	fields  []string
+	// text is the start of its text, and values has its fields and attributes that are not ignored.
+	text   string
+	values map[string]string
 }
 
 // Record notes the start of a record. The record's tokens must not be passed to Token.
@@ -63,15 +78,21 @@ func (e *Envelope) Token(t *xmlscan.Token) error {
 	last := len(e.open) - 1
 	switch {
 	case t.Kind == xmlscan.Start && last < 0:
-		e.lists, e.others = map[string]bool{}, map[placement]bool{}
+		e.lists, e.others, e.values = map[string]bool{}, map[placement]bool{}, map[placement]series{}
 		e.open = append(e.open, container{name: string(t.Name.Local)})
 	case t.Kind == xmlscan.Start:
 		e.open[last].isNested = true
 		ignored := e.open[last].ignored || e.Ignored.Has(t.Name)
-		e.open = append(e.open, container{name: string(t.Name.Local), ignored: ignored, isNested: len(t.Attrs) > 0})
+		c := container{name: string(t.Name.Local), ignored: ignored, isNested: len(t.Attrs) > 0}
+		for _, a := range t.Attrs {
+			if !ignored && !e.Ignored.Has(a.Name) {
+				c.note("@"+string(a.Name.Local), string(a.AppendValue(nil)))
+			}
+		}
+		e.open = append(e.open, c)
 	case last < 0:
 	case t.Kind == xmlscan.Text && len(bytes.TrimSpace(t.Raw)) > 0:
-		e.open[last].hasText = e.open[last].hasText || len(bytes.TrimSpace(t.AppendText(nil))) > 0
+		e.open[last].text = fmt.Sprintf("%.200s", e.open[last].text+string(bytes.TrimSpace(t.AppendText(nil))))
 	case t.Kind == xmlscan.End:
 		c := e.open[last]
 		e.open = e.open[:last]
@@ -87,9 +108,10 @@ func (e *Envelope) close(c container) error {
 	}
 	if c.hasRecords {
 		e.ExpectRecordsIn(c.name)
+		e.compare(c)
 	}
 	switch {
-	case c.isParent && c.hasText:
+	case c.isParent && c.text != "":
 		return fmt.Errorf("<%s> has text beside its <%s> records, and that text would be lost; ask the sender to remove it", c.name, e.record)
 	case isRoot:
 		return e.check()
@@ -100,6 +122,24 @@ func (e *Envelope) close(c container) error {
 	return e.skip(c, &e.open[len(e.open)-1])
 }
 
+func (c *container) note(name, value string) {
+	if c.values == nil {
+		c.values = map[string]string{}
+	}
+	c.values[name] = fmt.Sprintf("%.200s", value)
+}
+
+// compare adds the values of an ancestor of records to those of the earlier ones of its name.
+func (e *Envelope) compare(c container) {
+	for name, value := range c.values {
+		at := placement{c.name, name}
+		if s, known := e.values[at]; known || len(e.values) < maxNames {
+			differs, hasData := known && value != s.first, value != strconv.Itoa(s.count+1)
+			e.values[at] = series{cmp.Or(s.first, value), s.count + 1, s.differs || differs, s.hasData || hasData}
+		}
+	}
+}
+
 func (e *Envelope) skip(c container, parent *container) error {
 	if parent.skipped++; c.ignored {
 		return nil
@@ -107,9 +147,10 @@ func (e *Envelope) skip(c container, parent *container) error {
 	if len(e.others) == maxNames {
 		return fmt.Errorf("<%s> is among more than %d different elements that would be lost; check the document", c.name, maxNames)
 	}
-	isField := !c.isNested && !parent.hasRecords && !slices.Contains(parent.fields, c.name)
+	_, repeats := parent.values[c.name]
+	isField := !c.isNested && !parent.hasRecords && !repeats
 	if isField {
-		parent.fields = append(parent.fields, c.name)
+		parent.note(c.name, c.text)
 	}
 	at := placement{parent.name, c.name}
 	e.others[at] = e.others[at] || !isField
@@ -124,13 +165,19 @@ func (e *Envelope) check() error {
 		}
 		names = append(names, at.name)
 		if mayBeRecord || len(e.Ignored) > 0 || strings.EqualFold(at.name, e.record) {
-			suspects = append(suspects, at.name)
+			suspects = append(suspects, "<"+at.name+">")
+		}
+	}
+	for at, s := range e.values {
+		if s.differs && s.hasData {
+			names = append(names, strings.TrimPrefix(at.name, "@"))
+			suspects = append(suspects, fmt.Sprintf("%s, which differs between the <%s> elements,", at.name, at.parent))
 		}
 	}
 	if suspects == nil {
 		return nil
 	}
-	return lossError("<"+slices.Min(suspects)+">", names)
+	return lossError(slices.Min(suspects), names)
 }
 
 // lossError lists all names, because a list in ignore_elements must be complete.
