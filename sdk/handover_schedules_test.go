@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
+	"github.com/fairlead-io/fairlead/internal/testkit/testsize"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -21,10 +22,7 @@ import (
 // TestHandoverSchedules changes a listener at random times, with successors that open, fail or are late,
 // while senders upload. It plays the runtime's part on a real session.
 func TestHandoverSchedules(t *testing.T) {
-	seeds := uint64(10_000)
-	if testing.Short() {
-		seeds = 1000
-	}
+	seeds := testsize.Pick[uint64](t, 1000, 10_000)
 	outcomes := map[Outcome]int{}
 	for seed := range seeds {
 		race.Synctest(t, func(t *testing.T) {

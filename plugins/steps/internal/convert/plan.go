@@ -14,7 +14,7 @@ const (
 )
 
 var (
-	errTooManyColumns = fmt.Errorf("the input has more than %d different fields; list the ones that you need under fields, and set other_fields: drop", maxColumns)
+	errTooManyColumns = fmt.Errorf("the input has more than %d different fields; split it into narrower files, or see the limits in the guide of convert", maxColumns)
 	errNameTooLong    = fmt.Errorf("a field name is longer than the limit of %d bytes; check the format settings", maxNameBytes)
 )
 

@@ -61,7 +61,7 @@ func (e *step) ediReader(d *edi.Dialect) (reader, error) {
 			}
 			if name := e.ediDifference(m, next, values, target); name != "" {
 				return sdk.At(next.Position, fmt.Errorf("%s differs from the first message, so it has no single value"+
-					"; put a split step first, or set head_only: true only if no route depends on it", name))
+					"; put a split step first, or set head_only: true only if the value merely names the file", name))
 			}
 		}
 		return nil

@@ -21,7 +21,7 @@ const (
 )
 
 // ErrTooLarge is returned for a document that exceeds a limit.
-var ErrTooLarge = fmt.Errorf("XPath is limited to documents of %d MiB and %d nodes; put a split step before this one, or set head_only", MaxBytes>>20, MaxNodes)
+var ErrTooLarge = fmt.Errorf("XPath is limited to documents of %d MiB and %d nodes; put a split step before this one", MaxBytes>>20, MaxNodes)
 
 // Tree is a parsed document. Its zero value is ready for Load, and it can be reused.
 type Tree struct {
