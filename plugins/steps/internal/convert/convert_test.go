@@ -129,7 +129,7 @@ func TestErrorsNamePositionCauseAndRemedy(t *testing.T) {
 		{toLines, "Report\na,b\n1,2\n", "line 1: this line looks like a title"},
 		{toLines, "a,b\n1,2\n3\n", "line 3: expected 2 fields but found 1"},
 		{toLines, "a,a\n1,2\n", `two columns named "a"`},
-		{toLines, strings.Repeat("a,", maxColumns) + "a\n", "set other_fields: drop"},
+		{toLines, strings.Repeat("a,", maxColumns) + "a\n", "split it into narrower files"},
 		{toLines + ", fields: [{name: a, source: b}]", "a,b\n1,2\n", `already has a field "a"`},
 		{toLines + ", header: false, fields: [{name: a}]", "1,2\n", "line 1: the record has 2 fields, but fields lists 1"},
 		{number, "m,o\n", `line 1: the header has no column "n"`},
