@@ -35,7 +35,7 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64, n N
 				}
 				if e.Receive {
 					g.FlowFingerprints[e.Name] = flowFingerprint(d.ReceiveLocations[e.Name], locations[e.Name], g.LocationSteps[e.Name])
-					e.Fingerprint = hash(g.FlowFingerprints[e.Name], e.Properties, used)
+					e.Fingerprint = hash(g.FlowFingerprints[e.Name], e.Properties, e.Source, used)
 				} else {
 					e.Fingerprint = hash(e.Name, e.Properties, e.MaxInFlight, e.Rate, e.Ordered, e.Destination, e.HoldsClaims, used)
 				}
@@ -57,7 +57,7 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64, n N
 }
 
 func flowFingerprint(l config.ReceiveLocation, planned *exchange.Location, steps *Steps) string {
-	l.Endpoint = nil
+	l.Endpoint, l.Source = nil, ""            // Record shows whether the source is another one
 	l.Attention, l.Expect, l.Was = 0, nil, "" // the running location does not use them
 	l.Start = ""
 	l.Description, l.Repetition = "", config.Repetition{}

@@ -27,6 +27,7 @@ func Plan(records *Records, r Request) Decision {
 			p.checkKept(location, key)
 		} else {
 			p.checkAbandoned(location)
+			p.checkStored(location, assigned)
 		}
 	}
 	return p.Decision
@@ -138,6 +139,25 @@ func (p *plan) checkAbandoned(location string) {
 	binary, _ := p.Adapter(is.Adapter) // validation has found it
 	if names := binary.MissingSourceProperties(was.Endpoint); len(names) > 0 {
 		p.askForSource(location, r, "it now sets "+strings.Join(names, ", "))
+	}
+}
+
+// checkStored refuses to leave a listener's stored requests behind under its former path. The ledger
+// does not know whether there are any.
+func (p *plan) checkStored(location string, assigned map[string]string) {
+	key := ledger.RecordOf(p.records.state, location)
+	r := p.records.state.Records[key]
+	is := p.Deployment.ReceiveLocations[location]
+	if _, former := ledger.LocationOf(p.records.state, key); r == nil || former || p.isDecided(is) {
+		return
+	}
+	was := p.records.locationOf(r)
+	binary, _ := p.Adapter(is.Adapter) // validation has found it
+	stores := was.Adapter == is.Adapter && was.Keep == config.KeepCluster && binary.Listens()
+	if stores && !slices.Contains(slices.Collect(maps.Values(assigned)), key) {
+		_, identity := splitScope(r.GetSource())
+		p.refuse(location, "endpoint", "this change would leave the listener's stored requests undelivered; "+
+			"to take them and their keys along, set `source: %q` on the location and leave it set", identity)
 	}
 }
 

@@ -78,6 +78,31 @@ func TestRecordsStayWithTheirSource(t *testing.T) {
 	}
 }
 
+func TestStoredRequestsAreNotLeftUnderAFormerPath(t *testing.T) {
+	const listener = `{"x-fairlead-listens": true, "properties": {"path": {"x-fairlead-source": true}}}`
+	for _, test := range []struct {
+		keep, next string
+		refused    bool
+		want       string
+	}{
+		{"cluster", "in: rows {path: b}", true, "kept"},
+		{"cluster", `in: rows {path: b}, source: "rows://a"`, false, "kept"},
+		{"cluster", "in: rows {path: b}, source: b", false, ""},
+		{"cluster", "in: rows {path: a}", false, "kept"},
+		{"suspended", "in: rows {path: b}", false, ""},
+	} {
+		c := newCluster(t)
+		c.decide, c.binaries = Plan, rowsAdapter(listener)
+		c.deploy("hr", true, "in: rows {path: a}, keep: "+test.keep)
+		c.receive("hr.in", "kept")
+		got := fmt.Sprint(c.deploy("hr", true, test.next+", keep: "+test.keep).Refusals)
+		if strings.Contains(got, `source: "rows://a"`) != test.refused {
+			t.Errorf("%+v: got refusals %s", test, got)
+		}
+		c.want("hr.in", test.want)
+	}
+}
+
 func TestDecidedChangeOfAnUnmarkedSourceIsReported(t *testing.T) {
 	c := clusterWithRows(t, unmarked)
 	declared := c.deploy("hr", true, `in: rows {table: b}, source: "rows://"`)
