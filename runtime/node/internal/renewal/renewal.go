@@ -75,8 +75,9 @@ type watched struct {
 	broken bool
 }
 
-// digest identifies the content of the files that hold certificates and their keys, and of all files.
-type digest struct{ certificates, all [sha256.Size]byte }
+// digest identifies the content of the files that hold certificates and their keys, of those that hold
+// other text, and of all files.
+type digest struct{ certificates, others, all [sha256.Size]byte }
 
 // New returns a Watcher. Call Run to start it.
 func New(cfg Config) *Watcher {
@@ -159,11 +160,13 @@ func (w *Watcher) poll(ctx context.Context, id Endpoint, e *watched) {
 	if now != e.latest {
 		e.latest, e.checkAt = now, time.Now().Add(pollInterval)
 	}
-	if slices.ContainsFunc(e.caFiles, lacksCertificates) { // the adapter reports it
+	// A listener must not keep a revoked token, even if it then cannot open.
+	revokes := now.others != e.inUse.others && w.cfg.Listens != nil && w.cfg.Listens(id)
+	if !revokes && slices.ContainsFunc(e.caFiles, lacksCertificates) { // the adapter reports it
 		e.broken, e.checkAt = true, time.Now().Add(2*pollInterval)
 		return
 	}
-	changed := now.certificates != e.inUse.certificates || now != e.inUse && w.cfg.Listens != nil && w.cfg.Listens(id)
+	changed := revokes || now.certificates != e.inUse.certificates
 	if !changed && !e.broken || time.Now().Before(e.checkAt) {
 		return
 	}
@@ -173,13 +176,13 @@ func (w *Watcher) poll(ctx context.Context, id Endpoint, e *watched) {
 	err := w.check(ctx, properties)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if err != nil {
+	if err != nil && !revokes {
 		e.warning = "a changed file cannot be used, so the endpoint cannot reopen: " + mask.Text(err.Error()) + "; check " + strings.Join(e.paths, ", ")
 		e.broken, e.checkAt = true, time.Now().Add(retryInterval)
 		w.cfg.Log.Warn("a changed file cannot be used; keeping the previous content", "endpoint", id.Name, "files", e.paths, "error", err)
 		return
 	}
-	e.inUse, e.broken, e.warning = now, false, ""
+	e.inUse, e.broken, e.warning = now, err != nil, ""
 	w.cfg.Log.Info("a file has changed; reopening the endpoint", "endpoint", id.Name)
 	e.renewals++
 	close(w.renewedCh)
@@ -194,6 +197,8 @@ func digestOf(paths []string) (d digest) {
 		hasCertificate = hasCertificate || strings.Contains(text, pemHeader)
 		if strings.Contains(text, "-----BEGIN") {
 			d.certificates = sha256.Sum256(append(d.certificates[:], text...))
+		} else if text != "" {
+			d.others = sha256.Sum256(append(d.others[:], text...))
 		}
 	}
 	if !hasCertificate { // check cannot verify other keys, such as SSH keys

@@ -63,5 +63,10 @@ func TestOnlyACompleteRenewalCounts(t *testing.T) {
 		listens.Store(true)
 		after("a listener without a change", nil, 1)
 		after("a listener's token", os.WriteFile(password, []byte("other"), 0o600), 2)
+		after("a listener's deleted key", os.Rename(key, next), 2)
+		after("its key", os.Rename(next, key), 3)
+		after("a listener's deleted token", os.Remove(password), 4)
+		after("no change to the closed listener", nil, 4)
+		after("its token", os.WriteFile(password, []byte("other"), 0o600), 5)
 	})
 }
