@@ -147,13 +147,16 @@ func TestRemovalIsConfirmedWithoutAnotherPoll(t *testing.T) {
 	}
 }
 
-func TestFrequentPollsNeedNoConfirmation(t *testing.T) {
+func TestPollsDoNotPostponeAConfirmation(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world, _ *Exchange, s *source) {
-		s.listEvery(30*time.Second, 10)
 		w.mu.Lock()
-		defer w.mu.Unlock()
-		if s.confirmations > 0 {
-			t.Errorf("got %d confirming requests", s.confirmations)
+		s.confirms = true
+		w.mu.Unlock()
+		time.Sleep(50 * time.Second)
+		s.listEvery(0, 1)
+		time.Sleep(30 * time.Second)
+		if got := w.fate("one"); got != pb.Fate_UNKNOWN {
+			t.Errorf("fate %v, want none", got)
 		}
 	})
 }

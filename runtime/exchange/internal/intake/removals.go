@@ -93,7 +93,6 @@ func (t *removals) drop(key string, expirable []string) []string {
 // listed applies a complete listing.
 func (t *removals) listed(has func(key string) bool, now time.Time) (expirable []string) {
 	t.failed = apitypes.Left{}
-	t.confirm.quietSince = now
 	for key, r := range t.byKey {
 		if has(key) {
 			r.absent = 0

@@ -17,7 +17,7 @@ const maxConfirmAttempts = 5
 
 // confirmation is the state of those listings.
 type confirmation struct {
-	quietSince time.Time // the latest removal, listing or request
+	quietSince time.Time // the latest removal or request
 	attempts   int       // requests since the latest removal
 	requested  time.Time
 	present    map[string]bool // the keys of the listing in progress
