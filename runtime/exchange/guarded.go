@@ -107,6 +107,11 @@ func (g *guardedIntake) Review(key string) {
 	g.lock().Review(key)
 }
 
+func (g *guardedIntake) Fate(key string) *pb.Fate {
+	defer g.unlock()
+	return g.lock().Fates.Of(key)
+}
+
 func (g *guardedIntake) SetFate(key string, f *pb.Fate, inDoubt bool) {
 	defer g.unlock()
 	g.lock().SetFate(key, f, inDoubt)

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"testing"
+	"testing/synctest"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -22,6 +23,21 @@ func TestOtherContentUnderAKnownKeyIsANewMessage(t *testing.T) {
 		offer("order 2")
 		offer("order 2")
 		b.w.wantRepeats(2, 0)
+	})
+}
+
+func TestKeyReusedImmediatelyAfterItsVerdictRaisesNoNotice(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		w := newWorld(t)
+		e, s := w.owner(map[string]PortPolicy{"out": retrying(0)})
+		defer e.Close()
+		for _, content := range []string{"order 1", "order 2", "order 3"} {
+			w.put("x", content)
+			e.Handle(s, offerOf("x", int64(len(content))))
+			synctest.Wait() // no time passes, so the settlement is not committed yet
+		}
+		waitIdle()
+		w.wantRepeats(3, 0)
 	})
 }
 

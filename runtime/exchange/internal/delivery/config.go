@@ -92,6 +92,7 @@ type Fates struct {
 
 // FateTable is the owner's copy of the committed fates, which may be ahead of the replica.
 type FateTable interface {
+	Fate(key string) *pb.Fate
 	SetFate(key string, f *pb.Fate, inDoubt bool)
 	// ReloadFate is called when the ledger has rejected a change.
 	ReloadFate(key string)

@@ -277,6 +277,7 @@ type quietLocation struct {
 	SourceState
 }
 
+func (quietLocation) Fate(string) *pb.Fate                               { return nil }
 func (quietLocation) SetFate(string, *pb.Fate, bool)                     {}
 func (quietLocation) ApplyCommitted(*pb.FateChange)                      {}
 func (quietLocation) ApplyCommand(string) bool                           { return false }

@@ -258,6 +258,15 @@ func (f *itemFate) commitSettled(ctx context.Context) {
 	})
 }
 
+// isSettled reports whether the item has left its origin. It waits for an earlier commitSettled.
+func (f *itemFate) isSettled(ctx context.Context) bool {
+	if state := f.current().GetState(); state != pb.Fate_DELIVERED {
+		return state == pb.Fate_SETTLED
+	}
+	f.store.Committer.Sync(ctx)
+	return f.store.Table.Fate(f.recorder.key()).GetState() == pb.Fate_SETTLED
+}
+
 func (f *itemFate) unlock(ctx context.Context) {
 	if !f.unlocked {
 		f.store.Locks.Unlock(ctx, f.store.Record, f.recorder.key(), f.token)

@@ -81,8 +81,9 @@ func (o *pushedItem) forgetFirst(ctx context.Context) error {
 	if err := o.sends.releaseAll(ctx); err != nil {
 		return err
 	}
+	confirmed := o.fate.isSettled(ctx)
 	for _, port := range slices.Concat(first.GetDelivered(), first.GetPending()) {
-		if first.GetState() == pb.Fate_SETTLED || !items.MayHaveReached(first, port) {
+		if confirmed || !items.MayHaveReached(first, port) {
 			continue
 		}
 		if err := o.fate.report(ctx, "possible-duplicate", port, text); err != nil {
