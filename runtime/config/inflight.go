@@ -50,12 +50,17 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 		}
 		out.SendPorts[name] = p
 	}
+	limits := map[string]flightLimit{}
+	for name, p := range d.SendPorts {
+		most, reason := portLimit(p, capacity[name])
+		limits[name] = flightLimit{most, reason}
+	}
 	reach := d.Reach()
 	for name, l := range out.ReceiveLocations {
 		l.SettleAfter = cmp.Or(l.SettleAfter, settleAfterChain)
 		if l.defaultInFlight {
 			declared := receives.of(l.Adapter, adapters[l.Adapter].ReceiveSchema).at(l.Endpoint)
-			d.limitInFlight(&l, flightPath{source: declared, ports: reach(name), byPort: capacity})
+			d.limitInFlight(&l, flightPath{source: declared, ports: reach(name), byPort: limits})
 		}
 		out.ReceiveLocations[name] = l
 	}

@@ -9,7 +9,12 @@ import (
 type flightPath struct {
 	source inFlight
 	ports  []string
-	byPort map[string]inFlight
+	byPort map[string]flightLimit
+}
+
+type flightLimit struct {
+	most   int
+	reason string
 }
 
 // limitInFlight gives a location the lowest limit along its path. The exchange then fits the window
@@ -17,8 +22,8 @@ type flightPath struct {
 func (d *Deployment) limitInFlight(l *ReceiveLocation, path flightPath) {
 	limit, reason := d.sourceLimit(l, path)
 	for _, name := range path.ports {
-		if n, why := portLimit(d.SendPorts[name], path.byPort[name]); n < limit {
-			limit, reason = n, fmt.Sprintf("port %s %s", name, why)
+		if port, ok := path.byPort[name]; ok && port.most < limit {
+			limit, reason = port.most, fmt.Sprintf("port %s %s", name, port.reason)
 		}
 	}
 	l.MaxInFlight = limit

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/control/overlap"
@@ -52,13 +53,15 @@ func (c *deploymentCheck) reads(adapter string) overlap.Rules {
 // settings, such as time windows, may keep the locations apart. Locations in reported already
 // have a more serious finding.
 func (c *deploymentCheck) overlaps(reported map[string]bool) {
-	bySource := map[string][]reader{}
+	bySource, indexes := map[string][]reader{}, map[string]*overlap.Index{}
 	for _, r := range c.readers() {
 		rules := c.reads(r.adapter)
 		if reported[r.name] || !r.enabled && !rules.Refuse {
 			continue
 		}
-		for _, other := range bySource[r.source] {
+		indexes[r.source] = cmp.Or(indexes[r.source], new(overlap.Index))
+		for _, i := range indexes[r.source].Add(rules, r.endpoint) {
+			other := bySource[r.source][i]
 			shared, ok := rules.Conflict(r.endpoint, other.endpoint)
 			if !ok {
 				continue

@@ -71,10 +71,14 @@ func settingsOf(steps []Step) (all []any) {
 // own, and those of the ports that it can send to.
 func (d *Deployment) StepsRunBy() func(location string) []Step {
 	reach := d.Reach()
+	ofPort := map[string][]Step{}
+	for name, port := range d.SendPorts {
+		ofPort[name] = port.AllSteps()
+	}
 	return func(location string) []Step {
 		steps := slices.Clone(d.ReceiveLocations[location].Steps)
 		for _, port := range reach(location) {
-			steps = append(steps, d.SendPorts[port].AllSteps()...)
+			steps = append(steps, ofPort[port]...)
 		}
 		return steps
 	}

@@ -50,6 +50,8 @@ type propertyCheck struct {
 func (c *deploymentCheck) unsetProperties(d *Deployment) {
 	p := propertyCheck{c, map[string]propertySet{}}
 	atPort, routed := map[string]propertySet{}, map[string]propertySet{} // routed[""] is for all locations
+	var lastSet propertySet
+	var lastPorts []string
 	for _, name := range c.names("receive_locations") {
 		l, at := d.ReceiveLocations[name], keyPath{"receive_locations", name}
 		set := p.ofAdapter(l.Adapter)
@@ -60,7 +62,12 @@ func (c *deploymentCheck) unsetProperties(d *Deployment) {
 		if len(l.To) == 0 {
 			routed[name], routed[""] = set, routed[""].with(set)
 		}
-		for _, port := range append([]string{l.FailedTo}, c.reach(name)...) {
+		ports := append([]string{l.FailedTo}, c.reach(name)...)
+		if set.equals(lastSet) && slices.Equal(ports, lastPorts) { // as with the rows of a table
+			continue
+		}
+		lastSet, lastPorts = set, ports
+		for _, port := range ports {
 			p.follow(d, port, set, atPort)
 		}
 	}
