@@ -80,7 +80,9 @@ func (s *source) idle() {
 	}
 	resumes := time.Since(began) >= s.watch.minLifetime
 	if wanted {
-		resumes = s.waitUntil(func() bool { return !s.turns.account.IsSessionWanted() }, nil)
+		// Other locations may keep asking for a place, so the break has a fixed length.
+		left := time.Now()
+		resumes = s.waitUntil(func() bool { return time.Since(left) >= s.turns.rest }, nil)
 	}
 	if resumes {
 		s.onNewMail() // trigger a listing, which reconnects and finds any new emails

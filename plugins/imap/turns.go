@@ -18,17 +18,20 @@ const (
 	wantedCheck = time.Second
 	// maxTurnWait is how long a refused location waits for a place before it reports the refusal.
 	maxTurnWait = 10 * time.Second
+	// turnRest is how long a location stays disconnected after it has given up its place.
+	turnRest = time.Minute
 )
 
 // turns is the state that the locations of one account share on a node.
 type turns struct {
 	account logins.Account
 	maxWait time.Duration
+	rest    time.Duration
 }
 
 func newTurns(p receiveProperties) turns {
 	const anySecret = "imap" // the limit applies to the user, with any password or token
-	return turns{logins.Inherited().Account(p.Address, p.User, anySecret, ""), maxTurnWait}
+	return turns{logins.Inherited().Account(p.Address, p.User, anySecret, ""), maxTurnWait, turnRest}
 }
 
 // connectInTurn is like connect, but waits for a place if the server's limit has been reached.

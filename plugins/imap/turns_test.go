@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,11 +16,10 @@ import (
 const dovecotLimit = 10
 
 // limitedAccount starts Dovecot, and gives the test's sources the login store of a node.
-func limitedAccount(t *testing.T) (server *mailtest.Dovecot, props map[string]any, storeDir string) {
+func limitedAccount(t *testing.T) (server *mailtest.Dovecot, props map[string]any) {
 	t.Helper()
 	server = mailtest.StartDovecot(t, fmt.Sprint("MAX_CONNECTIONS=", dovecotLimit))
-	storeDir = t.TempDir()
-	store, err := logins.Create(storeDir)
+	store, err := logins.Create(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +27,7 @@ func limitedAccount(t *testing.T) (server *mailtest.Dovecot, props map[string]an
 		name, value, _ := strings.Cut(variable, "=")
 		t.Setenv(name, value)
 	}
-	return server, map[string]any{"address": server.Address(2), "user": server.User, "password": server.Password}, storeDir
+	return server, map[string]any{"address": server.Address(2), "user": server.User, "password": server.Password}
 }
 
 // sessionOf returns the source's current session, or nil.
@@ -46,7 +43,7 @@ func sessionOf(t *testing.T, s *source) *session {
 func TestLocationsOfOneAccountTakeTurns(t *testing.T) {
 	for _, idle := range []bool{true, false} {
 		t.Run(fmt.Sprint("idle=", idle), func(t *testing.T) {
-			server, props, _ := limitedAccount(t)
+			server, props := limitedAccount(t)
 			server.Deliver(t, plainMail(0))
 			props = mailtest.With(props, "idle", idle, "after_delivery", "keep")
 			var all []*source
@@ -65,9 +62,10 @@ func TestLocationsOfOneAccountTakeTurns(t *testing.T) {
 }
 
 func TestIdleEndsOnlyWhileItsConnectionIsWanted(t *testing.T) {
-	server, props, storeDir := limitedAccount(t)
+	server, props := limitedAccount(t)
 	var changes atomic.Int64
 	s := newTestSource(t, props)
+	s.turns.rest = wantedCheck
 	s.onNewMail = func() { changes.Add(1) }
 	mustList(t, s, 0)
 	first := sessionOf(t, s)
@@ -81,18 +79,17 @@ func TestIdleEndsOnlyWhileItsConnectionIsWanted(t *testing.T) {
 		t.Fatal("the connection was closed within the limit")
 	}
 
+	before = changes.Load()
 	mustList(t, newTestSource(t, props), 1)
 	await.Receive(t, "the connection is closed", first.client.Closed())
-	before = changes.Load()
-	requests, _ := filepath.Glob(filepath.Join(storeDir, "*.wanted"))
-	if len(requests) != 1 || os.Remove(requests[0]) != nil {
-		t.Fatalf("cannot expire the requests %q", requests)
-	}
 	await.Until(t, "the location asks for a listing, which resumes IDLE", func() bool { return changes.Load() > before })
+	if !s.turns.account.IsSessionWanted() {
+		t.Error("the location waited until no other wanted a connection")
+	}
 }
 
 func TestALimitThatOtherClientsFillIsReported(t *testing.T) {
-	_, props, _ := limitedAccount(t)
+	_, props := limitedAccount(t)
 	s := newTestSource(t, props)
 	s.turns.maxWait = wantedCheck / 10
 	var other *session
