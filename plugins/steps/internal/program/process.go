@@ -19,6 +19,8 @@ type Options struct {
 	// In is closed when the program exits, if it is an io.Closer.
 	In       io.Reader
 	Out, Err io.Writer
+	// OutFile, if set, is the program's standard output, and Out gets nothing.
+	OutFile *os.File
 	// MaxMemory limits the resident size of the first process, on Linux and Windows. 0 means no limit.
 	MaxMemory int64
 }
@@ -34,6 +36,9 @@ func Run(ctx context.Context, cmd *exec.Cmd, std Options, mark string) (*os.Proc
 	stdout, errOut := cmd.StdoutPipe()
 	stderr, errErr := cmd.StderrPipe()
 	cmd.Err = errors.Join(cmd.Err, errIn, errOut, errErr) // Start then fails, and closes the pipes
+	if std.OutFile != nil {
+		cmd.Stdout = std.OutFile
+	}
 	tree, err := startTree(cmd, mark)
 	if err != nil {
 		return nil, sdk.Busy(fmt.Errorf("start the program: %w; check that it runs as the service user", err))

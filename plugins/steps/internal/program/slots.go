@@ -2,6 +2,7 @@ package program
 
 import (
 	"context"
+	"sync"
 	"time"
 )
 
@@ -13,15 +14,21 @@ type Slots chan struct{}
 
 // Do calls process when a slot is free. It returns overloaded if the wait has caused a timeout.
 func (s Slots) Do(ctx context.Context, overloaded error, process func() error) error {
+	return s.do(ctx, overloaded, func(func()) error { return process() })
+}
+
+// do lets process release its slot early.
+func (s Slots) do(ctx context.Context, overloaded error, process func(release func()) error) error {
 	queued := time.Now()
 	select {
 	case s <- struct{}{}:
-		defer func() { <-s }()
 	case <-ctx.Done():
 		return overloaded
 	}
+	release := sync.OnceFunc(func() { <-s })
+	defer release()
 	waited := time.Since(queued)
-	err := process()
+	err := process(release)
 	if err != nil && Starved(ctx, waited, time.Since(queued)) {
 		return overloaded
 	}

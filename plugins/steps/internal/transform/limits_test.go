@@ -82,7 +82,7 @@ func TestAKilledWorkerNeitherLosesNorRepeatsRecords(t *testing.T) {
 		input += generateOrder(g, id)
 	}
 	inner := &step{settings: settings{Input: "lines", MaxOutput: 1 << 30}, workers: newPool(testSetup(reshape))}
-	defer inner.Close()
+	defer inner.workers.close()
 	kills := 0
 	killing := func(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
 		if victim, ok := inner.workers.idle.Take(); ok {

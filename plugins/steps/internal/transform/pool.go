@@ -24,7 +24,7 @@ func newPool(s setup) *pool {
 }
 
 func (p *pool) run(ctx context.Context, j job, content io.ReaderAt, output io.Writer) (summary, error) {
-	w, err := p.take()
+	w, err := p.take(j.isRetry)
 	if err != nil {
 		return summary{}, sdk.Busy(fmt.Errorf("start a worker process: %w", err))
 	}
@@ -41,18 +41,23 @@ func (p *pool) run(ctx context.Context, j job, content io.ReaderAt, output io.Wr
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
 	case errors.Is(err, errCrashed):
-		if err = w.explainExit(); errors.Is(err, errCrashed) {
-			p.idle.StopIdle() // they may be dead too, and the retry needs a live one
-		}
+		err = w.explainExit()
 	}
 	return summary{}, err
 }
 
-func (p *pool) take() (*process, error) {
+// take starts a new worker for a retry, because the idle ones may be dead too.
+func (p *pool) take(isRetry bool) (*process, error) {
+	if isRetry {
+		return startProcess(p.setup)
+	}
 	if w, ok := p.idle.Take(); ok {
 		return w, nil
 	}
 	return startProcess(p.setup)
 }
 
-func (p *pool) close() { p.idle.Close() }
+func (p *pool) close() error {
+	p.idle.Close()
+	return nil
+}

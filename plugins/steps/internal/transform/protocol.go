@@ -34,6 +34,8 @@ type job struct {
 	Size                    int64
 	Request                 []byte
 	Head                    []byte // the first chunk of the content
+
+	isRetry bool
 }
 
 type reply struct {

@@ -30,21 +30,20 @@ func Step() sdk.StepType {
 
 func openStep(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
 	c, err := s.setup(env.Files)
-	return &step{settings: s, workers: newPool(c), slots: make(program.Slots, s.MaxProcesses)}, err
+	if err != nil {
+		return nil, err
+	}
+	own := newPool(c)
+	workers, share := program.Join(env.Endpoint, s.MaxProcesses, own, own.close, c)
+	return &step{settings: s, Share: share, workers: workers}, nil
 }
 
 type step struct {
 	settings
+	*program.Share
 
 	workers *pool
-	slots   program.Slots
 	note    notice.Latest
-}
-
-// Close stops the workers.
-func (s *step) Close() error {
-	s.workers.close()
-	return nil
 }
 
 var errOverloaded = sdk.Busy(errors.New("timed out after waiting for other messages to be transformed; raise max_processes or the step's timeout"))
@@ -57,7 +56,7 @@ func (s *step) Process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	}
 	// Memory comes first, so that a message that waits for it keeps no worker from small messages.
 	return memory.Hold(ctx, estimate, func() error {
-		return s.slots.Do(ctx, errOverloaded, func() error {
+		return s.Do(ctx, errOverloaded, func() error {
 			return repeats.NewGuard(in).CheckStream(func(guard io.Writer) error { return s.process(ctx, in, out, guard) })
 		})
 	})
@@ -76,7 +75,7 @@ func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	w := &output{out: out, guard: guard, layout: layouts[j.Output], limit: s.MaxOutput}
 	counts, err := s.workers.run(ctx, j, content, w)
 	if errors.Is(err, errCrashed) { // for example, killed by an operator
-		w.repeated = w.size
+		w.repeated, j.isRetry = w.size, true
 		counts, err = s.workers.run(ctx, j, content, w)
 	}
 	if err != nil {

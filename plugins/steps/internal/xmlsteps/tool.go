@@ -35,12 +35,12 @@ type tool struct {
 	brokenCodes, messageCodes []int
 	// failure introduces the reason for a bad message.
 	failure string
-	linters program.Pool[*linter]
+	workers program.Pool[*worker]
 }
 
 func newTool(bundle stylesheet.Bundle, maxMemory int64, args ...string) *tool {
 	t := &tool{args: args, bundle: bundle, maxMemory: maxMemory, dir: program.WorkDir{Files: map[string][]byte{}}}
-	t.linters.IdleTimeout, t.linters.Stop = linterIdleTimeout, func(l *linter) { l.stop() }
+	t.workers.IdleTimeout, t.workers.Stop = workerIdleTimeout, func(w *worker) { w.stop() }
 	for _, f := range bundle {
 		t.dir.Files[f.Name] = f.Text
 	}
@@ -48,7 +48,7 @@ func newTool(bundle stylesheet.Bundle, maxMemory int64, args ...string) *tool {
 }
 
 func (t *tool) close() error {
-	t.linters.Close()
+	t.workers.Close()
 	return t.dir.Close()
 }
 
@@ -84,11 +84,7 @@ type rejection struct {
 	diagnostics string
 }
 
-func (t *tool) process(ctx context.Context, m *message, out io.Writer) error {
-	return t.processWithLog(ctx, m, out, io.Discard, m.requestOptions()...)
-}
-
-// processWithLog also copies all diagnostics to log.
+// processWithLog runs a process for one message, and copies all diagnostics to log.
 func (t *tool) processWithLog(ctx context.Context, m *message, out, log io.Writer, options ...string) error {
 	if m.totalSize() > hugeBytes {
 		options = append(options, "--huge")

@@ -34,23 +34,23 @@ func (s xsdSettings) ValidateFiles(files map[string][]byte) error {
 	if err != nil {
 		return err
 	}
-	defer step.Close()
+	defer func() { _ = step.closeTools() }()
 	return validate("schemas", step.compile)
 }
 
 type xsdStep struct {
 	xsdSettings
 	requirements
+	*program.Share
 	tools  []*tool
 	byRoot map[xml.Name]*tool
-	slots  program.Slots
 }
 
 func (s xsdSettings) newStep(files map[string][]byte) (*xsdStep, error) {
 	if err := s.CheckEncoding(); err != nil {
 		return nil, err
 	}
-	step := &xsdStep{xsdSettings: s, byRoot: map[xml.Name]*tool{}, slots: make(program.Slots, s.MaxProcesses)}
+	step := &xsdStep{xsdSettings: s, byRoot: map[xml.Name]*tool{}}
 	step.needs = []xmlengine.Need{xmlengine.Xmllint}
 	for _, name := range s.Schemas {
 		schema, err := stylesheet.LoadSchema(path.Clean(name), files)
@@ -77,6 +77,8 @@ func openXSD(ctx context.Context, s xsdSettings, env sdk.StepEnv) (sdk.Step, err
 	if err != nil {
 		return nil, err
 	}
+	shared, share := program.Join(env.Endpoint, s.MaxProcesses, step, step.closeTools, s, env.Files)
+	step = &xsdStep{xsdSettings: s, requirements: step.requirements, Share: share, tools: shared.tools, byRoot: shared.byRoot}
 	if err := step.compile(ctx); err != nil {
 		return nil, errors.Join(err, step.Close())
 	}
@@ -91,8 +93,7 @@ func (s *xsdStep) compile(ctx context.Context) error {
 	return err
 }
 
-// Close stops the linters, and removes the copies of the schemas.
-func (s *xsdStep) Close() (err error) {
+func (s *xsdStep) closeTools() (err error) {
 	for _, t := range s.tools {
 		err = errors.Join(err, t.close())
 	}
@@ -104,7 +105,7 @@ func (s *xsdStep) Process(ctx context.Context, in *sdk.StepInput, out *sdk.StepO
 	if err := s.check(); err != nil {
 		return err
 	}
-	return s.slots.Do(ctx, errOverloaded, func() error {
+	return s.Do(ctx, errOverloaded, func() error {
 		return withMessage(ctx, in, out, s.Input, s.MaxMemory, func(m *message) error {
 			t := s.byRoot[m.root]
 			if t == nil {
@@ -121,8 +122,13 @@ const maxErrors = 100
 var errManyErrors = errors.New("too many errors")
 
 func lint(ctx context.Context, t *tool, m *message) error {
-	if decided, err := t.lintShared(ctx, m); decided {
-		return err
+	var verdict error
+	receive := func(w *worker) (decided bool) {
+		decided, verdict = w.verdict(t)
+		return decided
+	}
+	if t.ask(ctx, m, receive) {
+		return verdict
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)

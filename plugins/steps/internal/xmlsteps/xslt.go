@@ -27,11 +27,11 @@ func XSLT() sdk.StepType {
 type xsltStep struct {
 	xsltSettings
 	requirements
+	*program.Share
 	// readsRequest means that the stylesheet declares requestParameter.
 	readsRequest bool
 
 	engine      engine
-	slots       program.Slots
 	contentType string
 	format      sdk.Format
 	// method is that of xsl:output, or "" if it is unset or ambiguous.
@@ -56,7 +56,7 @@ func (s xsltSettings) newStep(env sdk.StepEnv) (*xsltStep, error) {
 	if err := s.checkAgainst(sheet, needs[0]); err != nil {
 		return nil, err
 	}
-	step := &xsltStep{xsltSettings: s, requirements: requirements{needs, env.CommandDir}, slots: make(program.Slots, s.MaxProcesses)}
+	step := &xsltStep{xsltSettings: s, requirements: requirements{needs, env.CommandDir}}
 	step.contentType = cmp.Or(sheet.MediaType, map[string]string{"text": "text/plain", "html": "text/html"}[sheet.Method], "application/xml")
 	step.required = sheet.RequiredElements()
 	if !sheet.SeveralMethods {
@@ -80,6 +80,7 @@ func openXSLT(ctx context.Context, s xsltSettings, env sdk.StepEnv) (sdk.Step, e
 	if err != nil {
 		return nil, err
 	}
+	step.engine, step.Share = program.Join(env.Endpoint, s.MaxProcesses, step.engine, step.engine.close, s, env.CommandDir, env.Files)
 	if err = step.check(); err == nil {
 		err = step.engine.compile(ctx)
 	}
@@ -92,15 +93,12 @@ func openXSLT(ctx context.Context, s xsltSettings, env sdk.StepEnv) (sdk.Step, e
 	return step, nil
 }
 
-// Close stops the engine.
-func (s *xsltStep) Close() error { return s.engine.close() }
-
 // Process implements [sdk.Step].
 func (s *xsltStep) Process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
 	if err := s.check(); err != nil { // the permission may have been withdrawn
 		return err
 	}
-	return s.slots.Do(ctx, errOverloaded, func() error {
+	return s.Do(ctx, errOverloaded, func() error {
 		return s.withInput(ctx, in, out, func(m *message) error {
 			return retryCrash(func() error { return s.transform(ctx, m, repeats.NewGuard(in), out) })
 		})

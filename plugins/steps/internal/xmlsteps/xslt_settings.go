@@ -39,7 +39,7 @@ func (s xsltSettings) ValidateFiles(files map[string][]byte) error {
 	if err != nil {
 		return err
 	}
-	defer step.Close()
+	defer step.engine.close()
 	return validate("stylesheet", func(ctx context.Context) error {
 		if missing := step.needs[0].Check(""); missing != nil {
 			return missing

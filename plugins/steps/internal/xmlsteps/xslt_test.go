@@ -140,7 +140,7 @@ func TestRunnerStartsDespiteShortTimeout(t *testing.T) {
 	needEngines(t)
 	step, err := xsltSettings{Stylesheet: "a", Engine: "dotnet"}.newStep(sdk.StepEnv{Files: files{"a": sheet("", "")}})
 	must(t, err)
-	defer step.Close()
+	defer step.engine.close()
 	await.Success(t, await.Limit, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()

@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os/exec"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/text"
 	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
@@ -41,14 +44,43 @@ func newXsltproc(s xsltSettings, sheet *stylesheet.Sheet) (engine, error) {
 		}
 		overrides = fmt.Appendf(overrides, `<xsl:param name="%s" select="%s"/>`, name, value)
 	}
-	var e engine = t
+	var e engine = xsltproc{t}
 	if sheet.Method == "text" && !charset.IsUnicode() && !sheet.SeveralEncodings && !sheet.SeveralMethods {
-		e, overrides = textEncoder{t, charset.StandardNewline()}, append(overrides, `<xsl:output encoding="UTF-8"/>`...)
+		e, overrides = textEncoder{e, charset.StandardNewline()}, append(overrides, `<xsl:output encoding="UTF-8"/>`...)
 	}
 	t.dir.Files["wrapper.xsl"] = fmt.Appendf(nil, wrapper, files[0].Name, overrides)
 	t.args = append(t.args, "wrapper.xsl", "-")
 	return e, nil
 }
+
+// xsltproc is the libxslt engine.
+type xsltproc struct{ *tool }
+
+func (x xsltproc) process(ctx context.Context, m *message, out io.Writer) error {
+	var output []byte
+	var quiet bool
+	receive := func(w *worker) (answered bool) {
+		output, quiet, answered = w.result()
+		return answered
+	}
+	// Only a new process can get a request as its argument, or show by its exit code whether diagnostics are errors.
+	if m.request != nil || !reportsTermination() || !x.ask(ctx, m, receive) || !quiet {
+		return x.processWithLog(ctx, m, out, io.Discard, m.requestOptions()...)
+	}
+	_, err := out.Write(output)
+	return err
+}
+
+// reportsTermination reports whether libxslt is 1.1.32 or later. After an xsl:message that terminates
+// without text, earlier versions may write a partial result, which only their exit code reveals.
+var reportsTermination = sync.OnceValue(func() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+	banner, _ := exec.CommandContext(ctx, "xsltproc", "--version").Output()
+	var libxml, libxslt int
+	_, _ = fmt.Sscanf(string(banner), "Using libxml %d, libxslt %d", &libxml, &libxslt)
+	return libxslt >= 10132
+})
 
 // textEncoder encodes an engine's UTF-8 output. libxslt would write a character that the encoding
 // lacks as a reference such as &#321;, even in plain text.
