@@ -51,7 +51,7 @@ func conformanceCases(t *testing.T) map[string][]steptest.Case {
 		"convert": {
 			newCase(with{"from": "csv", "to": "xml"}, csvSample, "id,item\n1,\"bolt\n"),
 			newCase(with{"from": "json", "to": "xml"}, jsonSample, "[{"),
-			newCase(with{"from": "xml", "to": "json", "arrays": []string{"o:order"}}, xmlSample, "<rows>"),
+			newCase(with{"from": "xml", "to": "json", "arrays": []string{"o:order"}, "namespaces": with{"o": "urn:acme"}}, xmlSample, "<rows>"),
 			newCase(with{"from": "json", "to": "csv"}, jsonSample, "[{"),
 			newCase(with{"from": "xml", "to": "csv"}, "<rows><row><id>1</id></row><row><id>2</id></row></rows>", "<rows>"),
 			newCase(with{"from": "fixed", "to": "json", "fields": []with{{"name": "id", "width": 2}, {"name": "item", "width": 4}}}, "01bolt\n02nut \n"),
@@ -61,7 +61,7 @@ func conformanceCases(t *testing.T) map[string][]steptest.Case {
 		"extract": {
 			newCase(with{"format": "xml", "properties": with{"id": "/*/*[1]/@id"}}, xmlSample, "text"),
 			newCase(with{"format": "json", "properties": with{"id": "id"}}, `{"id": "1"}`, "{"),
-			newCase(with{"format": "csv", "properties": with{"id": "id"}}, csvSample),
+			newCase(with{"format": "csv", "properties": with{"id": "id"}}, "id,item\n1,bolt\n1,nut\n", csvSample),
 			newCase(with{"format": "x12"}, x12Sample, "ISA*"),
 			newCase(with{"format": "edifact"}, edifactSample, "UNA"),
 			newCase(with{"format": "hl7", "properties": with{"id": "PID-3.1"}}, hl7Sample, "PID|1"),

@@ -167,7 +167,7 @@ func generateXML(g tooltest.Generator, name string, depth int, mixed bool) strin
 	if content == "" {
 		content = value() + g.Pick("", "<![CDATA[<&>]]>")
 	}
-	return fmt.Sprintf("<%s%s%s>%s</%[1]s>", name, g.Pick("", "", ` xmlns="urn:d"`, ` xmlns=""`, ` xmlns:p="urn:other"`),
+	return fmt.Sprintf("<%s%s%s>%s</%[1]s>", name, g.Pick("", "", ` xmlns="urn:d"`, ` xmlns=""`, ` xmlns:q="urn:other"`),
 		g.Pick("", " a='"+value()+"' p:a='1'", ` xml:lang="de"`), content)
 }
 
@@ -180,7 +180,7 @@ func TestXMLSurvivesARoundTripThroughJq(t *testing.T) {
 			doc += generateXML(g, "a", 3, strings.Contains(with, "mixed"))
 		}
 		doc += "</o>"
-		asJSON := tooltest.Run(t, "", chainConversions(t, doc, xmlToJSON+with), "jq", "-a", ".")
+		asJSON := tooltest.Run(t, "", chainConversions(t, doc, xmlToJSON+"namespaces: {p: 'urn:p'}, "+with), "jq", "-a", ".")
 		got := tooltest.Run(t, "", chainConversions(t, string(asJSON), jsonToXML), "xmllint", "--c14n", "-")
 		if want := tooltest.Run(t, "", []byte(doc), "xmllint", "--c14n", "-"); !bytes.Equal(got, want) {
 			t.Errorf("%s:\n got %.500s\nwant %.500s", with, got, want)
