@@ -93,6 +93,10 @@ func (p *Program) calculate(op gojq.Operator, o operation, l, r any) any {
 	left, isLeftText := l.(string)
 	right, isRightText := r.(string)
 	switch {
+	case op == gojq.OpAdd && l == nil: // gojq would turn a number into floating point
+		return r
+	case op == gojq.OpAdd && r == nil:
+		return l
 	case (op == gojq.OpAdd || op == gojq.OpDiv) && spellsNumber(l) && spellsNumber(r): // jq would join or split the text
 		return p.refuse(errCannotCalculate(op, l, r, typeAsNumber+orJoin))
 	case op == gojq.OpAdd && isLeftText && isRightText:

@@ -67,20 +67,22 @@ func (c *columns) inspect(q *gojq.Query) {
 	}
 }
 
-// guard makes headers and rows report their names. A program without a header or CSV stays unchanged.
+// guard makes headers and rows report their names. Without a header or CSV, only join makes a row.
 func (c *columns) guard(writesCSV bool) {
 	isIgnored := func(t *gojq.Term) bool { return c.ignored[t] }
 	headers := slices.DeleteFunc(c.headers, isIgnored)
 	row, each := "_row", "_each_column"
-	if len(headers) == 0 && !writesCSV {
-		return
-	} else if len(headers) == 0 { // with one, only sorted rows pass
+	onlyJoins := len(headers) == 0 && !writesCSV
+	if len(headers) == 0 { // with one, only sorted rows pass
 		row, each = "_csv_row", "_each_csv_column"
 	}
 	for _, t := range headers {
 		replace(t, pipe(withoutSuffixes(t), call("_header")))
 	}
 	for _, t := range slices.DeleteFunc(c.terms, isIgnored) {
+		if onlyJoins && (t.Func == nil || t.Func.Name != "join") {
+			continue
+		}
 		if t.Func != nil && slices.Contains(listValues, t.Func.Name) {
 			replace(t, pipe(call(row), withoutSuffixes(t)))
 		}

@@ -42,6 +42,8 @@ def _slice_of(f; $from; $to): f | _slice_text($from; $to) // .[$from:$to];
 def _found($re; $flags): _search($re; $flags) // (_match($re; $flags; false) | error); # gojq explains the failure
 def match($re; $flags): _found($re; $flags)[0][];
 def match($re): if $re | type == "array" then match($re[0]; $re[1]) else match($re; null) end;
+def test($re; $flags): _found($re; $flags)[0] | length > 0;
+def test($re): if $re | type == "array" then test($re[0]; $re[1]) else test($re; null) end;
 def scan($re; $flags): match($re; $flags + "g") | if .captures != [] then .captures | map(.string) else .string end;
 def scan($re): scan($re; null);
 def split($re; $flags): _found($re; $flags + "g")[1];

@@ -8,7 +8,11 @@ import (
 
 // pattern is a regular expression. jq finds an empty match directly after another match, which Go
 // skips. The expression after finds it, starting one character earlier so that ^ and \b work.
-type pattern struct{ all, after *regexp.Regexp }
+type pattern struct {
+	all, after *regexp.Regexp
+	// unbounded lacks \b and \B, and is nil if the expression has neither.
+	unbounded *regexp.Regexp
+}
 
 func (p *Program) pattern(source, flags string) pattern {
 	for flag, mode := range map[string]string{"i": "(?i)", "m": "(?s)"} {
@@ -18,11 +22,15 @@ func (p *Program) pattern(source, flags string) pattern {
 	}
 	re, ok := p.patterns[source]
 	if !ok {
-		if p.patterns == nil || len(p.patterns) == 10_000 {
+		if p.patterns == nil || len(p.patterns) == 1000 {
 			p.patterns = map[string]pattern{}
 		}
-		re.all, _ = regexp.Compile(source)
-		re.after, _ = regexp.Compile(`\A(?s:.)(?:` + source + `)`)
+		whole, unbounded := withUnicodeClasses(source)
+		re.all, _ = regexp.Compile(whole)
+		re.after, _ = regexp.Compile(`\A(?s:.)(?:` + whole + `)`)
+		if unbounded != whole {
+			re.unbounded, _ = regexp.Compile(unbounded)
+		}
 		p.patterns[source] = re
 	}
 	return re
@@ -36,6 +44,9 @@ func (p *Program) search(v any, args []any) any {
 	re := p.pattern(source, flags)
 	if !isText || !isSource || !hasFlags && args[1] != nil || strings.Trim(flags, "gim") != "" || re.all == nil {
 		return nil
+	}
+	if err := checkBoundaries(re.unbounded, text); err != nil {
+		return p.refuse(err)
 	}
 	limit := 1
 	if strings.Contains(flags, "g") {

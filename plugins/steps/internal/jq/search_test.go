@@ -34,7 +34,7 @@ func randomText(intN func(int) int, pieces []string, count int) (text string) {
 
 func TestRegularExpressionsMatchGojq(t *testing.T) {
 	g := tooltest.NewGenerator(t)
-	atoms := []string{`a`, `é`, `.`, `b*`, `a*?`, `\\s+`, `^`, `$`, `\\b`, `(a)?`, `(?<n>[^a]*)`, `(|é)`, `|`, `(?m:^)`, `[a😀]+`}
+	atoms := []string{`a`, `é`, `.`, `b*`, `a*?`, `\\s+`, `^`, `$`, `(a)?`, `(?<n>[^a]*)`, `(|é)`, `|`, `(?m:^)`, `[a😀]+`}
 	calls := []string{
 		`match(%s; %s)`, `match([%s, %s])`, `scan(%s; %s)`, `splits(%s; %s)`, `split(%s; %s)`, `sub(%s; "<\(.n)>"; %s)`, `gsub(%s; "-"; %s)`,
 		`gsub(%s; "1", "2"; %s)`, `gsub(%s; .n; %s)`, `gsub(%s; .n | values | ., select(. == "b"); %s)`, `gsub(%s; empty; %s)`, `gsub(%s; 1; %s)`,

@@ -26,6 +26,7 @@ var (
 	withPoint, _ = decimal.FormatLike("1,234.50")
 	withComma, _ = decimal.FormatLike("1.234,50")
 	booleanTexts = map[bool][]string{true: {"true", "t", "yes", "y", "1"}, false: {"false", "f", "no", "n", "0"}}
+	fullYear     = regexp.MustCompile(`^[\d./-]*\d{4}`)
 	yearLast     = regexp.MustCompile(`^(\d\d?[./-]\d\d?[./-]\d{4}|\d\d[./]\d\d[./]\d\d)($|[ ,T])`)
 )
 
@@ -71,7 +72,11 @@ func checkOrder(l, r string) error {
 	case isLeftNumber && isRightNumber && a.Compare(b) != strings.Compare(l, r):
 		return fmt.Errorf("%.40q and %.40q are text, and have another order as numbers; %s", l, r, typeAsNumber+orOrderAsText)
 	case yearLast.MatchString(l) && yearLast.MatchString(r):
-		return fmt.Errorf(`the dates %.40q and %.40q are text; convert them, as in (.day | strptime("%%d.%%m.%%Y") | mktime)%s`, l, r, orOrderAsText)
+		year := "%Y"
+		if !fullYear.MatchString(l) {
+			year = "%y"
+		}
+		return fmt.Errorf(`the dates %.40q and %.40q are text; convert them, as in (.day | strptime("%%d.%%m.%s") | mktime)%s`, l, r, year, orOrderAsText)
 	}
 	return nil
 }
