@@ -49,6 +49,7 @@ func TestXMLOutsideTheRecordsIsAccountedFor(t *testing.T) {
 			"<N>1</N><L cur='EUR'>" + order + "</L><L cur='USD'>" + order + "</L>": "N, cur",
 			"<L cur='EUR'>" + order + "</L><L cur='USD'/>":                         "",
 			"<L page='1'>" + order + "</L><L page='2'>" + order + "</L>":           "",
+			"<L>" + order + "</L><L test='1'>" + order + "</L>":                    "test",
 			"<L id='1'>" + order + "</L><L id='7'>" + order + "</L>":               "id",
 		} {
 			_, err := runChain(t, step, "<R>"+input+"</R>")

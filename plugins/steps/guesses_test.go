@@ -36,10 +36,10 @@ func TestAFirstRowOfValuesIsNoHeader(t *testing.T) {
 		{csvToLines, "sku,2026,2027-01-04\nA,1,2\n", `{"sku":"A","2026":"1","2027-01-04":"2"}`},
 		{csvToLines, "sku,31 Dec 2026\nA,$1\n", `{"sku":"A","31 Dec 2026":"$1"}`},
 	})
-	for _, value := range []string{"27 Feb 2018", "27-FEB-18 10:00", "Feb 27, 2018", "£67.40", "-$0.50", "(12.50)", "1.200,50 €", "12,50 EUR"} {
+	for _, value := range []string{"27 Feb 2018", "27-FEB-18 10:00", "Feb 27, 2018", "£67.40", "-$0.50", "(12.50)", "1.200,50 €", "12,50 EUR", "EUR 12.50"} {
 		checkOutcomes(t, []chainCase{{csvToLines + ", delimiter: ';'", "Acme;" + value + "\nBeta;" + value + "\n", refused}})
 	}
-	for _, name := range []string{"Feb 2018", "Feb-18", "12 months 2027", "£000", "Net (£)", "$", "(2027)", "ISO 9001", "1st"} {
+	for _, name := range []string{"Feb 2018", "Feb-18", "12 months 2027", "£000", "Net (£)", "$", "(2027)", "ISO 9001", "1st", "31-60", "90+"} {
 		checkOutcomes(t, []chainCase{{csvToLines, "a;" + name + "\nb;1\n", `{"a":"b","` + name + `":"1"}`}})
 	}
 }

@@ -113,5 +113,5 @@ func (r *row) set(v value) error {
 }
 
 func (r *row) repeatedError() error {
-	return fmt.Errorf("field %q has several values in one record, which a table cannot hold; check record or path, select an item as in lines[0].sku, or flatten the records with a transform step", r.path)
+	return fmt.Errorf("field %q has several values in one record or is a list, which a table cannot hold; check record or path, select an item as in lines[0].sku, or flatten the records with a transform step", r.path)
 }

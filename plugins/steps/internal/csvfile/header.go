@@ -18,17 +18,18 @@ const month = `(?i:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*`
 const namedDate = `^ *(\d\d?[-./ ]*` + month + `|` + month + ` \d\d?,)[-./ ]*\d\d[\d: ]*$`
 
 var (
-	yearPattern = regexp.MustCompile(`^[ (]*(19|20)\d\d[ )]*$`)
+	// labelPattern matches 2026, and the ranges 31-60 and 90+.
+	labelPattern = regexp.MustCompile(`^[ (]*((19|20)\d\d|\d{1,3} ?(\+|- ?\d{1,3}))[ )]*$`)
 	// amountPattern matches $12.50, (12.50) and 12,50 EUR, but not the unit £000.
-	amountPattern    = regexp.MustCompile(`^[-+(\pZ\p{Sc}]*([1-9][\d.,'\pZ]*|0[.,]\d+|[\d.,]+[.,]\d\d [A-Z]{3})[-)\pZ\p{Sc}]*$`)
+	amountPattern    = regexp.MustCompile(`^[-+(\pZ\p{Sc}]*([1-9][\d.,'\pZ]*|0[.,]\d+|[\d.,]+[.,]\d\d [A-Z]{3}|[A-Z]{3} [\d.,]+[.,]\d\d)[-)\pZ\p{Sc}]*$`)
 	timestampPattern = regexp.MustCompile(`^\d{4}-\d\d-\d\dT\d\d:|` + namedDate)
 )
 
 // isValue reports whether a field is a number, date or time, and so unlikely to be a column name.
-// Years are common names.
+// Years and ranges are common names.
 func isValue(field string) bool {
 	isNumeric := strings.Trim(field, "0123456789+-.,:/ ") == "" && strings.ContainsAny(field, "0123456789")
-	return (isNumeric || amountPattern.MatchString(field)) && !yearPattern.MatchString(field) || timestampPattern.MatchString(field)
+	return (isNumeric || amountPattern.MatchString(field)) && !labelPattern.MatchString(field) || timestampPattern.MatchString(field)
 }
 
 func (r Record) hasValues() bool { return slices.ContainsFunc(r.Fields, isValue) }

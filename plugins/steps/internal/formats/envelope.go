@@ -33,6 +33,8 @@ type Envelope struct {
 	others map[placement]bool
 	// values has the fields and attributes of the records' ancestors.
 	values map[placement]series
+	// ancestors counts them by name.
+	ancestors map[string]int
 }
 
 // series summarizes the values of one field or attribute.
@@ -79,6 +81,7 @@ func (e *Envelope) Token(t *xmlscan.Token) error {
 	switch {
 	case t.Kind == xmlscan.Start && last < 0:
 		e.lists, e.others, e.values = map[string]bool{}, map[placement]bool{}, map[placement]series{}
+		e.ancestors = map[string]int{}
 		e.open = append(e.open, container{name: string(t.Name.Local)})
 	case t.Kind == xmlscan.Start:
 		e.open[last].isNested = true
@@ -131,6 +134,9 @@ func (c *container) note(name, value string) {
 
 // compare adds the values of an ancestor of records to those of the earlier ones of its name.
 func (e *Envelope) compare(c container) {
+	if _, known := e.ancestors[c.name]; known || len(e.ancestors) < maxNames {
+		e.ancestors[c.name]++
+	}
 	for name, value := range c.values {
 		at := placement{c.name, name}
 		if s, known := e.values[at]; known || len(e.values) < maxNames {
@@ -169,7 +175,7 @@ func (e *Envelope) check() error {
 		}
 	}
 	for at, s := range e.values {
-		if s.differs && s.hasData {
+		if isOptional := s.count < e.ancestors[at.parent]; isOptional || s.differs && s.hasData {
 			names = append(names, strings.TrimPrefix(at.name, "@"))
 			suspects = append(suspects, fmt.Sprintf("%s, which differs between the <%s> elements,", at.name, at.parent))
 		}
