@@ -82,7 +82,9 @@ func (s inFlightSchema) at(endpoint map[string]any) (f inFlight) {
 	if s.condition != nil && s.condition.compiled.Validate(endpoint) == nil {
 		f.byRule = min(s.rule.Messages, maxInFlightLimit)
 		f.widens = s.rule.Widens
-		f.sends = min(s.rule.Sends, maxInFlightLimit)
+		if with := s.rule.SendsWith; with == "" || endpoint[with] == true {
+			f.sends = min(s.rule.Sends, maxInFlightLimit)
+		}
 	}
 	return f
 }

@@ -99,12 +99,12 @@ send_ports:
 
 func TestInFlightRuleAppliesWhereItsConditionHolds(t *testing.T) {
 	rule := func(more string) []byte {
-		return []byte(`{"properties": {"blind": {"x-fairlead-in-flight-unless": true}, "batch": {}}, "x-fairlead-in-flight-rule":
+		return []byte(`{"properties": {"blind": {"x-fairlead-in-flight-unless": true}, "batch": {}, "share": {}}, "x-fairlead-in-flight-rule":
 			{"defaults": "0.7", "if": {"properties": {"batch": false}}, ` + more + `}}`)
 	}
 	facts := Facts{Adapters: map[string]AdapterFacts{
 		"q":  {ReceiveSchema: rule(`"messages": 256`), SendSchema: rule(`"messages": 256, "sends": 256`)},
-		"db": {SendSchema: rule(`"messages": 128`)},
+		"db": {SendSchema: rule(`"messages": 128, "sends": 64, "sends_with": "share"`)},
 	}}
 	const plain = "adapter: q, endpoint: {}"
 	for _, c := range []struct {
@@ -113,6 +113,7 @@ func TestInFlightRuleAppliesWhereItsConditionHolds(t *testing.T) {
 	}{
 		{"both ends", plain, plain, [2]int{256, 256}},
 		{"a port with few connections", plain, "adapter: db, endpoint: {}", [2]int{128, 16}},
+		{"a port that shares them", plain, "adapter: db, endpoint: {share: true}", [2]int{128, 64}},
 		{"the condition fails", "adapter: q, endpoint: {batch: 5}", plain, [2]int{16, 256}},
 		{"a port that cannot probe", plain, "adapter: q, endpoint: {blind: true}", [2]int{16, 16}},
 		{"set on the port", plain, plain + ", max_in_flight: 32", [2]int{32, 32}},

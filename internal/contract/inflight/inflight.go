@@ -19,6 +19,8 @@ type Rule struct {
 	// Sends is a port's own default. Leave it out if further sends would wait for a connection: they
 	// then wait in the runtime, where they cannot time out.
 	Sends int `json:"sends,omitempty"`
+	// SendsWith limits Sends to the ports at which this boolean property is true.
+	SendsWith string `json:"sends_with,omitempty"`
 }
 
 // Declare adds the rule to an endpoint's schema.

@@ -223,12 +223,18 @@ func (db *DB) attempt(ctx context.Context, level sql.IsolationLevel, do func(con
 }
 
 func (db *DB) transactOnce(ctx context.Context, level sql.IsolationLevel, do func(context.Context, *sql.Tx) error) error {
+	held := &pipeline{}
+	ctx = context.WithValue(ctx, pipelineKey{}, held)
 	tx, err := db.BeginTx(ctx, &sql.TxOptions{Isolation: level})
 	if err != nil {
 		return err
 	}
 	defer func() { _ = tx.Rollback() }() // after a failure, the server rolls back when the connection closes
-	if err := do(ctx, tx); err != nil {
+	err = do(ctx, tx)
+	if earlier := held.flush(ctx, tx); earlier != nil {
+		return earlier
+	}
+	if err != nil {
 		return err
 	}
 	if err := sdk.CheckLease(ctx); err != nil { // SQLite has no connection to guard

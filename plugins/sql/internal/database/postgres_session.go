@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/stdlib"
 )
 
@@ -17,8 +18,8 @@ import (
 // may run each one in another session, which it shares with other applications.
 type postgresConnector struct {
 	driver.Connector
-	// settings follows each BEGIN, in the same round trip.
-	settings string
+	// settings follow each BEGIN, in the same round trip.
+	settings []string
 	// uncached means that options has not chosen another query mode; see withMode.
 	uncached bool
 }
@@ -28,10 +29,12 @@ func connectPostgres(ctx context.Context, c Connection) (driver.Connector, error
 	if err != nil {
 		return nil, err
 	}
-	settings := fmt.Sprintf("; SET LOCAL lock_timeout = %d; SET LOCAL idle_in_transaction_session_timeout = %d",
-		c.LockTimeout.D().Milliseconds(), c.IdleTransactionTimeout.D().Milliseconds())
+	settings := []string{
+		fmt.Sprint("SET LOCAL lock_timeout = ", c.LockTimeout.D().Milliseconds()),
+		fmt.Sprint("SET LOCAL idle_in_transaction_session_timeout = ", c.IdleTransactionTimeout.D().Milliseconds()),
+	}
 	if path, ok := c.Options["search_path"]; ok {
-		settings += "; SELECT set_config('search_path', '" + strings.ReplaceAll(path, "'", "''") + "', true)"
+		settings = append(settings, "SELECT set_config('search_path', '"+strings.ReplaceAll(path, "'", "''")+"', true)")
 	}
 	return postgresConnector{stdlib.GetConnector(*cfg), settings, cfg.DefaultQueryExecMode == pgx.QueryExecModeCacheDescribe}, nil
 }
@@ -42,7 +45,7 @@ func (p postgresConnector) Connect(ctx context.Context) (driver.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &postgresConn{conn.(*stdlib.Conn), p.settings, p.uncached}, nil
+	return &postgresConn{pgxConn: conn.(*stdlib.Conn), settings: p.settings, uncached: p.uncached}, nil
 }
 
 // pgxConn lets postgresConn embed the driver's connection without hiding its method Conn.
@@ -50,8 +53,10 @@ type pgxConn = stdlib.Conn
 
 type postgresConn struct {
 	*pgxConn
-	settings string
+	settings []string
 	uncached bool
+	// held belongs to the open transaction, or is nil.
+	held *pipeline
 }
 
 // withMode bypasses the driver's cache of column and parameter types. After a migration, a cached
@@ -63,8 +68,11 @@ func (c *postgresConn) withMode(mode pgx.QueryExecMode, args []driver.NamedValue
 	return append([]driver.NamedValue{{Value: mode}}, args...)
 }
 
-// ExecContext implements [driver.ExecerContext].
+// ExecContext implements [driver.ExecerContext]. An empty query only sends the held statements.
 func (c *postgresConn) ExecContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Result, error) {
+	if err := c.held.send(ctx, c.Conn().PgConn()); err != nil || query == "" {
+		return driver.ResultNoRows, err
+	}
 	mode := pgx.QueryExecModeExec // one round trip, for values whose text does not depend on the column
 	for _, arg := range args {
 		switch arg.Value.(type) {
@@ -85,16 +93,28 @@ func (c *postgresConn) BeginTx(ctx context.Context, opts driver.TxOptions) (driv
 	if opts.ReadOnly {
 		begin += " READ ONLY"
 	}
-	tx, err := c.Conn().BeginTx(ctx, pgx.TxOptions{BeginQuery: begin + c.settings})
-	if err != nil {
+	statements := append([]string{begin}, c.settings...)
+	tx := postgresTx{ctx, c}
+	if p := pipelineOf(ctx); p != nil && !p.active && c.uncached {
+		c.held, p.active = p, true
+		for _, query := range statements {
+			p.hold(heldStatement{query: query})
+		}
+		return tx, nil
+	}
+	if _, err := c.Conn().Exec(ctx, strings.Join(statements, "; ")); err != nil {
+		_ = c.Conn().Close(ctx) // the transaction may be open
 		return nil, err
 	}
-	return postgresTx{ctx, tx}, nil
+	return tx, nil
 }
 
 // QueryContext implements [driver.QueryerContext]. A query outside a transaction gets its own, so
 // that the settings apply to it.
 func (c *postgresConn) QueryContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Rows, error) {
+	if err := c.held.send(ctx, c.Conn().PgConn()); err != nil {
+		return nil, err
+	}
 	args = c.withMode(pgx.QueryExecModeDescribeExec, args)
 	if c.Conn().PgConn().TxStatus() != 'I' {
 		return c.pgxConn.QueryContext(ctx, query, args)
@@ -112,15 +132,34 @@ func (c *postgresConn) QueryContext(ctx context.Context, query string, args []dr
 }
 
 type postgresTx struct {
-	ctx context.Context
-	tx  pgx.Tx
+	ctx  context.Context
+	conn *postgresConn
 }
 
 // Commit implements [driver.Tx].
-func (t postgresTx) Commit() error { return t.tx.Commit(t.ctx) }
+func (t postgresTx) Commit() error {
+	tag, err := t.end("COMMIT")
+	if err == nil && tag.String() == "ROLLBACK" {
+		return pgx.ErrTxCommitRollback
+	}
+	return err
+}
 
 // Rollback implements [driver.Tx].
-func (t postgresTx) Rollback() error { return t.tx.Rollback(t.ctx) }
+func (t postgresTx) Rollback() error {
+	_, err := t.end("ROLLBACK")
+	return err
+}
+
+func (t postgresTx) end(command string) (pgconn.CommandTag, error) {
+	t.conn.held = nil
+	conn := t.conn.Conn()
+	tag, err := conn.Exec(t.ctx, command)
+	if err != nil && conn.PgConn().TxStatus() != 'I' {
+		_ = conn.Close(t.ctx) // the server then rolls back
+	}
+	return tag, err
+}
 
 type committingRows struct {
 	*stdlib.Rows

@@ -33,8 +33,6 @@ type idTable struct {
 type record struct {
 	outcome  string
 	response []byte
-	// answer is for the history, and is not stored in the table.
-	answer string
 }
 
 func newIDTable(db *database.DB, name string) (*idTable, error) {
@@ -63,17 +61,24 @@ func idParameter(db *database.DB) string {
 }
 
 // claim inserts the message ID under each port name. It waits for any open transaction that has
-// inserted the same key, which a SELECT would not see. After errRecorded, tx must be rolled back.
+// inserted the same key, which a SELECT would not see. A repeat fails the transaction with errRecorded.
 func (t *idTable) claim(ctx context.Context, tx *sql.Tx, id string, ports []string, outcome string) error {
 	for _, port := range ports {
-		if _, err := tx.ExecContext(ctx, t.insert.SQL, id, port, outcome); err != nil {
-			if t.db.Classify(err) == database.Duplicate {
-				return errRecorded
-			}
-			return tableError{fmt.Errorf("insert into %s: %w", t.name, err)}
+		if err := database.Execute(ctx, tx, t.insert.SQL, []any{id, port, outcome}, t.checkClaim); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+func (t *idTable) checkClaim(_ int64, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case t.db.Classify(err) == database.Duplicate:
+		return errRecorded
+	}
+	return tableError{fmt.Errorf("insert into %s: %w", t.name, err)}
 }
 
 // finish replaces outcomeStarted.

@@ -20,5 +20,5 @@ func (Properties) JSONSchemaExtend(s *jsonschema.Schema) {
 	s.Extras = map[string]any{settling.ReadOnlyKeyword: map[string]any{
 		"properties": map[string]any{"statement": statement},
 	}}
-	inflight.Rule{If: inflight.Unless("id_table", noIDTable), Messages: 256}.Declare(s)
+	inflight.Rule{If: inflight.Unless("id_table", noIDTable), Messages: maxShared, Sends: maxShared, SendsWith: "share_transactions"}.Declare(s)
 }

@@ -19,15 +19,35 @@ type contentError struct{ error }
 
 func (e contentError) Unwrap() error { return e.error }
 
-// eachRow calls run with the SQL and its arguments for each row of a message's content. Only one
-// row is in memory at a time.
-func (p *plan) eachRow(m *sdk.Message, content io.Reader, run func(query string, args []any) error) error {
+// rowError is the failure of one element of rows.
+type rowError struct{ error }
+
+func (e rowError) Unwrap() error { return e.error }
+
+// inRow adds a row's number to an error that has none yet.
+func inRow(number int, err error) error {
+	if _, numbered := errors.AsType[rowError](err); err == nil || number == 0 || numbered {
+		return err
+	}
+	return rowError{fmt.Errorf("row %d: %w", number, err)}
+}
+
+// boundRow is the statement for one row. number is 0 if the row is the whole message.
+type boundRow struct {
+	number int
+	query  string
+	args   []any
+}
+
+// eachRow calls run for each row of a message's content. It reads one row at a time.
+func (p *plan) eachRow(m *sdk.Message, content io.Reader, run func(boundRow) error) error {
+	count := 0
 	bindAndRun := func(r row) error {
 		query, args, err := p.statement.Bind(func(name string) (database.Value, error) { return p.parameters[name].typedValue(r) })
 		if err != nil {
 			return contentError{err}
 		}
-		return run(query, args)
+		return run(boundRow{count, query, args})
 	}
 	if p.rows == nil {
 		r, err := p.wholeRow(m, content)
@@ -36,17 +56,13 @@ func (p *plan) eachRow(m *sdk.Message, content io.Reader, run func(query string,
 		}
 		return bindAndRun(r)
 	}
-	count := 0
 	return readArray(content, p.rows, func(s *jsonscan.Scanner) error {
 		count++
 		fields, err := p.readFields(s)
 		if err == nil {
 			err = bindAndRun(row{message: m, fields: fields})
 		}
-		if err != nil {
-			return fmt.Errorf("row %d: %w", count, err)
-		}
-		return nil
+		return inRow(count, err)
 	})
 }
 

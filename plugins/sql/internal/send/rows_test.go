@@ -55,7 +55,8 @@ func bind(t testing.TB, more settings, content io.Reader, size int) (rows []stri
 		t.Fatal(err)
 	}
 	m := &sdk.Message{Parts: []sdk.MessagePart{{Size: int64(size)}}}
-	err = p.eachRow(m, content, func(_ string, args []any) error {
+	err = p.eachRow(m, content, func(r boundRow) error {
+		args := r.args
 		rows = append(rows, fmt.Sprint(args...))
 		return nil
 	})

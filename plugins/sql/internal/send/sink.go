@@ -1,6 +1,6 @@
 // Package send is the sending side of the sql adapter.
 //
-// Each message is one transaction. It first inserts the message ID into the ID table, and then
+// A message is written in one transaction, which it may share. It first inserts the message ID into the ID table, and then
 // runs the user's statement for each row. A repeat fails at the insert and changes nothing.
 package send
 
@@ -31,11 +31,13 @@ type sink struct {
 	// port is the port's name. allNames adds its former names, sorted to avoid deadlocks.
 	port     string
 	allNames []string
-	// callsProcedure means that the statement could end the transaction. PostgreSQL prevents that.
+	// callsProcedure means that the statement could end the transaction.
 	callsProcedure bool
 	// countsRows means that the driver reports the rows that the statement changes. That of SQL Server
 	// includes triggers, and sees none under SET NOCOUNT ON.
 	countsRows bool
+	// sharing is nil without share_transactions.
+	sharing *sharing
 	// address is the database and the statement, for the history.
 	address string
 
@@ -58,7 +60,10 @@ func open(ctx context.Context, p Properties, env sdk.Env) (sdk.Sink, error) {
 	}
 	s := &sink{plan: plan, format: p.Format, port: env.Endpoint, warn: env.WarnAbout}
 	s.allNames = slices.Compact(slices.Sorted(slices.Values(append([]string{env.Endpoint}, env.FormerNames...))))
-	s.callsProcedure = p.Driver == database.SQLServer || p.Driver == database.MySQL && plan.statement.Words[0] == "CALL"
+	s.callsProcedure = mayEndTransaction(p.Driver, plan.statement)
+	if p.ShareTransactions {
+		s.sharing = newSharing()
+	}
 	if s.db, err = database.Open(ctx, p.Connection, max(env.MaxInFlight, 1)); err != nil {
 		return nil, err
 	}
@@ -86,11 +91,14 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 	if m.Attempted || m.Redelivered { // possibly under a former name
 		ports = s.allNames
 	}
-	var result record
-	err = s.db.Transact(ctx, func(ctx context.Context, tx *sql.Tx) (err error) {
-		result, err = s.write(ctx, tx, m, ports, limits)
-		return err
-	})
+	j := &job{message: m, ports: ports}
+	write := func(group ...*job) error { return s.writeAll(ctx, group, limits) }
+	if err = errAlone; s.sharing.accepts(m) {
+		err = s.sharing.join(ctx, j, write)
+	}
+	if errors.Is(err, errAlone) {
+		err = write(j)
+	}
 	if errors.Is(err, errRecorded) {
 		return s.repeat(ctx, m, ports)
 	}
@@ -106,62 +114,9 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 		}
 		return s.mark("write the message", s.explainRepeat(m, err))
 	}
-	m.ReportAnswer(s.address, result.answer)
-	s.respond(m, result)
+	m.ReportAnswer(s.address, j.results.answer())
+	s.respond(m, j.record)
 	return nil
-}
-
-// write is the body of a message's transaction.
-func (s *sink) write(ctx context.Context, tx *sql.Tx, m *sdk.Message, ports []string, limits *serverLimits) (record, error) {
-	if s.ids == nil || s.isLookup(m) { // the ID table would give a repeated lookup its first answer
-		return s.writeUnrecorded(ctx, tx, m, limits)
-	}
-	// A procedure that commits early also commits the ID, which must not count as a delivery yet.
-	first := outcomeDone
-	if s.callsProcedure || m.WantsResponse() {
-		first = outcomeStarted
-	}
-	if err := s.ids.claim(ctx, tx, m.DeliveryID(), ports, first); err != nil {
-		return record{}, err
-	}
-	var result record
-	var err error
-	if s.db.Connection.Driver == database.SQLServer { // its driver would refuse to run finish
-		var ended bool
-		if result, ended, err = s.executeWatched(ctx, tx, m, limits); ended && err != nil {
-			err = endedError{err}
-		}
-	} else {
-		result, err = s.execute(ctx, tx, m, limits)
-	}
-	if err == nil && first != outcomeDone {
-		err = s.ids.finish(ctx, tx, m.DeliveryID(), ports, result)
-	}
-	if err != nil && s.callsProcedure {
-		err = procedureError{err}
-	}
-	return result, err
-}
-
-// writeUnrecorded is write for a port without an ID table.
-func (s *sink) writeUnrecorded(ctx context.Context, tx *sql.Tx, m *sdk.Message, limits *serverLimits) (result record, err error) {
-	if !s.callsProcedure {
-		return s.execute(ctx, tx, m, limits)
-	}
-	result, ended, err := s.executeWatched(ctx, tx, m, limits)
-	if err != nil && (ended || s.db.Classify(err) == database.Unavailable) {
-		err = procedureError{err}
-	}
-	return result, err
-}
-
-// executeWatched is execute, and also reports whether the statement ended the transaction.
-func (s *sink) executeWatched(ctx context.Context, tx *sql.Tx, m *sdk.Message, limits *serverLimits) (result record, ended bool, err error) {
-	ended, err = s.db.DetectEnd(ctx, tx, func(ctx context.Context) (err error) {
-		result, err = s.execute(ctx, tx, m, limits)
-		return err
-	})
-	return result, ended, err
 }
 
 // procedureError is a failure after a procedure may have committed on its own.
@@ -197,53 +152,6 @@ func (s *sink) partlyWritten(ctx context.Context, m *sdk.Message, ports []string
 	}
 	s.reset(cause)
 	return s.db.InDoubt(cause, fmt.Errorf("message %s may be partly written in %s, because a procedure can end the transaction on its own: %v; %s", m.ID, s.db.Connection.Target(), cause, advice))
-}
-
-// execute runs the statement for each row of a message.
-func (s *sink) execute(ctx context.Context, tx *sql.Tx, m *sdk.Message, limits *serverLimits) (record, error) {
-	content, err := m.Body().Open()
-	if err != nil {
-		return record{}, fmt.Errorf("open the content: %w", err)
-	}
-	defer content.Close()
-	results := resultSets{separate: s.format == database.FormatSets}
-	err = s.plan.eachRow(m, content, func(query string, args []any) error {
-		if err := limits.check(args); err != nil {
-			return err
-		}
-		if err := s.runRow(ctx, tx, m, query, args, limits.needsRows, &results); err != nil {
-			return s.db.ExplainZone(s.plan.statement, args, err)
-		}
-		return s.db.CheckWarnings(ctx, tx, s.plan.statement, args)
-	})
-	if err != nil || !m.WantsResponse() {
-		return record{outcome: outcomeDone, answer: results.answer()}, err
-	}
-	r, err := results.encode(s.format)
-	r.answer = results.answer()
-	return r, err
-}
-
-// runRow runs the statement once, and adds its result to results if the message needs a response.
-func (s *sink) runRow(ctx context.Context, tx *sql.Tx, m *sdk.Message, query string, args []any, needsRows bool, results *resultSets) error {
-	switch {
-	case needsRows && m.WantsResponse():
-		return results.add(s.changeRows(ctx, tx, query, args, results))
-	case needsRows:
-		_, err := s.changeRows(ctx, tx, query, args, results)
-		return err
-	case m.IsLookup() && s.plan.ifNoRows != "ignore":
-		return results.add(s.lookUp(ctx, tx, query, args))
-	case m.WantsResponse():
-		return results.add(s.db.Read(ctx, tx, query, args, maxResultBytes))
-	}
-	result, err := tx.ExecContext(ctx, query, args...)
-	if err == nil && s.countsRows {
-		if n, unsupported := result.RowsAffected(); unsupported == nil {
-			results.count(n)
-		}
-	}
-	return err
 }
 
 // repeat answers a send of a message that the ID table already has.
