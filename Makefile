@@ -43,7 +43,7 @@ export GOTESTSUM := $(TOOLS)/gotestsum-$(GOTESTSUM_VERSION)
 TESTRUN := GO=$(GO) $(GO) run ./internal/testkit/testrun $(TESTFLAGS)
 
 .DEFAULT_GOAL := all
-.PHONY: all help one packages demo compile-demo bench bench-report vuln generate fuzz chaos soak clean servers gate-servers bin/fairlead
+.PHONY: all help one packages demo compile-demo bench bench-report bench-features vuln generate fuzz chaos soak clean servers gate-servers bin/fairlead
 .PHONY: image check-tag publish test-server test-kubernetes test-image test-ansible test-arm64
 .PHONY: check test test-short test-gate test-all test-parts edited-parts test-long test-protocol1 test-race lint lint-go lint-java lint-python lint-workflows
 
@@ -215,6 +215,12 @@ bench: all
 # FAIRLEAD_BENCH_BENTO names a Bento binary to compare with
 bench-report: $(if $(FAIRLEAD_BIN),,all) servers
 	@GO=$(GO) $(GO) run ./internal/testkit/benchreport -rows '$(ROWS)'
+
+# bench-features: CPU time, memory and growth of every step, adapter, main command and page, worst
+# first; ROWS selects some by a regular expression, and FAIRLEAD_SEED repeats the inputs
+bench-features: export FAIRLEAD_BENCH_ROWS := $(value ROWS)
+bench-features: $(if $(FAIRLEAD_BIN),,all)
+	$(GO) test -v -run '^$$' -bench '^BenchmarkFeatures$$' -benchtime 1x -timeout 90m ./integration/bench
 
 # lint: Go, Python, Java and the GitHub workflows
 lint: lint-python lint-java lint-workflows lint-go

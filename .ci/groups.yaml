@@ -184,6 +184,7 @@ long:
     tests:
       - integration/compat TestAdapterKeys
       - integration/compat TestAPICheckCoversOnlyImportablePackages
+      - integration/bench TestEveryFeatureHasABenchmark
       - integration/upgrade TestStoredDataOfEveryReleaseOpensIntact
       - integration/regression TestMainDeliversWhatTheReleaseDid
       - integration/regression TestEveryExampleRunsOrSaysWhyNot

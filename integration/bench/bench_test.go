@@ -124,18 +124,25 @@ func syncFolder(path string) error {
 // clockTick is the time unit of /proc. USER_HZ is 100 on every supported Linux platform.
 const clockTick = 10 * time.Millisecond
 
-// processTime reads user and system time, the fields 14 and 15 of proc(5)'s stat.
-func processTime(pid int) time.Duration {
+// These fields of proc(5)'s stat hold user time. System time follows in the next field.
+const (
+	ownTimeField      = 14
+	childrenTimeField = 16
+)
+
+func processTime(pid int) time.Duration { return statTime(pid, ownTimeField) }
+
+func statTime(pid, field int) time.Duration {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return 0
 	}
 	// The command name, in parentheses, may contain spaces. Field 3 follows it.
 	fields := strings.Fields(string(data[strings.LastIndex(string(data), ")")+1:]))
-	if len(fields) < 13 {
+	if len(fields) < field-1 {
 		return 0
 	}
-	return ticks(fields[11]) + ticks(fields[12])
+	return ticks(fields[field-3]) + ticks(fields[field-2])
 }
 
 // machineTime returns the total busy time of all CPUs.
@@ -193,16 +200,18 @@ func resident(pid int) float64 {
 
 // watchMemory records peak memory use until stop is called.
 func watchMemory(b *testing.B, c *testcluster.Cluster) (stop func() float64) {
-	return watchPeak(b, func() float64 { return memory(b, c) })
+	return watchPeak(b, peakInterval, func() float64 { return memory(b, c) })
 }
 
-func watchPeak(b *testing.B, gauge func() float64) (stop func() float64) {
+const peakInterval = 50 * time.Millisecond
+
+func watchPeak(b *testing.B, interval time.Duration, gauge func() float64) (stop func() float64) {
 	ctx, cancel := context.WithCancel(b.Context())
 	done := make(chan struct{})
 	most := gauge()
 	go func() { // ends with ctx
 		defer close(done)
-		tick := time.NewTicker(50 * time.Millisecond)
+		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {
 			select {

@@ -52,7 +52,7 @@ func compareObjects(b *testing.B, t *transferBench, fileName string) {
 	}
 	ours.costs, peer.costs = newCosts(b, nil, ours.cluster), newCosts(b, nil, nil)
 	carriers, prefixes := []*objectCarrier{ours, peer}, []string{"", "rclone-"}
-	idle, peak := memory(b, ours.cluster), watchPeak(b, memoryGauge(b, ours.cluster))
+	idle, peak := memory(b, ours.cluster), watchPeak(b, peakInterval, memoryGauge(b, ours.cluster))
 	for b.Loop() {
 		for round := range benchRounds(b, toolRounds) {
 			for i := range carriers {

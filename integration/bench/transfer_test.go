@@ -176,7 +176,7 @@ func (t *transferBench) compare(b *testing.B) {
 		c.costs.proxy = c.proxy
 	}
 	ours := carriers[0]
-	idle, peak := memory(b, ours.cluster), watchPeak(b, memoryGauge(b, ours.cluster))
+	idle, peak := memory(b, ours.cluster), watchPeak(b, peakInterval, memoryGauge(b, ours.cluster))
 	for b.Loop() {
 		for round := range rounds {
 			for i := range carriers {

@@ -1,0 +1,2 @@
+rows: {body: /rows}
+row: {properties: {group: /row/group}}
