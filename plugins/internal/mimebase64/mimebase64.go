@@ -96,10 +96,27 @@ func (d *Reader) isComplete() bool {
 
 var word = regexp.MustCompile(`^[A-Za-z][a-z]{3,}$`)
 
+// isDigit is a table, because bytes.TrimLeft would build one for every line.
+var isDigit = func() (table [256]bool) {
+	for _, c := range alphabet {
+		table[c] = true
+	}
+	return table
+}()
+
+func allDigits(text []byte) bool {
+	for _, c := range text {
+		if !isDigit[c] {
+			return false
+		}
+	}
+	return true
+}
+
 func (d *Reader) line(line []byte) error {
 	digits := bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("=")), []byte("="))
 	start := digits[:min(len(digits), maxWord)]
-	isBase64 := len(bytes.TrimLeft(start, alphabet)) == 0
+	isBase64 := allDigits(start)
 	isLong := isBase64 && len(start) == maxWord
 	isPadded := len(digits) < len(line)
 	switch {
