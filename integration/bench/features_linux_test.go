@@ -106,7 +106,7 @@ func (r *result) keepLowest(size int, used usage) {
 // aboveFixed subtracts the fixed cost. A smaller difference than the noise counts as the noise,
 // so that it cannot inflate a quotient.
 func aboveFixed(total, fixed time.Duration) float64 {
-	noise := max(fixed/5, time.Millisecond)
+	noise := max(fixed/5, 5*time.Millisecond)
 	return max(total-fixed, noise).Seconds()
 }
 

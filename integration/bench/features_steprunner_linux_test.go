@@ -32,6 +32,7 @@ type stepRunner struct {
 func (c chain) start(b *testing.B, rng *rand.Rand) func(n int) []usage {
 	r := stepRunner{b, testcluster.TempDir(b)}
 	mustSucceed(b, os.CopyFS(r.dir, os.DirFS("testdata/features")))
+	r.writeLargeSchema()
 	r.prepare(c.stages[0].step())
 	var opened []openStage
 	for _, s := range c.stages {
@@ -70,6 +71,18 @@ func (r stepRunner) prepare(step string) {
 		runMeasured(r.b, r.shell(r.b.Context(), `gpg --batch --passphrase '' --quick-generate-key bench future-default &&
 			gpg --armor --export >public.asc && gpg --armor --export-secret-keys >private.asc`))
 	}
+}
+
+// writeLargeSchema adds types that no message uses, as industry schemas have.
+func (r stepRunner) writeLargeSchema() {
+	small, err := os.ReadFile(filepath.Join(r.dir, "rows.xsd"))
+	mustSucceed(r.b, err)
+	const end = "</xs:schema>\n"
+	large := bytes.TrimSuffix(small, []byte(end))
+	for i := range 3000 {
+		large = fmt.Appendf(large, `<xs:complexType name="t%d"><xs:sequence><xs:element name="a" type="xs:date"/></xs:sequence></xs:complexType>`, i)
+	}
+	mustSucceed(r.b, os.WriteFile(filepath.Join(r.dir, "large.xsd"), append(large, end...), 0o600))
 }
 
 func (r stepRunner) shell(ctx context.Context, script string, args ...string) *exec.Cmd {

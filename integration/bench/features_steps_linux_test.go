@@ -6,7 +6,7 @@ import "fmt"
 type stage struct {
 	// name starts with the step's name.
 	name string
-	// with has the step's settings, and file is one from testdata/features that they refer to.
+	// with has the step's settings, and file is one that they refer to, usually from testdata/features.
 	with, file string
 	// tool is a shell command for the same work. "$@" are the input files.
 	tool string
@@ -76,7 +76,7 @@ func stepChains() []chain {
 			{name: "transform each message", with: `program: "{id, name}"`, tool: `jq -c '{id, name}' "$@"`}}},
 		{xml, 100, []stage{
 			{name: "split xml", with: "format: xml"},
-			{name: "xsd each message", with: "schemas: [rows.xsd]", file: "rows.xsd", tool: xmllint + " --schema rows.xsd"},
+			{name: "xsd each message", with: "schemas: [large.xsd]", file: "large.xsd", tool: xmllint + " --schema large.xsd"},
 			{name: "xslt each message", with: "stylesheet: rows.xsl", file: "rows.xsl", tool: `xsltproc rows.xsl "$@"`}}},
 		one(csv, 1000, stage{name: "split csv", with: "format: csv"}),
 		one(flatOrders, 500, stage{name: "split flat", with: "format: flat, layout: orders.yaml, path: orders", file: "orders.yaml"}),
