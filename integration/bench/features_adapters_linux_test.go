@@ -249,7 +249,7 @@ func (t roundTrip) measure(node *fedNode) []usage {
 	if t.together {
 		return []usage{node.usage(func() {
 			send()
-			node.awaitSent("end", func() {})
+			node.await("every message to be received", func() bool { return node.hasSentAll("end") })
 		})}
 	}
 	node.command("receive", api.LocationStop)

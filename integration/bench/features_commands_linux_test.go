@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -184,12 +183,9 @@ func (n *fedNode) get(path string) []byte {
 }
 
 func (n *fedNode) awaitLocations(want int) {
-	ready := await.Every(n.b.Context(), 5*statusInterval, testcluster.Timeout, func() bool {
+	n.await("all locations to start", func() bool {
 		locations, err := n.client.Locations(n.b.Context())
 		mustSucceed(n.b, err)
 		return len(locations) == want && !slices.ContainsFunc(locations, func(l api.LocationStatus) bool { return l.State != "idle" })
 	})
-	if !ready {
-		n.b.Fatalf("not all of %d locations have started", want)
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -53,7 +54,6 @@ func (n *fedNode) command(location, command string) {
 
 // deliver polls a location until the port has sent all files so far, and the source is settled.
 func (n *fedNode) deliver(location, port string) {
-	var polled time.Time
 	idle := func() bool {
 		status, err := n.client.Location(n.b.Context(), location)
 		mustSucceed(n.b, err)
@@ -62,31 +62,36 @@ func (n *fedNode) deliver(location, port string) {
 		}
 		return status.InFlight == 0
 	}
-	n.awaitSent(port, func() {
-		if time.Since(polled) > time.Second && idle() {
-			polled = time.Now()
-			_, _ = n.client.SetLocation(n.b.Context(), location, api.LocationPoll) // a consumer cannot be polled
+	var checked time.Time
+	n.await("port "+port+" to send every message", func() bool {
+		if time.Since(checked) > time.Second {
+			checked = time.Now()
+			if idle() {
+				_, _ = n.client.SetLocation(n.b.Context(), location, api.LocationPoll) // a consumer cannot be polled
+			}
 		}
+		return n.hasSentAll(port)
 	})
-	if !await.Every(n.b.Context(), statusInterval, testcluster.Timeout, idle) {
-		n.b.Fatalf("location %s still has messages in flight", location)
-	}
+	n.await("location "+location+" to settle", idle)
 }
 
-// statusInterval is long, because the node's answers count as its CPU time.
-const statusInterval = 100 * time.Millisecond
+func (n *fedNode) hasSentAll(port string) bool {
+	status, err := n.client.Port(n.b.Context(), port)
+	mustSucceed(n.b, err)
+	if int(status.Sent) > n.total {
+		n.b.Fatalf("port %s has sent %d messages instead of %d", port, status.Sent, n.total)
+	}
+	return int(status.Sent) == n.total
+}
 
-func (n *fedNode) awaitSent(port string, meanwhile func()) {
-	var status *api.PortStatus
-	await.Every(n.b.Context(), statusInterval, testcluster.Timeout, func() bool {
-		meanwhile()
-		var err error
-		status, err = n.client.Port(n.b.Context(), port)
-		mustSucceed(n.b, err)
-		return int(status.Sent) >= n.total
-	})
-	if int(status.Sent) != n.total {
-		n.b.Fatalf("port %s has sent %d of %d messages: %s", port, status.Sent, n.total, status.LastError)
+// await asks less and less often, because the node's answers count as its CPU time.
+func (n *fedNode) await(what string, done func() bool) {
+	deadline := time.Now().Add(testcluster.Timeout)
+	for interval := 30 * time.Millisecond; !done(); interval = min(interval*3/2, time.Second) {
+		if time.Now().After(deadline) {
+			n.b.Fatalf("timed out waiting for %s", what)
+		}
+		pause.For(n.b.Context(), interval)
 	}
 }
 
