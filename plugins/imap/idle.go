@@ -3,9 +3,12 @@ package main
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/emersion/go-imap/v2"
+
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
 // While the connection is unused, IDLE (RFC 2177) reports new emails so that they are picked up
@@ -19,6 +22,7 @@ type watch struct {
 	usedCh  chan struct{} // the connection was used
 	wantCh  chan struct{} // a caller is waiting for the connection
 	running sync.WaitGroup
+	resting atomic.Bool // a listing is scheduled; see returnLater
 	// minLifetime is how long IDLE must have run for a dropped connection to be replaced
 	// immediately. It prevents a tight reconnect loop if the server keeps closing connections.
 	minLifetime time.Duration
@@ -68,33 +72,43 @@ func (s *source) idle() {
 		return
 	}
 	began, closedCh := time.Now(), s.session.client.Closed()
-	wanted := s.waitUntil(s.turns.account.IsSessionWanted, closedCh)
+	wanted := s.waitUntilWanted(closedCh)
 	if stop != nil {
 		stop()
 	}
 	if wanted {
 		s.logOut()
 	}
-	if stop == nil || s.session != nil {
-		return
-	}
-	resumes := time.Since(began) >= s.watch.minLifetime
-	if wanted {
-		// Other locations may keep asking for a place, so the break has a fixed length.
-		left := time.Now()
-		resumes = s.waitUntil(func() bool { return time.Since(left) >= s.turns.rest }, nil)
-	}
-	if resumes {
+	switch {
+	case stop == nil || s.session != nil:
+	case wanted:
+		s.returnLater()
+	case time.Since(began) >= s.watch.minLifetime:
 		s.onNewMail() // trigger a listing, which reconnects and finds any new emails
 	}
 }
 
-// waitUntil returns true once cond holds. It returns false if a caller needs the connection first, or
-// if the source or closedCh is closed.
-func (s *source) waitUntil(cond func() bool, closedCh <-chan struct{}) bool {
+// returnLater triggers a listing after the location's rest. Using the connection meanwhile does not
+// postpone that, because a listing that only confirms removals picks nothing up.
+func (s *source) returnLater() {
+	if !s.watch.resting.CompareAndSwap(false, true) {
+		return
+	}
+	s.watch.running.Go(func() {
+		rested := pause.For(s.ctx, s.turns.rest)
+		s.watch.resting.Store(false)
+		if rested {
+			s.onNewMail()
+		}
+	})
+}
+
+// waitUntilWanted returns true once another location wants a connection. It returns false if a caller
+// needs this one first, or if the source or closedCh is closed.
+func (s *source) waitUntilWanted(closedCh <-chan struct{}) bool {
 	ticker := time.NewTicker(wantedCheck)
 	defer ticker.Stop()
-	for !cond() {
+	for !s.turns.account.IsSessionWanted() {
 		select {
 		case <-ticker.C:
 			continue

@@ -65,7 +65,7 @@ func TestIdleEndsOnlyWhileItsConnectionIsWanted(t *testing.T) {
 	server, props := limitedAccount(t)
 	var changes atomic.Int64
 	s := newTestSource(t, props)
-	s.turns.rest = wantedCheck
+	s.turns.rest = 2 * wantedCheck
 	s.onNewMail = func() { changes.Add(1) }
 	mustList(t, s, 0)
 	first := sessionOf(t, s)
@@ -82,6 +82,7 @@ func TestIdleEndsOnlyWhileItsConnectionIsWanted(t *testing.T) {
 	before = changes.Load()
 	mustList(t, newTestSource(t, props), 1)
 	await.Receive(t, "the connection is closed", first.client.Closed())
+	sessionOf(t, s) // another use must not cancel the listing
 	await.Until(t, "the location asks for a listing, which resumes IDLE", func() bool { return changes.Load() > before })
 	if !s.turns.account.IsSessionWanted() {
 		t.Error("the location waited until no other wanted a connection")
