@@ -145,9 +145,12 @@ func (p *plan) checkAbandoned(location string) {
 // checkStored refuses to leave a listener's stored requests behind under its former path. The ledger
 // does not know whether there are any.
 func (p *plan) checkStored(location string, assigned map[string]string) {
-	key := ledger.RecordOf(p.records.state, location)
-	r := p.records.state.Records[key]
 	is := p.Deployment.ReceiveLocations[location]
+	key := ledger.RecordOf(p.records.state, location)
+	if p.records.state.Records[key] == nil {
+		key = ledger.RecordOf(p.records.state, is.Was)
+	}
+	r := p.records.state.Records[key]
 	if _, former := ledger.LocationOf(p.records.state, key); r == nil || former || p.isDecided(is) {
 		return
 	}
@@ -156,8 +159,8 @@ func (p *plan) checkStored(location string, assigned map[string]string) {
 	stores := was.Adapter == is.Adapter && was.Keep == config.KeepCluster && binary.Listens()
 	if stores && !slices.Contains(slices.Collect(maps.Values(assigned)), key) {
 		_, identity := splitScope(r.GetSource())
-		p.refuse(location, "endpoint", "this change would leave the listener's stored requests undelivered; "+
-			"to take them and their keys along, set `source: %q` on the location and leave it set", identity)
+		p.refuse(location, "endpoint", "any requests that the listener has stored would stay undelivered; "+
+			"to take them along, set `source: %q` on the location and leave it set", identity)
 	}
 }
 

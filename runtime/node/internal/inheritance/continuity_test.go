@@ -88,6 +88,7 @@ func TestStoredRequestsAreNotLeftUnderAFormerPath(t *testing.T) {
 		{"cluster", "in: rows {path: b}", true, "kept"},
 		{"cluster", `in: rows {path: b}, source: "rows://a"`, false, "kept"},
 		{"cluster", "in: rows {path: b}, source: b", false, ""},
+		{"cluster", "next: rows {path: b}, was: in", true, "kept"},
 		{"cluster", "in: rows {path: a}", false, "kept"},
 		{"suspended", "in: rows {path: b}", false, ""},
 	} {
