@@ -11,8 +11,10 @@ import (
 const (
 	// maxShared is the maximum number of messages in a transaction.
 	maxShared = 256
-	// maxSharedBody keeps a large message from delaying the others, or taking them past the timeout.
+	// maxSharedBody keeps a large message from delaying the others.
 	maxSharedBody = 64 << 10
+	// maxSharedBytes keeps a transaction within the timeout on a slow line.
+	maxSharedBytes = 1 << 20
 )
 
 // errAlone means that a shared transaction was rolled back.
@@ -45,25 +47,31 @@ func (g *sharing) join(ctx context.Context, own *job, write func(group ...*job) 
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	select {
-	case err := <-own.doneCh:
-		return err
-	case g.turnCh <- struct{}{}:
+	for len(own.doneCh) == 0 {
+		select {
+		case err := <-own.doneCh:
+			return err
+		case g.turnCh <- struct{}{}:
+			g.writeWaiting(own, write)
+			<-g.turnCh
+		}
 	}
-	if len(own.doneCh) == 0 {
-		g.writeWaiting(write)
-	}
-	<-g.turnCh
 	return <-own.doneCh
 }
 
-func (g *sharing) writeWaiting(write func(group ...*job) error) {
-	group := make([]*job, len(g.waitingCh))
-	for i := range group {
-		group[i] = <-g.waitingCh
+func (g *sharing) writeWaiting(own *job, write func(group ...*job) error) {
+	if len(own.doneCh) > 0 {
+		return
+	}
+	var group []*job
+	for size := int64(0); len(g.waitingCh) > 0 && len(group) < maxShared && size < maxSharedBytes; {
+		j := <-g.waitingCh
+		group = append(group, j)
+		size += j.message.Body().Size
 	}
 	err := write(group...)
-	if err != nil && len(group) > 1 && !errors.Is(err, database.ErrInDoubt) {
+	wasAlone := len(group) == 1 && group[0] == own
+	if err != nil && !wasAlone && !errors.Is(err, database.ErrInDoubt) {
 		err = errAlone
 	}
 	for _, j := range group {

@@ -61,6 +61,17 @@ func TestConcurrentMessagesShareATransactionButNoFailure(t *testing.T) {
 		if db.Driver == database.Postgres {
 			wantColumn(t, db, "SELECT COUNT(DISTINCT xmin::text) FROM payments", "1")
 		}
+		var large []adaptertest.Message
+		for range 2 * maxSharedBytes / maxSharedBody {
+			large = append(large, message(fmt.Sprintf("%*s", maxSharedBody, `{"id": 0, "amount": 0}`)))
+		}
+		if err := errors.Join(sendGroup(large...)...); err != nil {
+			t.Fatal(err)
+		}
+		if db.Driver == database.Postgres {
+			wantColumn(t, db, "SELECT COUNT(*) FROM payments WHERE id = 0 GROUP BY xmin::text", "16", "16")
+		}
+		db.Run(t, "DELETE FROM payments WHERE id = 0")
 		for i, odd := range []adaptertest.Message{first, payment(9, -5), message("not JSON")} {
 			errs := sendGroup(payment(4+i, 5), odd)
 			if isRepeat := i == 0; errs[0] != nil || (errs[1] == nil) != isRepeat || !isRepeat && !sdk.IsPermanent(errs[1]) {
