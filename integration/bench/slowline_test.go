@@ -41,9 +41,11 @@ func TestSlowLine(t *testing.T) {
 	}{
 		{"to-ftp", 50 << 20, lineToFTP},
 		{"to-postgres", 8 << 20, lineToPostgres},
+		{"to-postgres-shared", 8 << 20, lineToSharingPostgres},
 		{"to-kafka", brokerLimit, lineToKafka},
 		{"to-jetstream", brokerLimit, lineToJetStream},
-		{"from-imap", 8 << 20, lineFromIMAP},
+		{"from-imap", 8 << 20, lineFromMailbox("imap", 2)},
+		{"from-pop3", 8 << 20, lineFromMailbox("pop3", 0)},
 		{"from-kafka", brokerLimit, lineFromKafka},
 		{"from-jetstream", brokerLimit, lineFromJetStream},
 	} {
@@ -66,7 +68,7 @@ func slowDownAndKill(t *testing.T, c *testcluster.Cluster, f flow, line *delaypr
 		t.Helper()
 		start, before := time.Now(), f.count()
 		want := min(before+n, smallCount+largeCount)
-		arrived := await.Every(t.Context(), 100*time.Millisecond, 3*time.Minute, func() bool {
+		arrived := await.Every(t.Context(), 100*time.Millisecond, 6*time.Minute, func() bool {
 			for _, node := range c.Nodes {
 				spooled = max(spooled, datadir.Usage(filepath.Join(node.Dir, "data", "spool")))
 			}
@@ -91,6 +93,7 @@ send_ports: {out: {host: h, %s}}
 		t.Errorf("the slow line has left messages in doubt: %+v, %v", s, err)
 	}
 	mustSucceed(t, c.Node(c.AwaitOwner(t, "h", "")).Kill())
+	// A POP3 location first reads the delivered emails again, which it had not deleted yet.
 	awaitMore(150, "slow, after the kill")
 	line.SetBandwidth(100 * fastLine)
 	awaitMore(smallCount+largeCount, "large")
@@ -136,13 +139,22 @@ func lineToPostgres(t *testing.T, message func(int) []byte) (flow, *delayproxy.P
 	return f, line
 }
 
-func lineFromIMAP(t *testing.T, message func(int) []byte) (flow, *delayproxy.Proxy) {
-	s := testserver.Start(t, "dovecot")
-	writeMessages(t, filepath.Join(s.Data, "new"), "From: a@example.org\r\nSubject: Order\r\n\r\n", message)
-	line := delayproxy.Start(t, delayproxy.Config{Target: s.Address(2)})
-	f := intoFolder(t, t.TempDir())
-	f.receive = fmt.Sprintf("adapter: imap, endpoint: {address: %q, user: tester, password: secret, after_delivery: delete}", line.Address)
+func lineToSharingPostgres(t *testing.T, message func(int) []byte) (flow, *delayproxy.Proxy) {
+	f, line := lineToPostgres(t, message)
+	f.send = strings.Replace(f.send, "driver:", "share_transactions: true, driver:", 1)
 	return f, line
+}
+
+// lineFromMailbox takes the position of the protocol's port among Dovecot's.
+func lineFromMailbox(protocol string, port int) lineFlow {
+	return func(t *testing.T, message func(int) []byte) (flow, *delayproxy.Proxy) {
+		s := testserver.Start(t, "dovecot")
+		writeMessages(t, filepath.Join(s.Data, "new"), "From: a@example.org\r\nSubject: Order\r\n\r\n", message)
+		line := delayproxy.Start(t, delayproxy.Config{Target: s.Address(port)})
+		f := intoFolder(t, t.TempDir())
+		f.receive = fmt.Sprintf("adapter: %s, endpoint: {address: %q, user: tester, password: secret, after_delivery: delete}", protocol, line.Address)
+		return f, line
+	}
 }
 
 func startFarKafka(t *testing.T) (realKafka, *delayproxy.Proxy) {

@@ -3,6 +3,9 @@ package main
 import (
 	"errors"
 
+	"github.com/invopop/jsonschema"
+
+	"github.com/fairlead-io/fairlead/internal/contract/inflight"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -60,4 +63,9 @@ func (p receiveProperties) Validate() error {
 		errs = append(errs, sdk.PropertyErrorf("keep_days", "keep_days and keep_latest have no effect without after_delivery: keep"))
 	}
 	return errors.Join(errs...)
+}
+
+// JSONSchemaExtend declares the default of max_in_flight.
+func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
+	inflight.Rule{Messages: 128}.Declare(s)
 }

@@ -42,8 +42,6 @@ func (d *Deployment) sourceLimit(l *ReceiveLocation, path flightPath) (limit int
 		return generalInFlight, "the location shares its messages with other nodes"
 	case l.Ordered:
 		return generalInFlight, "the location is ordered"
-	case l.Delivery == AtLeastOnce:
-		return generalInFlight, "with delivery: at-least-once, a crash repeats all of them"
 	case path.source.listens && !isDirect:
 		return generalInFlight, "with steps or routes, further senders could time out instead of being asked to retry"
 	}

@@ -23,7 +23,7 @@ func TestInFlightIsTheLowestLimitAlongThePath(t *testing.T) {
 		{"to: [out]", "max_in_flight: 32", 32, "sets max_in_flight"},
 		{"to: [out]", "in_doubt: suspend", 16, "suspend"},
 		{"to: [out]", "response_to: [archive]", 16, "responses"},
-		{"to: [out], delivery: at-least-once", "", 16, "repeats"},
+		{"to: [out], delivery: at-least-once", "", 256, "adapter q"},
 		{"to: [out], max_in_flight: 8", "", 8, "set in the deployment"},
 	} {
 		d, err := ParseDeployment("app.yaml", fmt.Appendf(nil, `

@@ -24,7 +24,7 @@ func TestAdaptersRaiseTheDefaultInFlight(t *testing.T) {
 		{"a rate", direct, fast + ", rate: 5/s", [2]int{16, 16}},
 		{"a slow backup", direct, fast + ", backup: slow", [2]int{16, 256}},
 		{"ordered", direct + ", ordered: true", fast, [2]int{16, 256}},
-		{"at least once", direct + ", delivery: at-least-once", fast, [2]int{16, 256}},
+		{"at least once", direct + ", delivery: at-least-once", fast, [2]int{256, 256}},
 		{"routes", "host: h, " + fast, fast, [2]int{256, 256}},
 		{"on every node", "host: all, to: [out], " + fast, fast, [2]int{16, 256}},
 	} {
@@ -117,7 +117,7 @@ func TestInFlightRuleAppliesWhereItsConditionHolds(t *testing.T) {
 		{"the condition fails", "adapter: q, endpoint: {batch: 5}", plain, [2]int{16, 256}},
 		{"a port that cannot probe", plain, "adapter: q, endpoint: {blind: true}", [2]int{16, 16}},
 		{"set on the port", plain, plain + ", max_in_flight: 32", [2]int{32, 32}},
-		{"at least once", plain + ", delivery: at-least-once", plain, [2]int{16, 256}},
+		{"at least once", plain + ", delivery: at-least-once", plain, [2]int{256, 256}},
 		{"doubt suspends", plain, plain + ", in_doubt: suspend", [2]int{16, 256}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
