@@ -156,15 +156,22 @@ func (e *Exchange) Close() {
 // States returns the status of the exchange's locations and ports.
 func (e *Exchange) States() ([]apitypes.LocationStatus, []PortState) {
 	var ls []apitypes.LocationStatus
-	ps := e.sendPorts.States()
+	retrying, failures := map[string]int{}, map[string]string{}
 	for _, r := range e.receivers.all() {
-		ls = append(ls, ask(r.intake, (*intake.Machine).Status))
-		retrying := ask(r.intake, func(m *intake.Machine) map[string]int { return m.Queues.Retrying() })
-		failures := ask(r.intake, func(m *intake.Machine) map[string]string { return m.Queues.RetryErrors() })
-		for i := range ps {
-			ps[i].RetryError = cmp.Or(ps[i].RetryError, failures[ps[i].Name])
-			ps[i].Retrying += retrying[ps[i].Name]
-		}
+		r.intake.do(func(m *intake.Machine) {
+			ls = append(ls, m.Status())
+			for port, n := range m.Queues.Retrying() {
+				retrying[port] += n
+			}
+			for port, text := range m.Queues.RetryErrors() {
+				failures[port] = cmp.Or(failures[port], text)
+			}
+		})
+	}
+	ps := e.sendPorts.States()
+	for i := range ps {
+		ps[i].RetryError = cmp.Or(ps[i].RetryError, failures[ps[i].Name])
+		ps[i].Retrying += retrying[ps[i].Name]
 	}
 	return ls, ps
 }
