@@ -23,28 +23,63 @@ func mapped(f flow, before, program string) flow {
 	return f
 }
 
+const (
+	orderProgram = `{id, buyer: (.customer | ascii_upcase), items: [.lines[] | {sku, amount: (.qty * .price)}]}`
+	rowProgram   = `{id, buyer: (.customer | ascii_upcase), sku, amount: ((.qty | tonumber) * (.price | tonumber))}`
+)
+
+// mappedInBulk is like mapped, but Fairlead runs a program that yields whole records.
+func mappedInBulk(f flow, before, program, perRecord string) flow {
+	f.receive += fmt.Sprintf(", steps: [%s{step: transform, with: {program: %q}}]", before, fmt.Sprintf(perRecord, program))
+	f.send = strings.Replace(f.send, "topic:", "split: {format: records}, topic:", 1)
+	f.camel = append(f.camel, "JQ="+program)
+	return f
+}
+
 func kafkaMapped(b *testing.B) flowMaker {
-	const program = `{id, buyer: (.customer | ascii_upcase), items: [.lines[] | {sku, amount: (.qty * .price)}]}`
 	k := startRealKafka(b)
-	return func(n int) flow { return mapped(k.into(b, k.source(b, n, jsonOrder)), "", program) }
+	return func(n int) flow { return mapped(k.into(b, k.source(b, n, jsonOrder)), "", orderProgram) }
+}
+
+func kafkaMappedInBulk(b *testing.B) flowMaker {
+	k := startRealKafka(b)
+	return func(n int) flow {
+		f := k.into(b, k.source(b, n, jsonOrder))
+		f.receive = strings.Replace(f.receive, "topic:", "batch: {format: records, bytes: 1000000, wait: 100ms}, topic:", 1)
+		return mappedInBulk(f, "", orderProgram, "{key, headers, value: (.value | fromjson | %s)}")
+	}
+}
+
+// csvSource returns a flow from a folder, in which each pass is one file.
+func csvSource(b *testing.B, n int) (f flow) {
+	dir, staged := b.TempDir(), filepath.Join(b.TempDir(), "orders.csv")
+	f.feed = func(from, to int) func() {
+		rows := []byte("id,customer,sku,qty,price,day\n")
+		for i := from; i < to; i++ {
+			rows = fmt.Appendf(rows, "<end %d>,customer %d,A-%05d,%d,%d.90,2027-01-05\n", i, i%5000, i, 1+i%9, i%500)
+		}
+		mustSucceed(b, os.WriteFile(staged, rows, 0o644))
+		return func() { mustSucceed(b, os.Rename(staged, filepath.Join(dir, fmt.Sprintf("orders-%d.csv", from)))) }
+	}
+	if n > 0 {
+		f.feed(0, n)()
+	}
+	f.receive = fmt.Sprintf("adapter: file, endpoint: {directory: %q, %s}", dir, completeFiles) + polled
+	f.camel = []string{"FROM=file:" + dir + "?" + camelPolling, "CSV=1"}
+	return f
 }
 
 func csvMapped(b *testing.B) flowMaker {
-	const (
-		steps   = "{step: split, with: {format: csv}}, {step: convert, with: {from: csv, to: json, json_style: object}}, "
-		program = `{id, buyer: (.customer | ascii_upcase), sku, amount: ((.qty | tonumber) * (.price | tonumber))}`
-	)
+	const steps = "{step: split, with: {format: csv}}, {step: convert, with: {from: csv, to: json, json_style: object}}, "
 	k := startRealKafka(b)
-	return func(n int) (f flow) {
-		rows := []byte("id,customer,sku,qty,price,day\n")
-		for i := range n {
-			rows = fmt.Appendf(rows, "<end %d>,customer %d,A-%05d,%d,%d.90,2027-01-05\n", i, i%5000, i, 1+i%9, i%500)
-		}
-		dir := b.TempDir()
-		mustSucceed(b, os.WriteFile(filepath.Join(dir, "orders.csv"), rows, 0o644))
-		f.receive = fmt.Sprintf("adapter: file, endpoint: {directory: %q, %s}", dir, completeFiles)
-		f.camel = []string{"FROM=file:" + dir + "?" + camelPolling, "CSV=1"}
-		return mapped(k.into(b, f), steps, program)
+	return func(n int) flow { return mapped(k.into(b, csvSource(b, n)), steps, rowProgram) }
+}
+
+func csvMappedInBulk(b *testing.B) flowMaker {
+	const steps = "{step: convert, with: {from: csv, to: json, json_style: lines}}, "
+	k := startRealKafka(b)
+	return func(n int) flow {
+		return mappedInBulk(k.into(b, csvSource(b, n)), steps, rowProgram, "{key: .customer, value: %s}")
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -15,88 +16,13 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster/testserver"
 )
 
-// This file compares Fairlead with Apache Camel. Each round starts a product on a full source, and
-// watches only the destination.
+// This file compares Fairlead with Apache Camel. It watches only the destination.
 
 const (
-	// phaseLimit ends the warm-up and the measurement of a slow contender early.
-	phaseLimit = 10 * time.Second
 	// quietLimit is how long nothing may arrive before the remaining messages count as lost.
 	quietLimit = 90 * time.Second
 	kills      = 8
-	// threeNodes ends the name of a flow that runs on a cluster.
-	threeNodes = "-3-nodes"
 )
-
-// BenchmarkCamel reports rates that leave out the first quarter of the messages, in which the JVM warms up.
-func BenchmarkCamel(b *testing.B) {
-	for _, f := range []struct {
-		name     string
-		messages int
-		start    func(*testing.B) flowMaker
-		tunable  bool
-	}{
-		{"folder", 8000, folderToFolder, true},
-		{"ftp", 3000, folderToFTP, true},
-		{"sftp", 3000, sftpToFolder(0), true},
-		{"sftp-40ms", 400, sftpToFolder(partnerRTT), true},
-		{"imap", 1500, mailToFolder("imap", 0), false},
-		{"imap-large", 15000, mailToFolder("imap", 0), false},
-		{"imap-40ms", 200, mailToFolder("imap", partnerRTT), false},
-		{"pop3", 1500, mailToFolder("pop3", 0), false},
-		{"pop3-40ms", 200, mailToFolder("pop3", partnerRTT), false},
-		{"kafka", 40000, kafkaToKafka, true},
-		{"postgres", 20000, kafkaToPostgres, true},
-		{"mapped", 40000, kafkaMapped, true},
-		{"mapped" + threeNodes, 40000, kafkaMapped, true},
-		{"csv", 40000, csvMapped, true},
-		{"routes", 40000, kafkaRouted, true},
-	} {
-		b.Run(f.name, func(b *testing.B) {
-			newFlow := f.start(b)
-			n := scaled(b, f.messages)
-			enter := func(name string, p product) contender {
-				return contender{name, func() float64 { return steadyRate(b, p, newFlow(n), n) }}
-			}
-			nodes := 1
-			if strings.HasSuffix(f.name, threeNodes) {
-				nodes = 3
-			}
-			all := []contender{enter("fairlead", newNodeProduct(b, nodes)), enter("camel", &camelProduct{})}
-			if f.tunable {
-				all = append(all, enter("tuned", &camelProduct{tuned: true}))
-			}
-			if os.Getenv("FAIRLEAD_BASELINE") != "" {
-				all = append(all, enter("baseline", newNodeProduct(b, nodes, testcluster.Baseline(b))))
-			}
-			compareRates(b, costs{}, "msgs/s", toolRounds, all)
-		})
-	}
-}
-
-func steadyRate(b *testing.B, p product, f flow, n int) float64 {
-	prepareMachine(b, 0)
-	p.start(b, f)
-	reach := func(want int, limit time.Duration) (count int) {
-		await.Every(b.Context(), 20*time.Millisecond, limit, func() bool {
-			count = f.count()
-			return count >= want
-		})
-		return count
-	}
-	if reach(1, toolLimit) == 0 {
-		b.Fatal("nothing has arrived")
-	}
-	warm := reach(n/4, phaseLimit)
-	start := time.Now()
-	moved := reach(n, phaseLimit) - warm
-	rate := float64(moved) / time.Since(start).Seconds()
-	if moved == 0 {
-		b.Fatalf("nothing has arrived after the first %d of %d messages", warm, n)
-	}
-	p.finish(b, f, n)
-	return rate
-}
 
 // BenchmarkCamelKills kills each product at even intervals of a backlog, and starts it again.
 func BenchmarkCamelKills(b *testing.B) {
@@ -108,7 +34,7 @@ func BenchmarkCamelKills(b *testing.B) {
 		{"ftp", 3000, folderToFTP},
 		{"sftp", 3000, sftpToFolder(0)},
 		{"kafka", 10000, kafkaToKafka},
-		{"postgres", 20000, kafkaToPostgres},
+		{"postgres", 20000, kafkaToPostgres("")},
 	} {
 		b.Run(f.name, func(b *testing.B) {
 			newFlow := f.start(b)
@@ -193,6 +119,8 @@ func tallyOf(contents []string) (t tally) {
 // product runs one flow at a time.
 type product interface {
 	start(*testing.B, flow)
+	// roots returns the processes from which all its others descend.
+	roots(*testing.B) []int
 	// crash kills all its processes, and starts them again.
 	crash(*testing.B)
 	// finish leaves the machine idle for the next round.
@@ -225,6 +153,13 @@ func (p *nodeProduct) start(b *testing.B, f flow) {
 	mustSucceed(b, p.cluster.Deploy(b.Context(), "camel.yaml", file))
 }
 
+func (p *nodeProduct) roots(*testing.B) (pids []int) {
+	for _, node := range p.cluster.Nodes {
+		pids = append(pids, node.PID())
+	}
+	return pids
+}
+
 func (p *nodeProduct) crash(b *testing.B) {
 	mustSucceed(b, p.cluster.Nodes[0].Kill())
 	mustSucceed(b, p.cluster.Nodes[0].Start())
@@ -254,6 +189,12 @@ func (p *camelProduct) start(b *testing.B, f flow) {
 			b.Logf("Camel's log:\n%.4000s", text)
 		}
 	})
+}
+
+func (p *camelProduct) roots(b *testing.B) []int {
+	pid, err := strconv.Atoi(p.server.Info["pid"])
+	mustSucceed(b, err)
+	return []int{pid}
 }
 
 func (p *camelProduct) crash(b *testing.B) {

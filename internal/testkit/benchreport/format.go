@@ -58,7 +58,7 @@ func throughputCells(r row, m metrics) []string {
 func camelCells(_ row, m metrics) []string {
 	return []string{
 		m.sum("msgs/s", "msgs/s"), m.sum("", "camel-msgs/s"), m.sum("", "ratio-to-camel"),
-		m.sum("", "tuned-msgs/s"), m.sum("", "ratio-to-tuned"),
+		m.sum("µs", "µs") + ", " + m.sum("µs", "camel-µs"), m.sum("MiB", "MiB") + ", " + m.sum("MiB", "camel-MiB"),
 	}
 }
 

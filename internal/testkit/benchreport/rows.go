@@ -34,7 +34,7 @@ func sections(withBento bool) []section {
 	}
 	return []section{
 		throughput,
-		{[]string{"Beside Apache Camel", "Fairlead", "Camel", "Ratio", "Camel, tuned", "Ratio"}, camelCells, camelRows},
+		{[]string{"Beside Apache Camel", "Fairlead", "Camel", "Ratio", "CPU per message", "Memory"}, camelCells, camelRows},
 		{[]string{"Through eight kills", "Fairlead", "Camel"}, killCells, killRows},
 		{append([]string{"Latency of a lone message", "Median", "Slowest"}, costHeader...), latencyCells, latencyRows},
 		{[]string{"Source and sink that do nothing", "Rate", "CPU", "System calls", "Context switches", "Allocations"}, floorCells, floorRows},
@@ -91,16 +91,18 @@ var camelRows = []row{
 	{title: "Folder to FTP", benchmark: "Camel/ftp"},
 	{title: "SFTP to a folder", benchmark: "Camel/sftp"},
 	{title: "SFTP to a folder, 40 ms away", benchmark: "Camel/sftp-40ms"},
-	{title: "IMAP to a folder, 1,500 emails", benchmark: "Camel/imap"},
-	{title: "IMAP to a folder, 15,000 emails", benchmark: "Camel/imap-large"},
+	{title: "IMAP to a folder", benchmark: "Camel/imap"},
 	{title: "IMAP to a folder, 40 ms away", benchmark: "Camel/imap-40ms"},
 	{title: "POP3 to a folder", benchmark: "Camel/pop3"},
 	{title: "POP3 to a folder, 40 ms away", benchmark: "Camel/pop3-40ms"},
 	{title: "Kafka to Kafka", benchmark: "Camel/kafka"},
 	{title: "Kafka to PostgreSQL", benchmark: "Camel/postgres"},
+	{title: "The same in shared transactions", benchmark: "Camel/postgres-shared"},
 	{title: "Kafka, a mapping, Kafka", benchmark: "Camel/mapped"},
 	{title: "The same on three nodes", benchmark: "Camel/mapped-3-nodes"},
+	{title: "The same in bulk, on one node", benchmark: "Camel/mapped-bulk"},
 	{title: "One CSV file, split and mapped, to Kafka", benchmark: "Camel/csv"},
+	{title: "The same in bulk", benchmark: "Camel/csv-bulk"},
 	{title: "Kafka, routed to two topics", benchmark: "Camel/routes"},
 }
 
