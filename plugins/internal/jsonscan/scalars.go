@@ -144,10 +144,24 @@ func Unquote(raw []byte) string {
 	if bytes.IndexByte(raw, '\\') < 0 {
 		return string(raw[1 : len(raw)-1])
 	}
-	var s string
-	_ = json.Unmarshal(raw, &s) // the scanner has checked the syntax
-	return s
+	b := make([]byte, 0, len(raw))
+	for i := 1; i < len(raw)-1; i++ {
+		c := raw[i]
+		if c == '\\' {
+			i++
+			if c = unescaped[raw[i]]; c == 0 {
+				var s string
+				_ = json.Unmarshal(raw, &s) // the scanner has checked the syntax
+				return s
+			}
+		}
+		b = append(b, c)
+	}
+	return string(b)
 }
+
+// unescaped has the characters for the escapes other than \u. They are frequent in a string that holds JSON.
+var unescaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t'}
 
 // TypeName describes the value that starts with the token, such as "an object".
 func (t *Token) TypeName() string {

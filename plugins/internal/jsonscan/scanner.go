@@ -96,6 +96,9 @@ func New(r io.Reader, charset *text.Charset) (*Scanner, error) {
 	return &Scanner{in: window.New(r, checkUTF8)}, nil
 }
 
+// Of returns a scanner for a document in memory, which must be valid UTF-8.
+func Of(document []byte) *Scanner { return &Scanner{in: window.Of(document)} }
+
 // Next returns the next token, or io.EOF after a complete document. Other errors include the
 // position.
 func (s *Scanner) Next() (*Token, error) {

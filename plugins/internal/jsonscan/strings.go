@@ -61,8 +61,10 @@ func AppendString(b []byte, text string) []byte {
 			continue
 		}
 		b, start = append(b, text[start:i]...), i+1
-		if n := strings.IndexByte("\"\\\n\r\t\b\f", c); n >= 0 {
-			b = append(b, '\\', `"\nrtbf`[n])
+		if c >= ' ' {
+			b = append(b, '\\', c)
+		} else if n := strings.IndexByte("\n\r\t\b\f", c); n >= 0 {
+			b = append(b, '\\', "nrtbf"[n])
 		} else {
 			b = fmt.Appendf(b, `\u%04x`, c)
 		}

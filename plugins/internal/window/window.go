@@ -38,6 +38,9 @@ func New(r io.Reader, check func([]byte) (int, error)) *Window {
 	return &Window{r: r, check: check}
 }
 
+// Of returns a window that already holds all its input.
+func Of(input []byte) *Window { return &Window{buf: input, end: len(input), err: io.EOF} }
+
 // Bytes returns the buffered input. It is valid until the next Fill.
 func (w *Window) Bytes() []byte { return w.buf[w.start:w.end] }
 

@@ -72,5 +72,5 @@ def add: _values | . as $terms | _gojq_add | _order_added($terms);
 def join($separator): _values | _gojq_join($separator);
 def flatten: _values | _gojq_flatten;
 def flatten($depth): _values | _gojq_flatten($depth);
-def fromjson: . as $text | _gojq_fromjson | _order_parsed($text);
+def fromjson: _parse_small // (. as $text | _gojq_fromjson | _order_parsed($text));
 .

@@ -26,6 +26,7 @@ func (p *Program) functions() []gojq.CompilerOption {
 		gojq.WithFunction("_order_literal", 1, 1, p.orderLiteral),
 		gojq.WithFunction("_order_merged", 2, 2, p.orderMerged),
 		gojq.WithFunction("_order_added", 1, 1, p.orderAdded),
+		gojq.WithFunction("_parse_small", 0, 0, p.parseSmall),
 		gojq.WithFunction("_order_parsed", 1, 1, p.orderParsed),
 		gojq.WithFunction("_draft", 0, 1, p.newDraft),
 		gojq.WithFunction("_draft_value", 0, 0, func(d any, _ []any) any { return d.(*draft).value }),
@@ -112,7 +113,7 @@ func (p *Program) namedGroups(_ any, args []any) any {
 }
 
 func (p *Program) orderLiteral(v any, args []any) any {
-	p.order.set(v.(map[string]any), p.literals[args[0].(int)])
+	p.order.setLiteral(v.(map[string]any), p.literals[args[0].(int)])
 	return v
 }
 

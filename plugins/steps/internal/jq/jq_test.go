@@ -144,3 +144,14 @@ func TestDecimalCommaNeedsAnEDIFACTMessage(t *testing.T) {
 	}
 	check(t, `"1.234,5" | decimal`, comma, refused)
 }
+
+func TestFromJSONIsTheSameForSmallAndLargeTexts(t *testing.T) {
+	padding := strings.Repeat(" ", maxParsedBytes)
+	for _, text := range []string{
+		`{"z":[{"y":1.50,"b":"\u00e4\n\/"}],"a":1e3}`, `{"z":1,"a":2,"z":3}`, `false`, `null`, `12345678901234567890123`, `"\ud800"`,
+		``, `{"a":`, `1 2`, `[1] x`, "\uFEFF1",
+	} {
+		const program = `try (fromjson | [., (objects | .c = 1)]) catch "invalid"`
+		check(t, program, string(jsonscan.AppendString(nil, text)), evaluate(program, string(jsonscan.AppendString(nil, text+padding))))
+	}
+}

@@ -22,7 +22,31 @@ var ErrNotText = errors.New("the result has a string that is not UTF-8; keep bin
 func (p *Program) Read(s *jsonscan.Scanner, t *jsonscan.Token) (any, error) {
 	p.order.startRecord()
 	p.keys = p.keys[:0]
+	p.parsedBytes = 0
 	return p.readValue(s, t)
+}
+
+// maxParsedBytes limits the texts that parseSmall accepts per record, because their objects live until the next.
+const maxParsedBytes = 1 << 20
+
+// parseSmall is a fromjson that reads values and key order in one pass. It returns null for a text
+// that gojq has to parse or to reject.
+func (p *Program) parseSmall(v any, _ []any) any {
+	text, _ := v.(string)
+	if p.parsedBytes += len(text); p.parsedBytes > maxParsedBytes || !utf8.ValidString(text) {
+		return nil
+	}
+	s := jsonscan.Of([]byte(text))
+	t, err := s.NextSignificant()
+	if err != nil {
+		return nil
+	}
+	p.keys = p.keys[:0]
+	parsed, err := p.readValue(s, t)
+	if err != nil || ExpectEnd(s) != nil {
+		return nil
+	}
+	return parsed
 }
 
 // ExpectEnd returns an error unless the scanner is at the end of its input.

@@ -75,6 +75,33 @@ func (o *keyOrder) set(object map[string]any, keys []string) {
 	}
 }
 
+// maxFlatObjects and maxFlatText limit the memory that setLiteral keeps alive.
+const maxFlatObjects, maxFlatText = 1024, 256
+
+// setLiteral is set for an object literal. A flat object lives until the next record, which is cheaper
+// than a weak pointer.
+func (o *keyOrder) setLiteral(object map[string]any, keys []string) {
+	if o.record == nil || len(o.record) >= maxFlatObjects || !isFlat(object) {
+		o.set(object, keys)
+		return
+	}
+	o.record[address(object)] = keys
+}
+
+func isFlat(object map[string]any) bool {
+	for _, value := range object {
+		switch value := value.(type) {
+		case []any, map[string]any:
+			return false
+		case string:
+			if len(value) > maxFlatText {
+				return false
+			}
+		}
+	}
+	return true
+}
+
 func (o *keyOrder) remember(object *byte, keys []string) {
 	id := weak.Make(object)
 	o.mu.Lock()

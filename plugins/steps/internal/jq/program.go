@@ -75,6 +75,7 @@ type Program struct {
 	filename        string
 	request         request
 	keys            []string // of the objects that Read has open
+	parsedBytes     int      // see parseSmall
 }
 
 // Compile compiles a program without running any of it.
