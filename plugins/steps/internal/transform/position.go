@@ -2,6 +2,7 @@ package transform
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -67,12 +68,28 @@ func (r *records) locate(err error, record any) error {
 	return &recordError{r.position(failure.Path), failure.Error()}
 }
 
+// noteOffset remembers the offset in a line of a Kafka batch, for errors.
+func (r *records) noteOffset(record any) {
+	if line, _ := record.(map[string]any); r.Context["queue.first_offset"] != "" {
+		offset, _ := line["offset"].(json.Number)
+		r.offset = offset
+		r.watchdog.offset.Store(&offset)
+	}
+}
+
+func recordName(number int64, offset json.Number) string {
+	if offset == "" {
+		return fmt.Sprint("record ", number)
+	}
+	return fmt.Sprintf("record %d (offset %.20s)", number, offset)
+}
+
 // position describes a path in the current record. The items of a document that is an array count as
 // records, because they are the rows of a converted table.
 func (r *records) position(path jq.Path) string {
 	var parts []string
 	if r.Input != "document" {
-		parts = append(parts, fmt.Sprint("record ", r.counts.In))
+		parts = append(parts, recordName(r.counts.In, r.offset))
 	} else if len(path) > 0 {
 		if index, ok := path[0].(int); ok {
 			parts = append(parts, fmt.Sprint("record ", index+1))

@@ -3,6 +3,8 @@ package transform
 import (
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/sdk/steptest"
 )
 
 func TestErrorsPointAtTheInputAndTheProgram(t *testing.T) {
@@ -28,6 +30,18 @@ func TestErrorsPointAtTheInputAndTheProgram(t *testing.T) {
 		_, err := run(t, mustOpen(t, c.program, c.settings), c.input)
 		if err == nil || !strings.HasPrefix(strings.TrimPrefix(err.Error(), "step 1 (transform): "), c.want) {
 			t.Errorf("%s: got %v, want %s", c.program, err, c.want)
+		}
+	}
+}
+
+func TestErrorsNameTheOffsetOfAKafkaRecord(t *testing.T) {
+	for _, program := range []string{`if .value == "b" then error end`, `until(.value == "a"; .)`} {
+		_, err := mustOpen(t, program, "input: lines, record_timeout: 300ms").Run(t.Context(), steptest.Input{
+			Context: map[string]string{"queue.first_offset": "17"},
+			Content: []byte(`{"offset":17,"value":"a"} {"offset":19,"value":"b"}`),
+		})
+		if err == nil || !strings.Contains(err.Error(), "record 2 (offset 19): ") {
+			t.Errorf("%s: got %v", program, err)
 		}
 	}
 }

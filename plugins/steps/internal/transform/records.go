@@ -2,6 +2,7 @@ package transform
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -44,6 +45,7 @@ type records struct {
 	pending       []byte // output that has not been written yet
 	counts, items sdk.RecordCounts
 	note          string
+	offset        json.Number // of the current record in its Kafka partition, if it has one
 }
 
 func (r *records) transformAll(content io.Reader) error {
@@ -70,6 +72,7 @@ func (r *records) transformAll(content io.Reader) error {
 		if err != nil {
 			return err
 		}
+		r.noteOffset(record)
 		if err := r.transform(record); err != nil {
 			return r.locate(err, record)
 		}

@@ -1,6 +1,7 @@
 package transform
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"runtime"
@@ -12,6 +13,8 @@ import (
 
 const checkInterval = 20 * time.Millisecond
 
+var noOffset json.Number
+
 // watchdog ends a worker that exceeds a limit or has lost its plugin. Unlike a context, it also
 // interrupts a single slow jq function.
 type watchdog struct {
@@ -21,6 +24,7 @@ type watchdog struct {
 	ticker   *time.Ticker
 	// Time is counted in ticks, so that a paused machine does not fail a message.
 	record, ticks atomic.Int64
+	offset        atomic.Pointer[json.Number] // see records.offset
 }
 
 func startWatchdog(c setup, parent int) (*watchdog, error) {
@@ -47,6 +51,7 @@ func (d *watchdog) resume() {
 // startRecord restarts the clock. The number is 0 for a whole document.
 func (d *watchdog) startRecord(number int64) {
 	d.record.Store(number)
+	d.offset.Store(&noOffset)
 	d.ticks.Store(0)
 }
 
@@ -70,7 +75,7 @@ func (d *watchdog) watch() {
 
 func (d *watchdog) exit(code int) {
 	if number := d.record.Load(); number > 0 {
-		fmt.Fprintln(os.Stderr, "record", number)
+		fmt.Fprintln(os.Stderr, recordName(number, *d.offset.Load()))
 	}
 	os.Exit(code)
 }
