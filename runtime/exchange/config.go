@@ -150,7 +150,8 @@ type Location struct {
 	OrdersParts bool
 	// IgnoresRecords lets the versions of a record overtake each other.
 	IgnoresRecords bool
-	// Hold means that a suspended item of an ordered location blocks its lane.
+	// Hold means that a suspended item of an ordered location blocks its lane. At any other location,
+	// it blocks the newer versions of its record.
 	Hold bool
 	// AtLeastOnce means that delivered items leave no fate in the ledger. After a crash, an item
 	// may be sent again without a probe.

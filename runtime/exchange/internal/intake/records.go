@@ -16,7 +16,8 @@ import (
 // records_ports.go lets a waiting version go to some of its ports.
 //
 // A version keeps its place until it is delivered, suspended or gone, even while it is parked or back at
-// its source. Its fate names its record, so the next owner builds the same line.
+// its source. With Config.Hold, a suspended version keeps it too. Its fate names its record, so the next
+// owner builds the same line.
 //
 // An ordered location's lanes already keep this order, unless order_by puts two versions in different
 // lanes. There, only new items wait, and only for versions that occupy a lane, so no two lanes can
@@ -108,13 +109,21 @@ func (r *records) isBehind(key string) bool {
 	return v != nil && r.lines[v.record][0] != v
 }
 
-// leave gives up an item's place, if it has one.
+// holds reports whether a fate is that of a suspended version that newer ones must wait for.
+func (r *records) holds(f *pb.Fate) bool {
+	return r.cfg.Hold && !r.cfg.Ordered && f.GetState() == pb.Fate_SUSPENDED
+}
+
+// leave gives up an item's place, if it has one and does not hold it.
 func (r *records) leave(key string) {
 	v := r.byKey[key]
 	if v == nil {
 		return
 	}
 	r.requeue(v) // it may still have to be settled
+	if r.holds(r.fates.Of(key)) {
+		return
+	}
 	delete(r.byKey, key)
 	r.overtaken.watch(key, v.record)
 	line := r.lines[v.record]
@@ -171,7 +180,7 @@ func (r *records) track(key string, was, f *pb.Fate) {
 		return
 	}
 	_, record := items.OrderOf(f)
-	if f.GetState() == pb.Fate_INTENDED {
+	if f.GetState() == pb.Fate_INTENDED || r.holds(f) {
 		r.rejoin(key, record, f.GetMessageId())
 	}
 	if r.byKey[key] == nil {

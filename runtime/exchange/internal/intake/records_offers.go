@@ -87,7 +87,7 @@ func (r *records) checkReplica(v *version, now time.Time) {
 func (m *Machine) isAway(v *version) bool {
 	_, blocked := m.Sharing.blocked[v.key]
 	_, reoffered := m.flights.reoffered[v.key]
-	if v.waiting != nil || blocked || reoffered {
+	if v.waiting != nil || blocked || reoffered || m.records.holds(m.Fates.Of(v.key)) {
 		return false
 	}
 	notRecalledYet := m.Fates.Of(v.key).GetRecall() && m.records.isBehind(v.key)

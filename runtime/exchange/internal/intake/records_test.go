@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/internal/recordid"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -102,5 +103,27 @@ func TestVersionWaitsForOneThatAnotherNodeHasLocked(t *testing.T) {
 	s.tickFor(TickInterval)
 	if !s.Sharing.isLocking("2a") {
 		t.Error("the newer version did not start")
+	}
+}
+
+func TestSuspendedVersionHoldsItsRecordUntilItIsResolved(t *testing.T) {
+	suspended := &pb.Fate{State: pb.Fate_SUSPENDED, MessageId: "1"}
+	suspended.SetDetails(&pb.FateDetails{OrderKey: items.OrderKey("", recordid.Of("a"))})
+	for _, inherited := range []bool{false, true} {
+		s := newSimulation(t, false)
+		s.cfg.Hold = true
+		if !inherited {
+			s.offerVersions("1a")
+		}
+		s.SetFate("1a", suspended, false)
+		if !inherited {
+			s.finish("1a", items.Outcome{Confirmed: true})
+		}
+		s.offerVersions("2a", "1b")
+		s.tickFor(2 * returnGrace)
+		s.wantRunning("1b")
+
+		s.SetFate("1a", &pb.Fate{State: pb.Fate_DISCARDED, MessageId: "1"}, false)
+		s.wantRunning("1b", "2a")
 	}
 }
