@@ -27,11 +27,25 @@ type KafkaRecord struct {
 	Headers map[string]string
 }
 
+// RawKafkaRecord is a record of any bytes, in which nil is null. Only ReadRaw sets Partition.
+type RawKafkaRecord struct {
+	Key, Value []byte
+	Headers    []RawKafkaHeader
+	Partition  int
+}
+
+// RawKafkaHeader is a header of a RawKafkaRecord.
+type RawKafkaHeader struct {
+	Name  string
+	Value []byte
+}
+
 type kafkaCall struct {
 	Topic, Group string
 	Count        int
 	Settings     map[string]string
 	Records      []KafkaRecord
+	Raw          []RawKafkaRecord
 }
 
 // StartKafka starts brokers with the settings of start-kafka.
@@ -95,6 +109,19 @@ func (k *Kafka) Send(t testing.TB, topic string, records ...KafkaRecord) {
 func (k *Kafka) Read(t testing.TB, topic string) (records []KafkaRecord) {
 	t.Helper()
 	k.application.command(t, "read", kafkaCall{Topic: topic}, &records)
+	return records
+}
+
+// SendRaw is Send for any bytes.
+func (k *Kafka) SendRaw(t testing.TB, topic string, records ...RawKafkaRecord) {
+	t.Helper()
+	k.application.command(t, "send-raw", kafkaCall{Topic: topic, Raw: records}, nil)
+}
+
+// ReadRaw is Read for any bytes.
+func (k *Kafka) ReadRaw(t testing.TB, topic string) (records []RawKafkaRecord) {
+	t.Helper()
+	k.application.command(t, "read-raw", kafkaCall{Topic: topic}, &records)
 	return records
 }
 

@@ -154,8 +154,17 @@ func (c *deploymentCheck) order(name string) {
 			c.errorf(p.with("order_by"), `use an expression that returns a string, such as context["ftp.directory"]`, "%s", wrongExpression(err))
 		}
 	}
+	holdsRecords := batchesRecords(c.root.descend(p))
+	holds := l["on_failure"] == FailureHolds || ordered && slices.ContainsFunc(c.reach(name), c.holdsOnFailure)
+	if holds && (ordered || holdsRecords) && l["delivery"] == AtLeastOnce {
+		c.errorf(p.with("delivery"), c.orUnordered(name, "use exactly-once, or set on_failure: suspend"), "cannot be combined with on_failure: hold, which needs a record of each item")
+	}
 	if !ordered {
-		for _, k := range []string{"order_by", "on_failure"} {
+		needOrder := []string{"order_by"}
+		if !holdsRecords {
+			needOrder = append(needOrder, "on_failure")
+		}
+		for _, k := range needOrder {
 			if _, ok := l[k]; ok && !c.isSuspect(p.with(k)) && !c.isSuspect(p.with("ordered")) {
 				c.errorf(p.with(k), "set ordered: true, or remove it", "has no effect: the location is not ordered")
 			}
@@ -164,10 +173,6 @@ func (c *deploymentCheck) order(name string) {
 	}
 	if n, ok := number64(c.lookup(p.with("max_in_flight"))); ok && n > 1 && !keyed {
 		c.errorf(p.with("max_in_flight"), c.orUnordered(name, "remove it, or set order_by"), "is %d, but an ordered location delivers one item at a time", n)
-	}
-	holds := l["on_failure"] == FailureHolds || slices.ContainsFunc(c.reach(name), c.holdsOnFailure)
-	if holds && l["delivery"] == AtLeastOnce {
-		c.errorf(p.with("delivery"), c.orUnordered(name, "use exactly-once, or set on_failure: suspend"), "cannot be combined with on_failure: hold, which needs a record of each item")
 	}
 	for _, port := range c.reach(name) {
 		if backup := c.text("send_ports", port, "backup"); backup != "" {

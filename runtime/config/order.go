@@ -8,13 +8,26 @@ import "slices"
 // isOutbox reports whether a location reads events, each of which builds on those before it.
 func (l ReceiveLocation) isOutbox() bool { return l.Adapter == "sql" && l.Endpoint["outbox"] != nil }
 
-// addDefaultOrder orders each outbox, and makes a suspended event hold the later ones.
+var batchFormat = keyPath{"endpoint", "batch", "format"}
+
+// batchesRecords reports whether a location's batches hold versions of many records, so that a later batch
+// cannot replace a suspended one.
+func batchesRecords(l *tree) bool {
+	format := l.descend(batchFormat)
+	return format != nil && format.value == "records" && l.textAt("adapter") == "queue" && l.textAt("record_order") != ignoreRecords
+}
+
+// addDefaultOrder orders each outbox, and makes a suspended event or batch of records hold the later ones.
 func (d *document) addDefaultOrder() {
 	locations := d.root.fields["receive_locations"]
 	if locations == nil {
 		return
 	}
 	for _, l := range locations.fields {
+		if batchesRecords(l) && l.child("on_failure") == nil {
+			format := l.descend(batchFormat)
+			l.set("on_failure", &tree{key: format.key, at: format.where(), value: FailureHolds})
+		}
 		outbox := l.descend(keyPath{"endpoint", "outbox"})
 		if outbox == nil || l.textAt("adapter") != "sql" {
 			continue

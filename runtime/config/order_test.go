@@ -61,3 +61,24 @@ func TestOnlyHL7PartsAreOrdered(t *testing.T) {
 		}
 	}
 }
+
+func TestBatchesOfRecordsHoldByDefault(t *testing.T) {
+	for settings, want := range map[string]string{
+		"":                        "false hold",
+		"on_failure: hold":        "false hold",
+		"on_failure: suspend":     "false suspend",
+		"ordered: true":           "true hold",
+		"record_order: ignore":    "false suspend",
+		"delivery: at-least-once": "set on_failure: suspend",
+	} {
+		source := strings.Replace(outboxFile(settings), "sql, endpoint: {outbox: events}", "queue, endpoint: {batch: {format: records}}", 1)
+		d, err := ParseDeployment("app.yaml", []byte(source), Facts{})
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprint(d.ReceiveLocations["in"].Ordered, " ", d.ReceiveLocations["in"].OnFailure)
+		}
+		if !strings.HasSuffix(got, want) {
+			t.Errorf("%q: got %s, want %s", settings, got, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +10,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -20,6 +22,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
@@ -27,8 +31,14 @@ import org.apache.kafka.common.serialization.StringSerializer;
 final class KafkaClient {
   record Entry(String key, String value, Map<String, String> headers) {}
 
+  /** Has the key and the values in base64. */
+  record RawEntry(String key, String value, List<RawHeader> headers, int partition) {}
+
+  record RawHeader(String name, String value) {}
+
   record Call(
-      String topic, String group, int count, Map<String, String> settings, List<Entry> records) {}
+      String topic, String group, int count, Map<String, String> settings, List<Entry> records,
+      List<RawEntry> raw) {}
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -36,7 +46,7 @@ final class KafkaClient {
   private final StringDeserializer decoder = new StringDeserializer();
   private final Map<String, Object> config;
   private final Admin admin;
-  private final KafkaProducer<String, String> producer;
+  private final KafkaProducer<byte[], byte[]> producer;
 
   private KafkaClient(String brokers) {
     config = Map.of(
@@ -44,7 +54,7 @@ final class KafkaClient {
         "default.api.timeout.ms", (int) TIMEOUT.toMillis(),
         "isolation.level", "read_committed");
     admin = Admin.create(config);
-    producer = new KafkaProducer<>(config, encoder, encoder);
+    producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
   public static void main(String[] args) throws Exception {
@@ -52,7 +62,9 @@ final class KafkaClient {
     var commands = new Commands();
     commands.action("create", Call.class, client::create);
     commands.action("send", Call.class, client::send);
-    commands.query("read", Call.class, client::read);
+    commands.action("send-raw", Call.class, client::sendRaw);
+    commands.query("read", Call.class, call -> client.read(call, client::describe));
+    commands.query("read-raw", Call.class, call -> client.read(call, KafkaClient::describeRaw));
     commands.query("in-sync", Call.class, client::isInSync);
     commands.query("leader", Call.class, client::leader);
     commands.query("committed", Call.class, client::committed);
@@ -69,7 +81,8 @@ final class KafkaClient {
   private void send(Call call) throws Exception {
     var results = new ArrayList<Future<?>>();
     for (Entry entry : call.records) {
-      var record = new ProducerRecord<>(call.topic, entry.key, entry.value);
+      var record = new ProducerRecord<>(
+          call.topic, encoder.serialize(call.topic, entry.key), encoder.serialize(call.topic, entry.value));
       if (entry.headers != null) {
         entry.headers.forEach((k, v) -> record.headers().add(k, encoder.serialize(call.topic, v)));
       }
@@ -80,10 +93,21 @@ final class KafkaClient {
     }
   }
 
-  private List<Entry> read(Call call) throws TimeoutException {
-    var entries = new ArrayList<Entry>();
+  private void sendRaw(Call call) throws Exception {
+    for (RawEntry entry : call.raw) {
+      var record = new ProducerRecord<>(call.topic, fromBase64(entry.key), fromBase64(entry.value));
+      if (entry.headers != null) {
+        entry.headers.forEach(h -> record.headers().add(h.name, fromBase64(h.value)));
+      }
+      producer.send(record).get();
+    }
+  }
+
+  private <T> List<T> read(Call call, Function<ConsumerRecord<byte[], byte[]>, T> describe)
+      throws TimeoutException {
+    var entries = new ArrayList<T>();
     var deadline = Instant.now().plus(TIMEOUT);
-    try (var consumer = new KafkaConsumer<>(config, decoder, decoder)) {
+    try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
       var partitions = partitions(call.topic);
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);
@@ -92,18 +116,33 @@ final class KafkaClient {
         if (Instant.now().isAfter(deadline)) {
           throw new TimeoutException("did not reach the offsets " + ends);
         }
-        consumer.poll(Duration.ofMillis(100)).forEach(record -> entries.add(describe(record)));
+        consumer.poll(Duration.ofMillis(100)).forEach(record -> entries.add(describe.apply(record)));
       }
     }
     return entries;
   }
 
-  private Entry describe(ConsumerRecord<String, String> record) {
+  private Entry describe(ConsumerRecord<byte[], byte[]> record) {
     var headers = new TreeMap<String, String>();
     for (var header : record.headers()) {
       headers.put(header.key(), decoder.deserialize(record.topic(), header.value()));
     }
-    return new Entry(record.key(), record.value(), headers);
+    return new Entry(
+        decoder.deserialize(record.topic(), record.key()), decoder.deserialize(record.topic(), record.value()), headers);
+  }
+
+  private static RawEntry describeRaw(ConsumerRecord<byte[], byte[]> record) {
+    var headers = new ArrayList<RawHeader>();
+    record.headers().forEach(h -> headers.add(new RawHeader(h.key(), toBase64(h.value()))));
+    return new RawEntry(toBase64(record.key()), toBase64(record.value()), headers, record.partition());
+  }
+
+  private static String toBase64(byte[] raw) {
+    return raw == null ? null : Base64.getEncoder().encodeToString(raw);
+  }
+
+  private static byte[] fromBase64(String text) {
+    return text == null ? null : Base64.getDecoder().decode(text);
   }
 
   /** Reports whether count brokers are running, and every replica has caught up. */

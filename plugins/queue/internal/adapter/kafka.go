@@ -42,7 +42,7 @@ func (kafkaDriver) checkSend(p *sendProperties) []error {
 		errs = append(errs, sdk.PropertyErrorf("create", "is only supported by JetStream; create the topic on the broker, where you can choose partitions and replicas"))
 	}
 	if p.Split != nil {
-		errs = append(errs, checkSeparator("split", p.Split.Separator)...)
+		errs = append(errs, checkSeparator("split", p.Split.Separator, p.Split.Format)...)
 	}
 	return errs
 }
@@ -95,6 +95,7 @@ func (k kafkaDriver) openSink(ctx context.Context, p sendProperties, env sdk.Env
 	sink := p.sinkConfig(mq.Target{Queue: p.Topic})
 	if p.Split != nil {
 		cfg.Split, cfg.Transactions, sink.Most = p.Split.Separator, transactionalID(env), kafka.MaxSplit
+		cfg.SplitFormat = p.Split.Format
 	}
 	return &topicSink{Sink: mq.NewSink(kafka.New(cfg), sink), cfg: cfg, clustered: env.Epoch > 0, searches: map[string]*kafka.Search{}}, nil
 }

@@ -15,11 +15,13 @@ type batch struct {
 	Bytes     int          `json:"bytes" jsonschema:"default=250000,minimum=1,maximum=64000000" jsonschema_description:"Maximum size of a batch in bytes. A larger record becomes a message of its own."`
 	Wait      sdk.Duration `json:"wait" jsonschema:"default=1s" jsonschema_description:"How long to wait for more records after the first record of a batch arrives."`
 	Separator string       `json:"separator" jsonschema:"minLength=1,maxLength=16" jsonschema_description:"Text appended to each record, 1 to 16 bytes. It is not appended to a record that already ends with it. Default: a newline."`
+	Format    string       `json:"format,omitempty" jsonschema:"enum=records" jsonschema_description:"With records, each record is a line of JSON with its key, headers, time, offset and value, and a partition's batches stay in order. Default: only the values, with separator."`
 }
 
 // split configures how a send port splits a message into records.
 type split struct {
 	Separator string `json:"separator" jsonschema:"minLength=1,maxLength=16" jsonschema_description:"Text that separates records, 1 to 16 bytes. A trailing separator does not start another record. Default: a newline."`
+	Format    string `json:"format,omitempty" jsonschema:"enum=records" jsonschema_description:"With records, each line is a JSON object with a record's value, and optionally its key and headers. Default: the text between separators is the value."`
 }
 
 // JSONSchemaExtend is called by package jsonschema.
@@ -35,15 +37,24 @@ func addLineFeed(s *jsonschema.Schema) {
 	}
 }
 
+// maxRecordsBytes keeps a batch within kafka.MaxSplit after escaping.
+const maxRecordsBytes = 16_000_000
+
 func (b *batch) check() []error {
 	var errs []error
 	if b.Messages < 1 || b.Bytes < 1 {
 		errs = append(errs, sdk.PropertyErrorf("batch", "messages and bytes must be greater than 0"))
 	}
-	return append(errs, checkSeparator("batch", b.Separator)...)
+	if b.Format != "" && b.Bytes > maxRecordsBytes {
+		errs = append(errs, sdk.PropertyErrorf("batch", "bytes must be at most %d with format: records", maxRecordsBytes))
+	}
+	return append(errs, checkSeparator("batch", b.Separator, b.Format)...)
 }
 
-func checkSeparator(property, separator string) []error {
+func checkSeparator(property, separator, format string) []error {
+	if format != "" && separator != "\n" {
+		return []error{sdk.PropertyErrorf(property, "separator cannot be combined with format: records; remove it")}
+	}
 	if n := len(separator); n == 0 || n > kafka.MaxSeparator {
 		return []error{sdk.PropertyErrorf(property, "separator is %d bytes long; it must be 1 to %d bytes", n, kafka.MaxSeparator)}
 	}
@@ -55,7 +66,7 @@ func (b *batch) config() *kafka.Batch {
 	if b == nil {
 		return nil
 	}
-	return &kafka.Batch{Messages: b.Messages, Bytes: b.Bytes, Wait: b.Wait.D(), Separator: b.Separator}
+	return &kafka.Batch{Messages: b.Messages, Bytes: b.Bytes, Wait: b.Wait.D(), Separator: b.Separator, Format: b.Format}
 }
 
 // transactionalID returns a send port's transactional ID. In a clustered host it is the same on

@@ -19,6 +19,10 @@ func TestBatchPropertiesAreChecked(t *testing.T) {
 		`{"wait":"soon"}`:        "not a duration",
 		`{"separator":"\r\n"}`:   "",
 		`{"messages":"a dozen"}`: "whole number",
+
+		`{"format":"records"}`:                  "",
+		`{"format":"records","separator":";"}`:  "cannot be combined",
+		`{"format":"records","bytes":20000000}`: "at most",
 	} {
 		base["batch"] = json.RawMessage(text)
 		data, err := json.Marshal(base)

@@ -17,6 +17,19 @@ type Batch struct {
 	Wait time.Duration
 	// Separator is appended to each record.
 	Separator string
+	// Format is FormatRecords, or empty for values with separators.
+	Format string
+}
+
+// inLines reports whether batching is on, and in FormatRecords.
+func (b *Batch) inLines() bool { return b != nil && b.Format == FormatRecords }
+
+// sizeOf returns how much a record counts toward Bytes.
+func (b *Batch) sizeOf(r *kgo.Record) int {
+	if b.inLines() {
+		return lineSize(r)
+	}
+	return len(r.Value) + len(b.Separator)
 }
 
 // batcher groups a partition's records into messages. It uses no locks, clocks or goroutines.
@@ -102,7 +115,7 @@ func (d *batcher) next(now time.Time) *recordGroup {
 	if !full && (now.IsZero() || now.Before(d.due())) {
 		return nil
 	}
-	return d.take(&recordGroup{batch: batch{separator: d.cfg.Separator}}, d.counted)
+	return d.take(&recordGroup{batch: batch{separator: d.cfg.Separator, format: d.cfg.Format}}, d.counted)
 }
 
 // nextStored returns the next message as defined by a previous consumer. certain is false if the
@@ -151,9 +164,9 @@ func (d *batcher) count() (full bool) {
 		if d.counted == d.cfg.Messages {
 			return true
 		}
-		value := d.waiting[d.counted].Value
-		fits, _ := d.cfg.canBatch(value)
-		more := len(value) + len(d.cfg.Separator)
+		r := d.waiting[d.counted]
+		fits, _ := d.cfg.canBatch(r.Value)
+		more := d.cfg.sizeOf(r)
 		if !fits || d.counted > 0 && d.bytes+more > d.cfg.Bytes {
 			return true
 		}
@@ -163,10 +176,13 @@ func (d *batcher) count() (full bool) {
 	return d.counted == d.cfg.Messages || d.bytes >= d.cfg.Bytes
 }
 
-// canBatch reports whether a record can be part of a batch. A tombstone (a record without a
-// value) becomes its own message. A record that contains the separator is refused, because a
-// reader would see it as several records.
+// canBatch reports whether a record can be part of a batch. Without a format, a tombstone (a record
+// without a value) becomes its own message, and a record that contains the separator is refused,
+// because a reader would see it as several records.
 func (b *Batch) canBatch(value []byte) (fits bool, refused error) {
+	if b.inLines() {
+		return true, nil
+	}
 	if value == nil {
 		return false, nil
 	}

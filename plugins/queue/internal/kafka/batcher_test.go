@@ -189,7 +189,7 @@ func (w *world) take(r *receiver) *message {
 	if m == nil {
 		return nil
 	}
-	built := m.build(false)
+	built := m.build(nil)
 	if w.settled[built.Place] {
 		w.breaks("%s is offered although it was settled", built.Place)
 	}
@@ -298,7 +298,7 @@ func TestAllConsumersFormSameMessages(t *testing.T) {
 func FuzzLayout(f *testing.F) {
 	f.Add("")
 	f.Add("fairlead-in-0a1b")
-	f.Add(newLayout(9, 3, []batch{{1, 2, 3, "\n"}, {4, 4, 5, "\n"}, {5, 8, 6, "\x00"}}).String())
+	f.Add(newLayout(9, 3, []batch{{1, 2, 3, "\n", ""}, {4, 4, 5, "\n", FormatRecords}, {5, 8, 6, "\x00", ""}}).String())
 	f.Add(`{"fairlead":1,"until":3,"batches":[{"separator":"","ranges":[[0,1,2]]}]}`)
 	f.Fuzz(func(t *testing.T, metadata string) {
 		o, err := parseLayout(metadata)

@@ -53,6 +53,8 @@ type Config struct {
 	// one record. Split messages are sent in transactions with the transactional ID
 	// Transactions, which only one process may use at a time.
 	Split, Transactions string
+	// SplitFormat is FormatRecords, or empty for values with separators.
+	SplitFormat string
 	// FromStart starts at the oldest message if the group has no offset yet.
 	FromStart bool
 	// AllowLoss skips messages that were deleted before they were read, and accepts topics whose

@@ -30,9 +30,10 @@ type batchLayout struct {
 	Rewound int64 `json:"rewound,omitempty"`
 }
 
-// batchRun holds consecutive batches that use the same separator.
+// batchRun holds consecutive batches that use the same separator and format.
 type batchRun struct {
 	Separator string     `json:"separator"`
+	Format    string     `json:"format,omitempty"`
 	Ranges    [][3]int64 `json:"ranges"` // first offset, last offset, time of the first record
 }
 
@@ -42,10 +43,12 @@ type batch struct {
 	// time is the first record's timestamp in milliseconds. It detects a recreated topic.
 	time      int64
 	separator string
+	format    string // as in Batch
 }
 
 const (
-	layoutVersion = 1
+	// layoutVersion 2 adds formats. A layout without them keeps version 1, which earlier releases read.
+	layoutVersion, plainLayoutVersion = 2, 1
 	// aloneLimit is the maximum number of records that a location holds at a time.
 	aloneLimit = 1024
 	// batchLimit is the maximum number of batches held at a time. It keeps the layout under
@@ -56,10 +59,13 @@ const (
 )
 
 func newLayout(until int64, alone int, batches []batch) batchLayout {
-	o := batchLayout{Version: layoutVersion, Until: until, Alone: alone}
+	o := batchLayout{Version: plainLayoutVersion, Until: until, Alone: alone}
 	for _, b := range batches {
-		if n := len(o.Batches); n == 0 || o.Batches[n-1].Separator != b.separator {
-			o.Batches = append(o.Batches, batchRun{Separator: b.separator})
+		if n := len(o.Batches); n == 0 || o.Batches[n-1].Separator != b.separator || o.Batches[n-1].Format != b.format {
+			o.Batches = append(o.Batches, batchRun{Separator: b.separator, Format: b.format})
+		}
+		if b.format != "" {
+			o.Version = layoutVersion
 		}
 		same := &o.Batches[len(o.Batches)-1]
 		same.Ranges = append(same.Ranges, [3]int64{b.first, b.last, b.time})
@@ -70,7 +76,7 @@ func newLayout(until int64, alone int, batches []batch) batchLayout {
 func (o batchLayout) batches() (all []batch) {
 	for _, same := range o.Batches {
 		for _, r := range same.Ranges {
-			all = append(all, batch{first: r[0], last: r[1], time: r[2], separator: same.Separator})
+			all = append(all, batch{first: r[0], last: r[1], time: r[2], separator: same.Separator, format: same.Format})
 		}
 	}
 	return all
@@ -95,8 +101,8 @@ func parseLayout(metadata string) (batchLayout, error) {
 	d := json.NewDecoder(bytes.NewReader([]byte(metadata)))
 	err := d.Decode(&o)
 	switch {
-	case err == nil && o.Version != layoutVersion:
-		return unknown, fmt.Errorf("the group's offsets use batch format version %d, but this node supports version %d; upgrade the adapter", o.Version, layoutVersion)
+	case err == nil && o.Version != layoutVersion && o.Version != plainLayoutVersion:
+		return unknown, fmt.Errorf("the group's offsets use batch format version %d, but this node supports up to version %d; upgrade the adapter", o.Version, layoutVersion)
 	case err == nil:
 		err = o.check()
 	}
@@ -111,6 +117,9 @@ func (o batchLayout) check() error {
 	for _, b := range o.batches() {
 		if b.first < next || b.last < b.first || b.separator == "" {
 			return errors.New("batches are out of order")
+		}
+		if b.format != "" && b.format != FormatRecords {
+			return fmt.Errorf("unknown batch format %.20q", b.format)
 		}
 		next = b.last + 1
 	}

@@ -19,26 +19,40 @@ const (
 	propRecords   = "queue.records"
 )
 
-// build returns the mq.Message for Next. inBatches is true if the location has batching on.
-func (m *message) build(inBatches bool) *mq.Message {
-	out := m.content()
+// build returns the mq.Message for Next. cfg is nil if the location has batching off.
+func (m *message) build(cfg *Batch) *mq.Message {
+	out := m.content(cfg)
 	out.Raw, out.Held, out.Unfit = m, m.part.ctx, m.refused
 	out.Rewound = time.UnixMilli(m.part.rewound)
-	if inBatches || m.separator != "" {
-		out.Properties = map[string]string{
-			propPartition: strconv.Itoa(int(m.records[0].Partition)),
-			propFirst:     strconv.FormatInt(m.first, 10),
-			propLast:      strconv.FormatInt(m.last, 10),
-			propRecords:   strconv.Itoa(len(m.records)),
-		}
-	}
 	m.records = nil // out now holds the content
 	return out
 }
 
-// content joins the records' values into one message. It keeps the key and headers that all
+// content returns the group's message. A batch keeps its own format. A record that is not in a batch
+// gets the location's, which is what the steps expect.
+func (p *recordGroup) content(cfg *Batch) (m *mq.Message) {
+	if p.format == FormatRecords || p.separator == "" && cfg.inLines() {
+		m = p.lines()
+	} else {
+		m = p.values()
+	}
+	if cfg.inLines() || p.format == FormatRecords {
+		m.Record = "partition " + strconv.Itoa(int(p.records[0].Partition)) // keeps each key in order
+	}
+	if cfg != nil || p.separator != "" {
+		m.Properties = map[string]string{
+			propPartition: strconv.Itoa(int(p.records[0].Partition)),
+			propFirst:     strconv.FormatInt(p.first, 10),
+			propLast:      strconv.FormatInt(p.last, 10),
+			propRecords:   strconv.Itoa(len(p.records)),
+		}
+	}
+	return m
+}
+
+// values joins the records' values into one message. It keeps the key and headers that all
 // records share.
-func (p *recordGroup) content() *mq.Message {
+func (p *recordGroup) values() *mq.Message {
 	first := *p.records[0]
 	if p.separator == "" {
 		return fromRecord(&first)

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -22,7 +23,8 @@ func placeOf(r *kgo.Record) string {
 
 // placeOfBatch identifies a batch, with enough detail to rebuild it.
 func placeOfBatch(topic string, partition int32, b batch) string {
-	return fmt.Sprintf("%s:%d:%d-%d:%d:%s", topic, partition, b.first, b.last, b.time, hex.EncodeToString([]byte(b.separator)))
+	form := cmp.Or(b.format, hex.EncodeToString([]byte(b.separator)))
+	return fmt.Sprintf("%s:%d:%d-%d:%d:%s", topic, partition, b.first, b.last, b.time, form)
 }
 
 // parsePlace returns a message's topic, partition and offsets. The separator is empty for a
@@ -40,7 +42,9 @@ func parsePlace(place string) (topic string, partition int32, b batch, err error
 		b.last, err3 = strconv.ParseInt(last, 10, 64)
 		b.time, err4 = strconv.ParseInt(parts[3], 10, 64)
 		var separator []byte
-		if len(parts) == 5 {
+		if len(parts) == 5 && parts[4] == FormatRecords {
+			separator, b.format = []byte("\n"), FormatRecords
+		} else if len(parts) == 5 {
 			separator, err5 = hex.DecodeString(parts[4])
 		}
 		b.separator = string(separator)
@@ -84,7 +88,7 @@ func (b *broker) Fetch(ctx context.Context, place string) (*mq.Message, error) {
 				p.records = append(p.records, r)
 			}
 			if r.Offset >= wanted.last {
-				return p.content(), nil
+				return p.content(b.cfg.Batch), nil
 			}
 		}
 	}

@@ -45,6 +45,13 @@ func (r *receiver) poll() error {
 	ctx, cancel, limit := r.reading, context.CancelFunc(func() {}), r.limit
 	if r.batch != nil {
 		limit = r.batch.Messages
+		if r.batch.inLines() {
+			r.pauseFull()
+			var stop context.CancelFunc
+			ctx, stop = r.untilRoom(ctx)
+			defer stop()
+			limit = 0 // all, because pausing a partition discards the rest of its fetch
+		}
 		if due := r.firstDue(); !due.IsZero() {
 			ctx, cancel = context.WithDeadline(ctx, due)
 			if !time.Now().Before(due) {
@@ -56,7 +63,7 @@ func (r *receiver) poll() error {
 	fetched := r.c.PollRecords(ctx, limit)
 	defer r.c.AllowRebalance() // deferred so that the assignment cannot change while the records are added
 	for _, failed := range fetched.Errors() {
-		if r.reading.Err() != nil || errors.Is(failed.Err, context.DeadlineExceeded) && ctx != nil && ctx.Err() != nil {
+		if r.reading.Err() != nil || ctx != nil && ctx.Err() != nil && errors.Is(failed.Err, ctx.Err()) {
 			continue
 		}
 		if err := r.fetchFailed(failed); err != nil {
@@ -93,7 +100,7 @@ func (r *receiver) firstDue() (first time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, p := range r.parts {
-		if due := p.due(); !due.IsZero() && (first.IsZero() || due.Before(first)) {
+		if due := p.due(); !due.IsZero() && !p.isFull() && (first.IsZero() || due.Before(first)) {
 			first = due
 		}
 	}
@@ -129,7 +136,7 @@ func (r *receiver) formMessages(now time.Time) {
 	defer r.mu.Unlock()
 	made, due := false, false
 	for _, p := range r.parts {
-		for r.hasRoomLocked() {
+		for r.hasRoomLocked() && !p.isFull() {
 			next := p.batcher.next(now)
 			if next == nil {
 				break

@@ -87,7 +87,11 @@ func (p *partitionState) noteReset(now time.Time) {
 func (p *partitionState) make(made *recordGroup) *message {
 	m := &message{recordGroup: made, part: p}
 	for _, r := range made.records {
-		m.size += len(r.Value)
+		if p.cfg.inLines() {
+			m.size += lineSize(r)
+		} else {
+			m.size += len(r.Value)
+		}
 	}
 	if p.next == noOffset {
 		p.next = m.first

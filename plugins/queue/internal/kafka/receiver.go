@@ -80,7 +80,11 @@ func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, e
 		open = b.readStandalone
 	}
 	// Skip the records of aborted transactions.
-	err := open(ctx, r, kgo.ConsumeResetOffset(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.KeepRetryableFetchErrors())
+	options := []kgo.Opt{kgo.ConsumeResetOffset(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.KeepRetryableFetchErrors()}
+	if r.batch.inLines() {
+		options = append(options, kgo.FetchMaxWait(resumeDelay))
+	}
+	err := open(ctx, r, options...)
 	if err != nil {
 		r.end(err)
 		return nil, err
@@ -104,7 +108,7 @@ func signal(ch chan struct{}) {
 func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 	for {
 		if m := r.takeReady(); m != nil {
-			return m.build(r.batch != nil), nil
+			return m.build(r.batch), nil
 		}
 		select {
 		case <-r.readyCh:

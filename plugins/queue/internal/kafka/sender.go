@@ -104,7 +104,7 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 		return nil, withRemedy(fmt.Errorf("start producing to topic %q: %w", s.topic, err))
 	}
 	if b.cfg.Split != "" {
-		return newSplitter(s, b.cfg.Split), nil
+		return newSplitter(s, b.cfg.Split, b.cfg.SplitFormat), nil
 	}
 	unlimited := append(s.c.Opts(), kgo.ProducerBatchMaxBytes(maxBatchBytes), kgo.BrokerMaxWriteBytes(maxBatchBytes+requestOverhead))
 	if s.single, err = kgo.NewClient(unlimited...); err != nil {

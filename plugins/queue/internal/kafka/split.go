@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -31,6 +32,8 @@ type splitMessage struct {
 	count     int
 	// numbered has the indexes of the headers to which each record appends its number.
 	numbered []int
+	// parsed has the records of a message in FormatRecords, and is otherwise nil.
+	parsed []line
 }
 
 func split(m *mq.Message, topic, separator string) *splitMessage {
@@ -45,22 +48,57 @@ func split(m *mq.Message, topic, separator string) *splitMessage {
 		m.Drop("header "+h.Key, "it describes the whole message, which is split into records")
 		return true
 	})
+	p.findNumbered()
+	return p
+}
+
+func (p *splitMessage) findNumbered() {
+	p.numbered = nil
 	for i, h := range p.whole.Headers {
 		if h.Key == headerID || mq.IdentifiesMessage(h.Key) {
 			p.numbered = append(p.numbered, i)
 		}
 	}
-	return p
 }
 
-// values returns the values of the records.
-func (p *splitMessage) values() iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
+// parse reads the body in FormatRecords, and applies the port's settings to each record.
+func (p *splitMessage) parse(m *mq.Message) (err error) {
+	if p.parsed, err = readLines(p.body, p.whole.Key); err != nil {
+		return err
+	}
+	p.count = len(p.parsed)
+	if !m.Replaces(headerContentType) { // the records are not JSON Lines
+		p.whole.Headers = slices.DeleteFunc(p.whole.Headers, func(h kgo.RecordHeader) bool { return strings.EqualFold(h.Key, headerContentType) })
+		p.findNumbered()
+	}
+	portSetsKey := m.Replaces(headerKey)
+	for i := range p.parsed {
+		l := &p.parsed[i]
+		if portSetsKey {
+			l.key = p.whole.Key
+		}
+		sent := l.headers[:0]
+		for _, h := range l.headers {
+			if name, ok := m.RecordHeader(h.Key); ok {
+				sent = append(sent, kgo.RecordHeader{Key: name, Value: h.Value})
+			}
+		}
+		l.headers = sent
+	}
+	return nil
+}
+
+// lines returns the records without the shared headers.
+func (p *splitMessage) lines() iter.Seq[line] {
+	if p.parsed != nil {
+		return slices.Values(p.parsed)
+	}
+	return func(yield func(line) bool) {
 		rest, more := p.body, true
 		for more {
 			var value []byte
 			value, rest, more = bytes.Cut(rest, p.separator)
-			if !yield(value) {
+			if !yield(line{key: p.whole.Key, value: value}) {
 				return
 			}
 		}
@@ -77,7 +115,7 @@ func (p *splitMessage) records() iter.Seq[*kgo.Record] {
 		var headers []kgo.RecordHeader
 		var ids []byte
 		number := 0
-		for value := range p.values() {
+		for l := range p.lines() {
 			if len(records) == cap(records) {
 				n := min(allocChunk, p.count-number)
 				records = make([]kgo.Record, 0, n)
@@ -93,7 +131,8 @@ func (p *splitMessage) records() iter.Seq[*kgo.Record] {
 				ids = strconv.AppendInt(append(append(ids, own[n].Value...), '/'), int64(number), 10)
 				own[n].Value = ids[from:len(ids):len(ids)]
 			}
-			records = append(records, kgo.Record{Topic: p.whole.Topic, Key: p.whole.Key, Value: value, Headers: own, Partition: p.whole.Partition})
+			own = append(slices.DeleteFunc(own, l.overrides), l.headers...)
+			records = append(records, kgo.Record{Topic: p.whole.Topic, Key: l.key, Value: l.value, Headers: own, Partition: p.whole.Partition})
 			if !yield(&records[len(records)-1]) {
 				return
 			}
@@ -104,23 +143,27 @@ func (p *splitMessage) records() iter.Seq[*kgo.Record] {
 // check returns an error if there are too many records or one exceeds the topic's size limit.
 func (p *splitMessage) check(limit int64) error {
 	if p.count > maxRecords {
-		return sdk.Permanent(fmt.Errorf("the message has %d records, but the limit is %d; nothing was sent", p.count, maxRecords))
+		return sdk.Permanent(fmt.Errorf("the message exceeds the limit of %d records; nothing was sent", maxRecords))
 	}
 	if limit <= 0 {
 		return nil
 	}
-	shared := int64(len(p.whole.Key) + len(p.numbered)*(len("/")+len(strconv.Itoa(p.count))))
-	for _, h := range p.whole.Headers {
-		shared += int64(len(h.Key) + len(h.Value) + 4)
-	}
+	shared := headerBytes(p.whole.Headers) + len(p.numbered)*(len("/")+len(strconv.Itoa(p.count)))
 	number := 0
-	for value := range p.values() {
+	for l := range p.lines() {
 		number++
-		if size := shared + int64(len(value)); size > limit {
-			return sdk.Permanent(fmt.Errorf("record %d of %d is %d bytes, but the topic allows %d (max.message.bytes); nothing was sent", number, p.count, size, limit))
+		if size := shared + len(l.key) + headerBytes(l.headers) + len(l.value); int64(size) > limit {
+			return sdk.Permanent(fmt.Errorf("%s of %d is %d bytes, but the topic allows %d (max.message.bytes); nothing was sent", l.position(number), p.count, size, limit))
 		}
 	}
 	return nil
+}
+
+func headerBytes(headers []kgo.RecordHeader) (size int) {
+	for _, h := range headers {
+		size += len(h.Key) + len(h.Value) + 4
+	}
+	return size
 }
 
 // partitionSeed chooses a partition for a message.
@@ -146,7 +189,7 @@ func (messageTopicPartitioner) RequiresConsistency(*kgo.Record) bool { return tr
 
 // Partition implements kgo.TopicPartitioner. Record.Partition holds the message's partitionSeed.
 func (p messageTopicPartitioner) Partition(r *kgo.Record, n int) int {
-	if len(r.Key) > 0 {
+	if r.Key != nil {
 		return p.byKey.Partition(r, n)
 	}
 	return int(r.Partition) % n

@@ -22,8 +22,8 @@ const transactionBytes = 8 << 20
 // during one share the next.
 type splitter struct {
 	*sender
-	separator string
-	wg        sync.WaitGroup
+	separator, format string
+	wg                sync.WaitGroup
 
 	mu      sync.Mutex
 	waiting []*queuedMessage // for the next transaction
@@ -52,8 +52,8 @@ func transactional(id string, timeout time.Duration) []kgo.Opt {
 	}
 }
 
-func newSplitter(s *sender, separator string) *splitter {
-	t := &splitter{sender: s, separator: separator, wakeCh: make(chan struct{}, 1)}
+func newSplitter(s *sender, separator, format string) *splitter {
+	t := &splitter{sender: s, separator: separator, format: format, wakeCh: make(chan struct{}, 1)}
 	t.wg.Go(t.run)
 	return t
 }
@@ -91,6 +91,11 @@ func (t *splitter) add(m *mq.Message, done func(error)) error {
 			m.Answer = "committed; first record at " + b.place
 		}
 		done(err)
+	}
+	if t.format == FormatRecords {
+		if err := b.parse(m); err != nil {
+			return sdk.Permanent(fmt.Errorf("%w; nothing was sent", err))
+		}
 	}
 	if err := b.check(t.sender.Largest()); err != nil {
 		return err

@@ -189,6 +189,8 @@ type Message struct {
 	// origin and include are the arguments of encode, for an outgoing message.
 	origin  *sdk.Message
 	include func(name string) bool
+	// composition is what the port has set.
+	composition Composition
 	// dropped is the result of Drop, for a received message.
 	dropped []sdk.Dropped
 }

@@ -129,6 +129,7 @@ func (s *Sink) withoutBody(m *sdk.Message) (*Message, error) {
 	}
 	// The SDK reads reports only from the original.
 	out.origin = m
+	out.composition = s.cfg.Composition
 	for _, dropped := range d.message.Dropped() {
 		reportDropped(m, dropped.Name, dropped.Reason)
 	}
