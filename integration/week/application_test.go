@@ -192,7 +192,7 @@ func (a *application) collect() {
 		must(a.t, err)
 		for _, arrived := range arrivals {
 			p.taken.Add(proof.Arrival{Name: arrived.name, Items: anyTag.FindAllString(arrived.content, -1)}, proof.Sum([]byte(arrived.content)))
-			if p.Batch != nil {
+			if p.Batch != nil || p.Properties["split"] != nil {
 				a.oracle.receivedBatch(p.name, splitRows(arrived, p.Batch["format"] == "csv"))
 			} else {
 				a.oracle.received(p.name, arrived)

@@ -58,6 +58,7 @@ var flows = []flow{
 	{name: "journal-archive", api: &journalAPI, samples: []sample{{mark: `c:(17)`}}},
 	{name: "journal-log", api: &journalAPI, samples: []sample{{mark: `c:(17)`}}},
 	{name: "json-to-xml", samples: []sample{{mark: `(0042)`}}, spoil: truncate},
+	{name: "kafka-in-bulk", samples: []sample{{mark: `(0042)`}}}, // a bad record blocks its partition
 	{name: "mail-attachments-to-folder", spoil: misname},
 	{name: "microsoft-graph-to-folder", api: &graphAPI},
 	{name: "nacha", spoil: truncate, samples: []sample{

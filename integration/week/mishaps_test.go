@@ -75,8 +75,8 @@ func pauseUpload(a *application) {
 func correctDuringOutage(a *application) {
 	source := a.locations[0]
 	a.queueUp(20)
-	// A listener's backlog is with its callers, and a closed batch counts as one message.
-	if source.Adapter != "http" && a.ports[0].Batch == nil {
+	// A listener's backlog is with its callers, and a batch counts as one message.
+	if source.Adapter != "http" && a.ports[0].Batch == nil && source.Properties["batch"] == nil {
 		a.checkStatus(30*time.Second, func(s status) []finding { return s.judgeBacklog(a.items) })
 	}
 	correctable := slices.DeleteFunc(slices.Clone(a.items[:10]), func(it *item) bool { return !a.sourceOf(it).versions })

@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -133,22 +134,48 @@ func connectKafka(t *testing.T, e *endpoint) {
 	e.atLeastOnce = true
 
 	dialer := tls.Dialer{Config: e.app.week.tlsConfig()}
-	consumer, err := kgo.NewClient(
+	client, err := kgo.NewClient(
 		kgo.SeedBrokers(address), kgo.ConsumeTopics(topic), kgo.SASL(scram.Auth{User: user, Pass: firstPassword}.AsSha512Mechanism()),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.Dialer(func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return dialer.DialContext(ctx, "tcp", address)
 		}),
 	)
 	must(t, err)
-	t.Cleanup(consumer.Close)
+	t.Cleanup(client.Close)
+	e.put = func(it *item) error { // the sample is a line of a batch
+		var line struct{ Key, Value string }
+		if err := json.Unmarshal([]byte(it.content), &line); err != nil {
+			return err
+		}
+		return client.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte(line.Key), Value: []byte(line.Value)}).FirstErr()
+	}
 	e.take = func() (taken []arrival, err error) {
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
-		for _, r := range consumer.PollFetches(ctx).Records() {
+		records := client.PollFetches(ctx).Records()
+		if e.Properties["split"] != nil {
+			return joinRecords(records), nil
+		}
+		for _, r := range records {
 			taken = append(taken, arrival{content: string(r.Value), at: time.Now()})
 		}
 		return taken, nil
 	}
+}
+
+// joinRecords rebuilds the messages that a port has split, because each has one receipt.
+func joinRecords(records []*kgo.Record) (messages []arrival) {
+	for _, r := range records {
+		isFirst := func(h kgo.RecordHeader) bool {
+			return h.Key == "message-id" && strings.HasSuffix(string(h.Value), "/1")
+		}
+		if len(messages) == 0 || slices.ContainsFunc(r.Headers, isFirst) {
+			messages = append(messages, arrival{at: time.Now()})
+		}
+		messages[len(messages)-1].content += fmt.Sprintf(`{"key":%q,"headers":{},"value":%s}`+"\n", r.Key, r.Value)
+	}
+	return messages
 }
 
 // connectEmbeddedQueue reads the queue as an application does in docs/how-to/queues.md.
