@@ -18,8 +18,8 @@ import (
 
 // Step processes messages, on a receive location before routing or on a send port before sending.
 //
-// A step may also implement [StepWarner], and io.Closer, which is called when the step is no
-// longer needed.
+// A step may also implement [StepWarner], [BatchStep], and io.Closer, which is called when the
+// step is no longer needed.
 type Step interface {
 	// Process handles one message. If it returns nil without using out, the message continues
 	// unchanged. Nothing is sent until every step has finished, so Process may write content and
@@ -59,6 +59,10 @@ type StepInfo struct {
 	Context []string
 	// Splits declares that the step always splits messages. Send ports cannot use such a step.
 	Splits bool
+	// Pure declares that the step only computes: it calls no other system, and needs little time and
+	// memory for a small message. Concurrent messages then share their calls to the plugin, and a
+	// message runs again if its shared call has no result for it.
+	Pure bool
 }
 
 // StepEnv describes the environment in which a step runs.
@@ -213,7 +217,7 @@ func (c *inputContent) close() error {
 func describeSteps(types []StepType, withoutSchemas bool) ([]*adapterpb.StepDescription, error) {
 	var all []*adapterpb.StepDescription
 	for _, t := range types {
-		d := &adapterpb.StepDescription{Name: t.info.Name, Summary: t.info.Summary, Context: t.info.Context, Splits: t.info.Splits, Schema: []byte("{}")}
+		d := &adapterpb.StepDescription{Name: t.info.Name, Summary: t.info.Summary, Context: t.info.Context, Splits: t.info.Splits, Pure: t.info.Pure, Schema: []byte("{}")}
 		if !withoutSchemas && t.schema != nil {
 			var err error
 			if d.Schema, err = t.schema(); err != nil {

@@ -156,11 +156,16 @@ func (s *stepServer) Process(r *adapterpb.ProcessRequest, stream grpc.ServerStre
 		return status.Errorf(codes.FailedPrecondition, "step %q is not open", r.GetId())
 	}
 	call := &stepCall{request: r, stream: stream, sentAt: time.Now()}
-	for _, input := range r.GetInputs() {
+	var batch []Step // for the current input and those after it
+	for i, input := range r.GetInputs() {
 		if len(input.GetParts()) != 1 {
 			return status.Errorf(codes.InvalidArgument, "an input has %d parts, want 1", len(input.GetParts()))
 		}
-		err := s.processInput(step, call, input)
+		if len(batch) == 0 {
+			batch = s.nextBatch(step, call, r.GetInputs()[i:])
+		}
+		err := s.processInput(batch[0], call, input)
+		batch = batch[1:]
 		if canceled := stream.Context().Err(); canceled != nil {
 			return canceled // err is not the message's fault
 		}
@@ -187,10 +192,7 @@ func (s *stepServer) processInput(step Step, call *stepCall, input *adapterpb.Me
 	if err != nil {
 		return err
 	}
-	in := &StepInput{
-		ID: input.GetId(), Name: itemcontext.FileName(input.GetContext(), body.GetName()), ContentType: body.GetContentType(),
-		Context: input.GetContext(), Format: formatFromWire(body.GetFormat()), Content: io.NewSectionReader(content, 0, body.GetSize()),
-	}
+	in := newStepInput(input, content)
 	out := &StepOutput{call: call}
 	err = s.recoverPanic(func() error { return processWithRequest(ctx, step, in, out) })
 	if out.tempDir != "" {
@@ -205,6 +207,14 @@ func (s *stepServer) processInput(step Step, call *stepCall, input *adapterpb.Me
 		out.err = fmt.Errorf("timed out after %v; raise the step's timeout if the message is just large", timeout)
 	}
 	return out.finish(err)
+}
+
+func newStepInput(input *adapterpb.Message, content io.ReaderAt) *StepInput {
+	body := input.GetParts()[0]
+	return &StepInput{
+		ID: input.GetId(), Name: itemcontext.FileName(input.GetContext(), body.GetName()), ContentType: body.GetContentType(),
+		Context: input.GetContext(), Format: formatFromWire(body.GetFormat()), Content: io.NewSectionReader(content, 0, body.GetSize()),
+	}
 }
 
 func failureResult(err error) *adapterpb.StepResult {

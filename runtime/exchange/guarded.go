@@ -87,6 +87,11 @@ func (g *guardedIntake) Weighed(key string, bytes int64) {
 	g.lock().Weighed(key, bytes)
 }
 
+func (g *guardedIntake) Narrow() {
+	defer g.unlock()
+	g.lock().Narrow()
+}
+
 func (g *guardedIntake) Decided(key string) {
 	defer g.unlock()
 	g.lock().Decided(key)

@@ -603,7 +603,10 @@ type StepDescription struct {
 	// The context properties that the step sets. A name that ends in a dot is a prefix.
 	Context []string `protobuf:"bytes,4,rep,name=context,proto3" json:"context,omitempty"`
 	// The step always splits messages, so a send port cannot use it.
-	Splits        bool `protobuf:"varint,5,opt,name=splits,proto3" json:"splits,omitempty"`
+	Splits bool `protobuf:"varint,5,opt,name=splits,proto3" json:"splits,omitempty"`
+	// The step has no side effects, and needs little time and memory for a small message. The runtime
+	// may then put several messages into one request, cancel it early, and repeat any of its inputs.
+	Pure          bool `protobuf:"varint,6,opt,name=pure,proto3" json:"pure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -669,6 +672,13 @@ func (x *StepDescription) GetContext() []string {
 func (x *StepDescription) GetSplits() bool {
 	if x != nil {
 		return x.Splits
+	}
+	return false
+}
+
+func (x *StepDescription) GetPure() bool {
+	if x != nil {
+		return x.Pure
 	}
 	return false
 }
@@ -7701,13 +7711,14 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\asummary\x18\x03 \x01(\tR\asummary\x123\n" +
 	"\areceive\x18\x04 \x01(\v2\x19.fairlead.adapter.v1.SideR\areceive\x12-\n" +
 	"\x04send\x18\x05 \x01(\v2\x19.fairlead.adapter.v1.SideR\x04send\x12:\n" +
-	"\x05steps\x18\x06 \x03(\v2$.fairlead.adapter.v1.StepDescriptionR\x05steps\"\x89\x01\n" +
+	"\x05steps\x18\x06 \x03(\v2$.fairlead.adapter.v1.StepDescriptionR\x05steps\"\x9d\x01\n" +
 	"\x0fStepDescription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\asummary\x18\x02 \x01(\tR\asummary\x12\x16\n" +
 	"\x06schema\x18\x03 \x01(\fR\x06schema\x12\x18\n" +
 	"\acontext\x18\x04 \x03(\tR\acontext\x12\x16\n" +
-	"\x06splits\x18\x05 \x01(\bR\x06splits\"\x89\x02\n" +
+	"\x06splits\x18\x05 \x01(\bR\x06splits\x12\x12\n" +
+	"\x04pure\x18\x06 \x01(\bR\x04pure\"\x89\x02\n" +
 	"\n" +
 	"StepConfig\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +

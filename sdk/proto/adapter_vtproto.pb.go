@@ -169,6 +169,16 @@ func (m *StepDescription) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Pure {
+		i--
+		if m.Pure {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
+	}
 	if m.Splits {
 		i--
 		if m.Splits {
@@ -7162,6 +7172,9 @@ func (m *StepDescription) SizeVT() (n int) {
 	if m.Splits {
 		n += 2
 	}
+	if m.Pure {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -10548,6 +10561,26 @@ func (m *StepDescription) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Splits = bool(v != 0)
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Pure", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Pure = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

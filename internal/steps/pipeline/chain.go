@@ -50,8 +50,9 @@ type openStep struct {
 	number int    // from 1
 	title  string // see label
 	id     string
-	// extracts is the result of Config.Extracts.
-	extracts func() bool
+	// extracts and pure are the results of Config.Extracts and Config.Pure.
+	extracts, pure func() bool
+	sharing        sharing
 
 	lock     chan struct{} // guards the fields below; held while the step is being opened
 	process  Process       // nil if the step is not open
@@ -67,6 +68,7 @@ func (r *Runner) Chain(endpoint string, steps []Step) *Chain {
 		}
 		c.steps = append(c.steps, &openStep{Step: s, number: i + 1, title: fmt.Sprintf("step %d (%s)", i+1, s.Name), id: strconv.FormatUint(r.lastID.Add(1), 10), lock: make(chan struct{}, 1)})
 		c.steps[i].extracts = sync.OnceValue(func() bool { return r.cfg.Extracts != nil && r.cfg.Extracts(s.Name) })
+		c.steps[i].pure = sync.OnceValue(func() bool { return r.cfg.Pure != nil && r.cfg.Pure(s.Name) })
 	}
 	return c
 }

@@ -30,11 +30,7 @@ func (c *Chain) open(ctx context.Context, s *openStep, refresh bool) (Process, [
 	if err := s.lockWithin(ctx, limit); err != nil {
 		return nil, nil, err
 	}
-	defer func() {
-		if release(s.lock); c.closed.Load() { // Close skips a step that is being opened
-			closeSteps(s)
-		}
-	}()
+	defer c.unlock(s)
 	if c.closed.Load() {
 		return nil, nil, errClosed
 	}
@@ -48,6 +44,21 @@ func (c *Chain) open(ctx context.Context, s *openStep, refresh bool) (Process, [
 		return nil, nil, fmt.Errorf("%s: %w", s.label(), err)
 	}
 	return s.process, warnings, nil
+}
+
+// lastProcess returns the process in which a step was last opened, or nil.
+func (c *Chain) lastProcess(ctx context.Context, s *openStep) Process {
+	if acquire(ctx, s.lock) != nil {
+		return nil
+	}
+	defer c.unlock(s)
+	return s.process
+}
+
+func (c *Chain) unlock(s *openStep) {
+	if release(s.lock); c.closed.Load() { // Close skips a step that is locked
+		closeSteps(s)
+	}
 }
 
 // lockWithin gives up after limit, so that a long attempt to open the step does not delay its alert.

@@ -103,6 +103,8 @@ type Result struct {
 	Bytes int64
 	// Unexamined is as in Failure, for any of the parts that have failed.
 	Unexamined bool
+	// Pure means that only pure steps have run.
+	Pure bool
 	// Steps has the counts of each step, in order.
 	Steps []Counts
 

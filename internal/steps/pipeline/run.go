@@ -50,6 +50,8 @@ type run struct {
 	whole *entry
 	// unexamined is Result.Unexamined.
 	unexamined bool
+	// impure is set once a step that is not pure has been called.
+	impure bool
 }
 
 func (c *Chain) run(ctx context.Context, m *adapterpb.Message, o Options) (*Result, error) {
@@ -84,7 +86,7 @@ func (c *Chain) run(ctx context.Context, m *adapterpb.Message, o Options) (*Resu
 }
 
 func (r *run) result(list *entryList, counts []Counts) *Result {
-	result := &Result{Count: list.count, Bytes: r.spooled, Unexamined: r.unexamined, Steps: counts, root: r.root, entries: list, rewrittenBy: r.rewrittenBy}
+	result := &Result{Count: list.count, Bytes: r.spooled, Unexamined: r.unexamined, Pure: !r.impure, Steps: counts, root: r.root, entries: list, rewrittenBy: r.rewrittenBy}
 	if list.path != "" {
 		result.Bytes += list.bytes
 	}
@@ -220,7 +222,8 @@ func (s *stage) enqueue(e *entry) error {
 // flush processes the queued entries.
 func (s *stage) flush(ctx context.Context) error {
 	if len(s.inputs) > 0 {
-		if err := s.call(ctx); err != nil {
+		s.impure = s.impure || !s.step.pure()
+		if err := s.shareOrCall(ctx); err != nil {
 			return err
 		}
 	}

@@ -32,6 +32,8 @@ type Config struct {
 	PluginOf func(step string) (string, error)
 	// Extracts reports whether a step can set the properties custom.NAME. If it is nil, none does.
 	Extracts func(step string) bool
+	// Pure reports whether a step declares that it is pure. If it is nil, none does.
+	Pure func(step string) bool
 	// Launch starts a plugin. ctx applies only to the launch.
 	Launch func(ctx context.Context, plugin string) (Process, error)
 	// CommandDir is the only directory from which steps may run programs.

@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/planning"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -42,26 +43,36 @@ func (l *Launcher) RunnerFor(s *planning.Steps, launch func(ctx context.Context,
 		_, info, err := handler.LookupStep(l.pluginsOf(s).List(), step)
 		return err != nil || slices.ContainsFunc(info.GetContext(), func(name string) bool { return strings.HasPrefix(name, "custom.") })
 	}
-	cfg := pipeline.Config{PluginOf: pluginOf, Extracts: extracts, Launch: launch, CommandDir: l.cfg.Commands.CommandDir}
+	pure := func(step string) bool {
+		_, info, err := l.lookupStep(s, step)
+		return err == nil && info.GetPure() && !info.GetSplits()
+	}
+	cfg := pipeline.Config{PluginOf: pluginOf, Extracts: extracts, Pure: pure, Launch: launch, CommandDir: l.cfg.Commands.CommandDir}
 	if l.cfg.Debug.Adapter != "" {
 		cfg.OpenTimeout = protocol.DebugTimeout // it also limits the periodic checks of open steps
+		cfg.Pure = nil                          // a breakpoint would make a shared call time out
 	}
 	return pipeline.NewRunner(cfg)
 }
 
-// pluginOf returns the plugin that provides a step. It prefers the one that the deployment was
-// validated with, because pins and the choice of owners apply to that plugin.
+// pluginOf returns the name of the plugin that provides a step.
 func (l *Launcher) pluginOf(s *planning.Steps, step string) (string, error) {
+	binary, _, err := l.lookupStep(s, step)
+	return binary.Name, err
+}
+
+// lookupStep returns the plugin that provides a step. It prefers the one that the deployment was
+// validated with, because pins and the choice of owners apply to that plugin.
+func (l *Launcher) lookupStep(s *planning.Steps, step string) (handler.Binary, *adapterpb.StepDescription, error) {
 	found := l.pluginsOf(s).List()
 	if name := l.cfg.Deployed.Newest().ApplicationOf(s.Endpoint).StepAdapters[step]; name != "" {
 		binary, err := l.binary(s.Endpoint, name, s.Binaries[name])
 		if err != nil {
-			return "", err
+			return handler.Binary{}, nil, err
 		}
 		found = []handler.Binary{binary}
 	}
-	binary, _, err := handler.LookupStep(found, step)
-	return binary.Name, err
+	return handler.LookupStep(found, step)
 }
 
 // HasSteps reports whether this node has the plugins for all of the steps.

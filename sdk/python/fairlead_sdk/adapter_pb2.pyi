@@ -1133,18 +1133,20 @@ class StepConfig(_message.Message):
     def __init__(self, id: _Optional[str] = ..., step: _Optional[str] = ..., properties: _Optional[bytes] = ..., files: _Optional[_Mapping[str, bytes]] = ..., endpoint: _Optional[str] = ..., command_dir: _Optional[str] = ...) -> None: ...
 
 class StepDescription(_message.Message):
-    __slots__ = ["context", "name", "schema", "splits", "summary"]
+    __slots__ = ["context", "name", "pure", "schema", "splits", "summary"]
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
+    PURE_FIELD_NUMBER: _ClassVar[int]
     SCHEMA_FIELD_NUMBER: _ClassVar[int]
     SPLITS_FIELD_NUMBER: _ClassVar[int]
     SUMMARY_FIELD_NUMBER: _ClassVar[int]
     context: _containers.RepeatedScalarFieldContainer[str]
     name: str
+    pure: bool
     schema: bytes
     splits: bool
     summary: str
-    def __init__(self, name: _Optional[str] = ..., summary: _Optional[str] = ..., schema: _Optional[bytes] = ..., context: _Optional[_Iterable[str]] = ..., splits: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., summary: _Optional[str] = ..., schema: _Optional[bytes] = ..., context: _Optional[_Iterable[str]] = ..., splits: bool = ..., pure: bool = ...) -> None: ...
 
 class StepResult(_message.Message):
     __slots__ = ["content", "context", "format", "kind", "name", "position", "reason", "records"]

@@ -22,7 +22,7 @@ import (
 
 // Step returns the charset step.
 func Step() sdk.StepType {
-	info := sdk.StepInfo{Name: "charset", Summary: "Converts the character set and line endings of text, including EBCDIC."}
+	info := sdk.StepInfo{Name: "charset", Summary: "Converts the character set and line endings of text, including EBCDIC.", Pure: true}
 	return sdk.NewStep(info, func(_ context.Context, s settings, _ sdk.StepEnv) (sdk.Step, error) { return s.compile() })
 }
 

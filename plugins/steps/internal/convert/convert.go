@@ -27,7 +27,7 @@ import (
 
 // Step returns the convert step.
 func Step() sdk.StepType {
-	info := sdk.StepInfo{Name: "convert", Summary: "Converts CSV, flat files, X12, EDIFACT and HL7 to and from JSON and XML, and between JSON and XML."}
+	info := sdk.StepInfo{Name: "convert", Summary: "Converts CSV, flat files, X12, EDIFACT and HL7 to and from JSON and XML, and between JSON and XML.", Pure: true}
 	info.Context = []string{
 		messagetypes.SourceEncoding, flatfile.BlanksProperty,
 		segments.CharsetsProperty, segments.CompositesProperty, trailers.Property, itemcontext.UndeclaredRepeats,

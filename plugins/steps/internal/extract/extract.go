@@ -32,6 +32,7 @@ func Step() sdk.StepType {
 		Name:    "extract",
 		Summary: "Sets properties from XML, JSON, CSV, X12, EDIFACT or HL7 content, for routes and file names.",
 		Context: slices.Concat([]string{"custom.", "xml.message_type"}, edi.X12.PropertyNames(), edi.EDIFACT.PropertyNames(), hl7file.PropertyNames()),
+		Pure:    true,
 	}, func(_ context.Context, s settings, _ sdk.StepEnv) (sdk.Step, error) { return newStep(s) })
 }
 

@@ -12,7 +12,7 @@ import (
 
 // Step returns the filter step.
 func Step() sdk.StepType {
-	return sdk.NewStep(sdk.StepInfo{Name: "filter", Summary: "Drops the messages that do not match a condition."}, open)
+	return sdk.NewStep(sdk.StepInfo{Name: "filter", Summary: "Drops the messages that do not match a condition.", Pure: true}, open)
 }
 
 type settings struct {

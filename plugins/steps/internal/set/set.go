@@ -18,7 +18,7 @@ const prefix = "custom."
 
 // Step returns the set step.
 func Step() sdk.StepType {
-	info := sdk.StepInfo{Name: "set", Summary: "Sets properties and the file name from expressions.", Context: []string{prefix}}
+	info := sdk.StepInfo{Name: "set", Summary: "Sets properties and the file name from expressions.", Context: []string{prefix}, Pure: true}
 	return sdk.NewStep(info, func(_ context.Context, s settings, _ sdk.StepEnv) (sdk.Step, error) { return s.compile() })
 }
 

@@ -38,6 +38,7 @@ func Step() sdk.StepType {
 		Name:    "soap",
 		Summary: "Adds or removes a SOAP envelope, or writes a SOAP fault.",
 		Context: []string{versionProperty, actionProperty, codeProperty, reasonProperty, typeProperty, statusProperty},
+		Pure:    true,
 	}
 	return sdk.NewStep(info, func(_ context.Context, s settings, _ sdk.StepEnv) (sdk.Step, error) { return s.compile() })
 }

@@ -67,7 +67,7 @@ func TestCancellationAndCounts(t *testing.T) {
 	if _, err := p.run(ctx, j, strings.NewReader("1 9 1"), io.Discard); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v, want a timeout", err)
 	}
-	if got, err := p.run(t.Context(), j, strings.NewReader("3 0 1"), io.Discard); got.RecordCounts != (sdk.RecordCounts{In: 3, Out: 4, Skipped: 1}) || err != nil {
+	if got, err := p.run(t.Context(), j, strings.NewReader("3 0 1"), io.Discard); got.Summary.RecordCounts != (sdk.RecordCounts{In: 3, Out: 4, Skipped: 1}) || err != nil {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -23,10 +23,10 @@ func newPool(s setup) *pool {
 	return &pool{setup: s, idle: program.Pool[*process]{IdleTimeout: idleTimeout, Stop: (*process).stop}}
 }
 
-func (p *pool) run(ctx context.Context, j job, content io.ReaderAt, output io.Writer) (summary, error) {
+func (p *pool) run(ctx context.Context, j job, content io.ReaderAt, output io.Writer) (reply, error) {
 	w, err := p.take(j.isRetry)
 	if err != nil {
-		return summary{}, sdk.Busy(fmt.Errorf("start a worker process: %w", err))
+		return reply{}, sdk.Busy(fmt.Errorf("start a worker process: %w", err))
 	}
 	keepAlive := context.AfterFunc(ctx, w.kill)
 	r, err := w.run(j, io.NewSectionReader(content, 0, j.Size), output)
@@ -37,13 +37,13 @@ func (p *pool) run(ctx context.Context, j job, content io.ReaderAt, output io.Wr
 	}
 	switch {
 	case err == nil:
-		return r.Summary, r.Error.restore()
+		return r, r.Error.restore()
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
 	case errors.Is(err, errCrashed):
 		err = w.explainExit()
 	}
-	return summary{}, err
+	return reply{}, err
 }
 
 // take starts a new worker for a retry, because the idle ones may be dead too.

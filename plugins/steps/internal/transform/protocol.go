@@ -34,6 +34,8 @@ type job struct {
 	Size                    int64
 	Request                 []byte
 	Head                    []byte // the first chunk of the content
+	// Batch has small jobs that run in place of this one.
+	Batch []job
 
 	isRetry bool
 }
@@ -49,6 +51,8 @@ type reply struct {
 	Summary summary
 	// Retire means that the worker has grown, which would leave less memory for the next message.
 	Retire bool
+	// Batch has the replies to the leading jobs of a batch that have succeeded.
+	Batch []reply
 }
 
 // summary describes a job that has succeeded.

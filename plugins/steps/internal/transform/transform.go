@@ -24,7 +24,7 @@ import (
 
 // Step returns the transform step.
 func Step() sdk.StepType {
-	info := sdk.StepInfo{Name: "transform", Summary: "Reshapes JSON and JSON Lines with a jq program."}
+	info := sdk.StepInfo{Name: "transform", Summary: "Reshapes JSON and JSON Lines with a jq program.", Pure: true}
 	return sdk.NewStep(info, openStep)
 }
 
@@ -63,8 +63,7 @@ func (s *step) Process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 }
 
 func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput, guard io.Writer) error {
-	j := job{Filename: in.Name, Context: in.Context, Size: in.Content.Size(), Encoding: formats.Encoding(in, s.Encoding), Input: cmp.Or(s.Input, detectInput(in))}
-	j.Output = cmp.Or(s.Output, j.Input)
+	j := s.jobFor(in)
 	if err := s.addRequest(&j, in); err != nil {
 		return err
 	}
@@ -72,15 +71,31 @@ func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 	if err != nil {
 		return err
 	}
-	w := &output{out: out, guard: guard, layout: layouts[j.Output], limit: s.MaxOutput}
-	counts, err := s.workers.run(ctx, j, content, w)
+	w := s.outputFor(j, out, guard)
+	last, err := s.workers.run(ctx, j, content, w)
 	if errors.Is(err, errCrashed) { // for example, killed by an operator
 		w.repeated, j.isRetry = w.size, true
-		counts, err = s.workers.run(ctx, j, content, w)
+		last, err = s.workers.run(ctx, j, content, w)
 	}
 	if err != nil {
 		return err
 	}
+	return s.finish(j, last.Summary, w)
+}
+
+func (s *step) jobFor(in *sdk.StepInput) job {
+	j := job{Filename: in.Name, Context: in.Context, Size: in.Content.Size(), Encoding: formats.Encoding(in, s.Encoding), Input: cmp.Or(s.Input, detectInput(in))}
+	j.Output = cmp.Or(s.Output, j.Input)
+	return j
+}
+
+func (s *step) outputFor(j job, out *sdk.StepOutput, guard io.Writer) *output {
+	return &output{out: out, guard: guard, layout: layouts[j.Output], limit: s.MaxOutput}
+}
+
+// finish completes the result of a job whose output has been written.
+func (s *step) finish(j job, counts summary, w *output) (err error) {
+	out := w.out
 	if counts.Note != "" {
 		s.note.Raise(fmt.Sprintf("in %s: %s", j.subject(), counts.Note))
 	}
@@ -97,8 +112,8 @@ func (s *step) process(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutp
 		out.Drop("the program produced no output for any record")
 		return nil
 	}
-	if old := path.Ext(in.Name); j.Output != j.Input && slices.Contains([]string{".json", ".jsonl", ".ndjson"}, strings.ToLower(old)) {
-		out.Rename(strings.TrimSuffix(in.Name, old) + w.extension)
+	if old := path.Ext(j.Filename); j.Output != j.Input && slices.Contains([]string{".json", ".jsonl", ".ndjson"}, strings.ToLower(old)) {
+		out.Rename(strings.TrimSuffix(j.Filename, old) + w.extension)
 	}
 	if j.Output != "base64" {
 		out.SetFormat(formats.UTF8(w.format))

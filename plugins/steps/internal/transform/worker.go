@@ -69,6 +69,9 @@ func serve(parentPID string) error {
 }
 
 func (w *worker) run(r *records) error {
+	if len(r.Batch) > 0 {
+		return w.runBatch(r)
+	}
 	w.unread, w.remaining = r.Head, r.Size
 	r.watchdog.resume()
 	err := r.transformAll(w)

@@ -28,6 +28,7 @@ func Step() sdk.StepType {
 	return sdk.NewStep(sdk.StepInfo{
 		Name:    "validate",
 		Summary: "Fails messages that are not well-formed XML, JSON or CSV, or do not match a JSON Schema.",
+		Pure:    true,
 	}, open)
 }
 

@@ -182,6 +182,8 @@ type Scheduler interface {
 	RemovalIsSlow(key string, bytes int64)
 	// Weighed reports the size of an unweighed job, including the outputs of its steps.
 	Weighed(key string, bytes int64)
+	// Narrow reports that steps may have needed more resources than a job's size shows.
+	Narrow()
 	// Decided reports that a paced job only waits for its broker to confirm a verdict.
 	Decided(key string)
 	IsPortFull(port string) bool

@@ -97,6 +97,9 @@ func newDelivery(cfg *Config, job items.Job, h *halt, a *activity) *Delivery {
 	d.recorder = recorder{to: &cfg.Observers, item: job.Item, sourceItem: job.Item, id: job.Fate.GetMessageId(), pickedUp: pickupTime(job.Fate)}
 	d.fate = itemFate{recorder: rec, store: &cfg.Fates, content: cfg.Store.Store, ports: cfg.Ports.Set, token: job.Token, committed: job.Fate, inDoubt: job.InDoubt}
 	d.runner = stepRunner{recorder: rec, fate: fate, halt: h, spool: cfg.Spool}
+	if job.Unweighed {
+		d.runner.scheduler = cfg.Scheduler
+	}
 	d.steps = processing{cfg: cfg, runner: &d.runner}
 	d.choice = portChoice{router: cfg.Router}
 	d.predecessors = predecessors{recorder: rec, fate: fate, ports: &cfg.Ports}

@@ -182,6 +182,7 @@ type fakeScheduler struct {
 
 func (s *fakeScheduler) NextAction(items.Candidate, *pb.Fate) items.Action { return items.NoAction }
 func (s *fakeScheduler) SendIsSlow(*items.Ticket)                          {}
+func (s *fakeScheduler) Narrow()                                           {}
 func (s *fakeScheduler) Weighed(string, int64)                             {}
 func (s *fakeScheduler) Decided(string)                                    {}
 func (s *fakeScheduler) RemovalIsSlow(string, int64)                       {}

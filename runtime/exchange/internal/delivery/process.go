@@ -193,6 +193,8 @@ type stepRunner struct {
 	halt     *halt
 	spool    *spool.Spool
 	warned   atomic.Bool // the log says that the steps cannot run
+	// scheduler is nil unless the location's window depends on the steps.
+	scheduler Scheduler
 	// isOutdated, if not nil, reports whether a deployment has replaced the steps that run waits for.
 	isOutdated func() bool
 }
@@ -228,6 +230,10 @@ func (r *stepRunner) try(ctx context.Context, steps ports.Pipeline, m *Message, 
 		result, err = steps.Run(ctx, m, o)
 		return err
 	})
+	isPlain := err == nil && result.Pure && !result.Split
+	if !isPlain && r.scheduler != nil {
+		r.scheduler.Narrow()
+	}
 	if err == nil {
 		room.Grow(result.Bytes)
 		return result, room, nil

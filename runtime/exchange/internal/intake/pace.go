@@ -13,6 +13,14 @@ const (
 	paceBytes  = 8 << 20
 )
 
+// After smallRun messages in a row of up to smallWeight, steps get widerBy times as many at a time.
+// That factor also limits the damage if outputs suddenly become large.
+const (
+	smallRun    = 256
+	smallWeight = 64 << 10
+	widerBy     = 4
+)
+
 // pace limits the items in flight to the number that were just delivered. At a slow server, more would
 // only wait for a connection, where they time out, delay a stop, and are in doubt after a crash.
 type pace struct {
@@ -21,6 +29,8 @@ type pace struct {
 	// bytes and decided are the totals of the shares.
 	bytes   int64
 	decided int
+	// small counts the latest messages that were small, up to smallRun.
+	small int
 }
 
 // share is what an item in flight takes of the window.
@@ -42,7 +52,7 @@ func (p *pace) setShare(f *flight, s share) {
 }
 
 // enter gives a new job its share. Until its size is known, the minimum number of such jobs fills the
-// window. Steps therefore run no more messages at a time than without pacing.
+// window, unless recent messages were small.
 func (p *pace) enter(cfg *Config, f *flight, job *items.Job) {
 	if cfg.MinInFlight == 0 {
 		return
@@ -51,7 +61,11 @@ func (p *pace) enter(cfg *Config, f *flight, job *items.Job) {
 	job.Paced = true
 	job.Unweighed = size < 0 || cfg.MayGrow != nil && cfg.MayGrow()
 	if job.Unweighed {
-		size = max(size, paceBytes/int64(cfg.MinInFlight))
+		estimate := paceBytes / int64(cfg.MinInFlight)
+		if p.small == smallRun {
+			estimate /= widerBy
+		}
+		size = max(size, estimate)
 	}
 	p.setShare(f, share{bytes: min(size, paceBytes)})
 }
@@ -59,7 +73,14 @@ func (p *pace) enter(cfg *Config, f *flight, job *items.Job) {
 // Weighed replaces the estimate of an item's size.
 func (m *Machine) Weighed(key string, bytes int64) {
 	m.pace.setShare(m.flights.byKey[key], share{bytes: bytes})
+	m.pace.small = min(m.pace.small+1, smallRun)
+	if bytes > smallWeight {
+		m.Narrow()
+	}
 }
+
+// Narrow returns to the minimum number of unweighed jobs.
+func (m *Machine) Narrow() { m.pace.small = 0 }
 
 // Decided takes an offer out of the window. It still counts toward max_in_flight.
 func (m *Machine) Decided(key string) { m.pace.setShare(m.flights.byKey[key], share{decided: true}) }

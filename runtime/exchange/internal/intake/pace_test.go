@@ -103,6 +103,44 @@ func TestWindowCountsTheOutputOfSteps(t *testing.T) {
 	}
 }
 
+func TestStepsGetMoreMessagesOnlyAfterManySmallOutputs(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		small int
+		then  func(s *simulation, key string)
+		want  int
+	}{
+		{"a few small outputs", smallRun / 2, func(*simulation, string) {}, 4},
+		{"many small outputs", smallRun, func(*simulation, string) {}, 4 * widerBy},
+		{"then a larger one", smallRun, func(s *simulation, key string) { s.Weighed(key, smallWeight+1) }, 4},
+		{"then a step that is not pure", smallRun, func(s *simulation, _ string) { s.Narrow() }, 4},
+	} {
+		s := newSimulation(t, false)
+		s.cfg.MinInFlight = 4
+		s.cfg.MaxInFlight = 64
+		s.cfg.MayGrow = func() bool { return true }
+		for i := range 500 {
+			s.source = append(s.source, fmt.Sprintf("a/out/%d", i))
+		}
+		s.list()
+		s.perform()
+		for key := range s.flights.byKey {
+			for range c.small {
+				s.Weighed(key, 1<<10)
+			}
+			c.then(s, key)
+			break
+		}
+		for range 200 {
+			s.advance(s.running[0])
+			s.perform()
+		}
+		if len(s.running) != c.want {
+			t.Errorf("%s: %d unweighed items are in flight, want %d", c.name, len(s.running), c.want)
+		}
+	}
+}
+
 func TestOffersThatAwaitConfirmationLeaveTheWindow(t *testing.T) {
 	s := newSimulation(t, false)
 	s.cfg.MinInFlight = 4
