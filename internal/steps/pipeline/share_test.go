@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -90,7 +91,7 @@ func TestOnlyQuickPureStepsShareCalls(t *testing.T) {
 		each    time.Duration
 		largest int32
 	}{{true, quick, sharedInputs}, {true, 2 * time.Millisecond, 5}, {true, time.Second, 1}, {false, quick, 1}} {
-		synctest.Test(t, func(t *testing.T) {
+		race.Synctest(t, func(t *testing.T) {
 			f := newSharingFixture(t, c.pure, c.each)
 			start := time.Now()
 			f.expect(f.chain, "lone", "LONE")
@@ -105,7 +106,7 @@ func TestOnlyQuickPureStepsShareCalls(t *testing.T) {
 func TestAMessageInASharedCallEndsAsItWouldAlone(t *testing.T) {
 	for _, text := range []string{"fail", "drop", "a,b", "large", "crash", "slow"} {
 		t.Run(text, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			race.Synctest(t, func(t *testing.T) {
 				want := <-newSharingFixture(t, false, quick).startInOrder(t.Context(), text)
 				f := newSharingFixture(t, true, quick)
 				start := time.Now()
@@ -124,7 +125,7 @@ func TestAMessageInASharedCallEndsAsItWouldAlone(t *testing.T) {
 }
 
 func TestASlowCallDoesNotHoldUpLaterMessages(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		f := newSharingFixture(t, true, quick)
 		slow := f.startInOrder(t.Context(), "slow")
 		for _, want := range []time.Duration{sharedTarget + quick, quick} {
@@ -138,7 +139,7 @@ func TestASlowCallDoesNotHoldUpLaterMessages(t *testing.T) {
 }
 
 func TestMessagesFinishIfNoSharedCallDoes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		f := newSharingFixture(t, true, quick)
 		f.each = 2 * sharedTimeout
 		f.startGood("m", 100)()
@@ -147,7 +148,7 @@ func TestMessagesFinishIfNoSharedCallDoes(t *testing.T) {
 
 func TestCancelingAMessageLeavesTheOthersOfItsCall(t *testing.T) {
 	for _, position := range []int{1, 3} { // 1 makes the call
-		synctest.Test(t, func(t *testing.T) {
+		race.Synctest(t, func(t *testing.T) {
 			f := newSharingFixture(t, true, quick)
 			ctx, cancel := context.WithCancel(t.Context())
 			before := f.startGood("before", position)
@@ -163,7 +164,7 @@ func TestCancelingAMessageLeavesTheOthersOfItsCall(t *testing.T) {
 }
 
 func TestClosingDuringASharedCallFailsNoMessage(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		f := newSharingFixture(t, true, quick)
 		f.startInOrder(t.Context(), "ahead")
 		var wg sync.WaitGroup
