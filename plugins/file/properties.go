@@ -17,7 +17,7 @@ import (
 type receiveProperties struct {
 	files.Selection
 	files.PickupOptions
-	Directory string `json:"directory" local:"true" in_flight:"128" jsonschema:"required,minLength=1" jsonschema_description:"Directory to read. Must be an absolute Unix or Windows path that refers to the same directory on every node that can own the host."`
+	Directory string `json:"directory" local:"true" in_flight:"512" jsonschema:"required,minLength=1" jsonschema_description:"Directory to read. Must be an absolute Unix or Windows path that refers to the same directory on every node that can own the host."`
 	Marker    string `json:"marker,omitempty" jsonschema_description:"Name of a file that must exist in directory. If it is missing, the endpoint waits. Use it to guard against an unmounted file system, whose mount point looks like an empty directory."`
 }
 
@@ -27,7 +27,7 @@ func (receiveProperties) Reads() sdk.Reads { return files.Reads() }
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	files.Placement
-	Directory sdk.Template `json:"directory" destination:"path" local:"true" in_flight:"128" jsonschema:"required,minLength=1" jsonschema_description:"Directory to write to. Must be an absolute Unix or Windows path that refers to the same directory on every node that can own the host. May contain {{now:2006/01}} and context properties; a property's value cannot add path elements or escape the directory."`
+	Directory sdk.Template `json:"directory" destination:"path" local:"true" in_flight:"512" jsonschema:"required,minLength=1" jsonschema_description:"Directory to write to. Must be an absolute Unix or Windows path that refers to the same directory on every node that can own the host. May contain {{now:2006/01}} and context properties; a property's value cannot add path elements or escape the directory."`
 	Name      sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"File name. May contain {{filename}} (the original file name), {{fairlead.id}}, {{now:20060102T150405Z}} (when the message was received) and context properties. Including {{fairlead.id}} makes the name unique, which is the most reliable way for the port to tell whether a message has arrived."`
 	Marker    string       `json:"marker,omitempty" jsonschema_description:"Name of a file that must exist in directory, or in the part of directory before its first placeholder. If it is missing, the endpoint waits. Use it to guard against an unmounted file system, whose mount point looks like an empty directory."`
 }
@@ -90,7 +90,7 @@ func checkMarker(name string) error {
 // JSONSchemaExtend lets the default of max_in_flight follow the rule of the location's port. It also
 // removes the default of max_write_pause, because no value has the same effect as omitting it.
 func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
-	inflight.Rule{Messages: 128}.Declare(s)
+	inflight.Rule{Messages: 512}.Declare(s)
 	pause := s.Properties.Value("max_write_pause")
 	pause.Default = nil
 	pause.Description = "How long a file must stay unchanged if no done file shows that it is complete. " +
