@@ -42,6 +42,7 @@ var cannedAnswers = map[string]string{
 	"GET /v1/deployments/7":                        `{"version": 7, "source": "hosts: {}", "files": {"maps/a.xsl": "PGEvPg=="}}`,
 	"GET /v1/deployments/newest/differences":       `["host edi: added"]`,
 	"GET /v1/applications/billing/deployments":     `[{"version": 7}, {"version": 6}]`,
+	"GET /v1/traffic/overview":                     `{}`,
 	"GET /v1/traffic":                              `{}`,
 	"GET /v1/secrets":                              `[{"name": "bank"}]`,
 	"GET /v1/deployments":                          `[{"version": 7}, {"version": 6}]`,
@@ -183,6 +184,9 @@ var flagCases = []flagCase{
 	{command: "message discard", args: "--all --yes", effects: effects(filterEffects, map[string]string{"--dry-run": "!POST"})},
 	{command: "message discard", args: "--yes", effects: map[string]string{"--all": "POST /v1/messages/discard"}},
 	{command: "message discard", args: "--all", effects: map[string]string{"--yes": "POST /v1/messages/discard"}},
+	{command: "traffic", effects: map[string]string{
+		"--application=default": "application=default", "--since=2026-03-01T00:00:00Z": "since=2026-03-01", "--until=2026-03-02T00:00:00Z": "until=2026-03-02",
+	}},
 	{command: "location traffic", args: "supplier-orders", effects: trafficEffects},
 	{command: "port traffic", args: "erp", effects: trafficEffects},
 	{command: "alert mute", args: "port erp --reason=work", effects: map[string]string{"--for=1d": `"duration_ms":86400000`, "--until=2031-01-02T03:04:05Z": "2031-01-02"}},

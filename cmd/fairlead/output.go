@@ -176,6 +176,13 @@ func (p *page) section(title string, header []string, rows [][]cell) {
 	p.table(header, rows)
 }
 
+// sectionIfAny is like section, but writes nothing without rows.
+func (p *page) sectionIfAny(title string, header []string, rows [][]cell) {
+	if len(rows) > 0 {
+		p.section(title, header, rows)
+	}
+}
+
 // fact is a labeled value.
 type fact struct{ name, value string }
 

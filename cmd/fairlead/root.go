@@ -166,7 +166,7 @@ func addCommands(root *cobra.Command, c *cli) {
 	group("develop", "Develop:", newInitCommand(c), newDevCommand(c), newTestCommand(c))
 	group("setup", "Set up:", newDemoCommand(c), newClusterCommand(c), newRunCommand(c, newDaemon), newAdapterCommand(c))
 	group("deploy", "Deploy:", newValidateCommand(c), newExpandCommand(c), newDeployCommand(c), newApplicationCommand(c), newStepCommand(c), newImportCommand(c))
-	group("monitor", "Monitor:", newStatusCommand(c), newAlertCommand(c), newEventsCommand(c), newDoctorCommand(c), newNotifyCommand(c))
+	group("monitor", "Monitor:", newStatusCommand(c), newTrafficCommand(c), newTableCommand(c), newAlertCommand(c), newEventsCommand(c), newDoctorCommand(c), newNotifyCommand(c))
 	group("operate", "Operate:", newNodeCommand(c), newHostCommand(c), newLocationCommand(c), newPortCommand(c), newMessageCommand(c), newCounterCommand(c), newQueueCommand(c))
 	group("administer", "Administer:", newSecretCommand(c), newCertificateCommand(c), newTokenCommand(c), newGrantCommand(c), newBackupCommand(c), newRestoreCommand(c), newUpgradeCommand(c))
 	group(otherGroup, "Other:", newContextCommand(c), newVersionCommand(c), newManCommand())

@@ -100,8 +100,14 @@ func (c *cli) showFrame(frame []byte, failure error) error {
 	return c.write(b.Bytes())
 }
 
-// renderStatus prints the alerts first, then the tables.
+// healthyColumns is the width of a terminal's status without alerts, which drops the columns that say nothing.
+const healthyColumns = 100
+
+// renderStatus prints the alerts first, then the tables that have rows.
 func renderStatus(p *page, s *api.Status) {
+	if len(s.Attention) == 0 && !p.wide {
+		p.columns = min(p.columns, healthyColumns)
+	}
 	quorum, st := "quorum", good
 	if !s.Cluster.Quorum {
 		quorum, st = "NO QUORUM", bad
@@ -128,7 +134,7 @@ func renderStatus(p *page, s *api.Status) {
 	}
 	p.section("NODES", []string{"NAME", "ROLE", "STATE", "LEASE", "VERSION", "ADAPTERS", "REASON"}, rows)
 	renderJournal(p, s.Nodes)
-	renderHosts(p, s.Hosts)
+	p.sectionIfAny("HOSTS", hostHeader, hostRows(s.Hosts))
 	renderQueues(p, s.Nodes)
 
 	rows = nil
@@ -137,7 +143,7 @@ func renderStatus(p *page, s *api.Status) {
 			count(l.Received, plain), count(l.InFlight, plain), count(l.InDoubt, warn), count(l.Suspended, warn),
 			{text: p.fit(l.LastItem, 32)}, {cmp.Or(l.LastError, l.Note), warn}, backlogCell(l.Undelivered, l.BacklogUnknown)})
 	}
-	p.section("RECEIVE LOCATIONS", []string{"NAME", "HOST", "ADAPTER", "NODE", "STATE", "RECEIVED", "IN-FLIGHT",
+	p.sectionIfAny("RECEIVE LOCATIONS", []string{"NAME", "HOST", "ADAPTER", "NODE", "STATE", "RECEIVED", "IN-FLIGHT",
 		"IN-DOUBT", "SUSPENDED", "LAST-ITEM", "LAST-ERROR", "UNDELIVERED"}, rows)
 	renderUnstable(p, s.ReceiveLocations)
 
@@ -146,11 +152,7 @@ func renderStatus(p *page, s *api.Status) {
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, state(l.State),
 			count(l.Sent, plain), count(l.Retrying, warn), {l.LastError, warn}, backlogCell(l.Waiting, l.BacklogUnknown)})
 	}
-	p.section("SEND PORTS", []string{"NAME", "HOST", "ADAPTER", "STATE", "SENT", "RETRYING", "LAST-ERROR", "WAITING"}, rows)
-}
-
-func renderHosts(p *page, hosts []api.HostStatus) {
-	p.section("HOSTS", hostHeader, hostRows(hosts))
+	p.sectionIfAny("SEND PORTS", []string{"NAME", "HOST", "ADAPTER", "STATE", "SENT", "RETRYING", "LAST-ERROR", "WAITING"}, rows)
 }
 
 var hostHeader = []string{"NAME", "GROUP", "OWNER", "EPOCH", "STATE", "REASON"}
@@ -256,7 +258,5 @@ func renderUnstable(p *page, locations []api.LocationStatus) {
 			}
 		}
 	}
-	if len(rows) > 0 {
-		p.section("WAITING AT THE SOURCE", []string{"COUNT", "LOCATION", "REASON", "EXAMPLES"}, rows)
-	}
+	p.sectionIfAny("WAITING AT THE SOURCE", []string{"COUNT", "LOCATION", "REASON", "EXAMPLES"}, rows)
 }

@@ -29,5 +29,5 @@ func renderQueues(p *page, nodes []api.NodeStatus) {
 		return
 	}
 	p.section("QUEUE SERVERS", []string{"NODE", "STATE", "MESSAGES", "DISK", "CLIENT-PORT", "REASON"}, servers)
-	p.section("QUEUES", []string{"NAME", "WAITING", "COPY-MISSING-ON"}, queues)
+	p.sectionIfAny("QUEUES", []string{"NAME", "WAITING", "COPY-MISSING-ON"}, queues)
 }

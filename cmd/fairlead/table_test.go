@@ -14,7 +14,7 @@ func TestTablesFitATerminal(t *testing.T) {
 	s.ReceiveLocations[0].Name = "erp-inbound-invoices-credit-notes"
 	for name, show := range map[string]func(*page){
 		"locations": func(p *page) { renderLocations(p, s.ReceiveLocations) },
-		"hosts":     func(p *page) { renderHosts(p, s.Hosts) },
+		"hosts":     func(p *page) { p.section("HOSTS", hostHeader, hostRows(s.Hosts)) },
 		"tokens": func(p *page) {
 			all, _ := tokensNode{}.Tokens(t.Context())
 			var rows [][]cell

@@ -112,7 +112,7 @@ func editsOneApplication(u user, n *node) {
 	u.sees("No changes")
 	u.Open(n.url + "/edit/ports/sales.erp")
 	u.click("Test connection")
-	u.sees("The test passed")
+	u.sees("The test found no error")
 	u.click("Cancel")
 	u.click("Deploy version 3")
 	u.sees("is deployed.")

@@ -65,7 +65,7 @@ func createsAWorkingFlow(u user, n *node) {
 	u.sees("The test failed on node-a")
 	u.fill("[name=directory]", in)
 	u.click("Test connection")
-	u.sees("The test passed on node-a")
+	u.sees("The test found no error on node-a")
 	u.inspect("location")
 
 	u.expandAll()
@@ -369,7 +369,7 @@ func testsOnAPossibleOwner(u user, n *node) {
 	u.click("outbox")
 	u.fill("[name=host]", "remote")
 	u.click("Test connection")
-	u.sees("The test passed on node-b")
+	u.sees("The test found no error on node-b")
 
 	// A test has the same limits as a deployment.
 	u.fill("[name=directory]", "${secret:missing}")

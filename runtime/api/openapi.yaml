@@ -1970,6 +1970,46 @@ paths:
         "403": {$ref: '#/components/responses/Forbidden'}
         "503": {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Problem'}
+  /v1/traffic/overview:
+    get:
+      operationId: getOverview
+      tags: [Traffic]
+      summary: Get the received, delivered, failed and waiting messages of a period.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: application
+          in: query
+          description: '`application` is the name of an application. The default is all.'
+          schema: {type: string}
+        - name: since
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) are rounded up to the start of an interval. The default is the last 24 hours.'
+          schema:
+            type: string
+            format: date-time
+        - name: until
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) are rounded up to the start of an interval. The default is the last 24 hours.'
+          schema:
+            type: string
+            format: date-time
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Overview'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
   /v1/locations/{name}/traffic:
     get:
       operationId: getLocationTraffic
@@ -5095,10 +5135,14 @@ components:
           description: '`node` is the node that connected.'
         problem:
           type: string
-          description: '`problem` is empty if the test passed.'
+          description: '`problem` is empty if the test found no error.'
         warnings:
           items: {type: string}
           type: array
+        steps:
+          items: {type: string}
+          type: array
+          description: '`steps` describe what the test has checked, and what it could not check.'
       type: object
       required: [node]
       description: DraftTest is the result of connecting to an endpoint of a draft.
@@ -5712,6 +5756,9 @@ components:
         name_pattern:
           type: string
           description: '`name_pattern` is set if the deployment repeats the endpoint for the rows of a table. It is the name with * in place of the row''s key.'
+        table:
+          type: string
+          description: '`table` is the name of that table, with the prefix of its application.'
         nodes:
           items: {type: string}
           type: array
@@ -6302,6 +6349,49 @@ components:
       type: object
       required: [node, channel]
       description: NotifyResult is the outcome of a test notification on one channel.
+    Overview:
+      properties:
+        start:
+          type: string
+          format: date-time
+          description: '`points` are consecutive intervals of `step_ms` milliseconds, the first beginning at `start`. They omit the part of the period that is in the future or no longer stored.'
+        step_ms:
+          type: integer
+          format: int64
+          description: '`points` are consecutive intervals of `step_ms` milliseconds, the first beginning at `start`. They omit the part of the period that is in the future or no longer stored.'
+        points:
+          items: {$ref: '#/components/schemas/OverviewPoint'}
+          type: array
+          description: '`points` are consecutive intervals of `step_ms` milliseconds, the first beginning at `start`. They omit the part of the period that is in the future or no longer stored.'
+        total:
+          $ref: '#/components/schemas/OverviewPoint'
+          description: '`total` has the sums of the points, and their largest backlog.'
+        latency_ms:
+          type: number
+          description: '`latency_ms` is the mean time from picking up a delivered message until its last port had it.'
+      type: object
+      required: [start, step_ms, points, total, latency_ms]
+      description: Overview is the traffic of many receive locations together, over time.
+    OverviewPoint:
+      properties:
+        received:
+          type: integer
+          format: int64
+        delivered:
+          type: integer
+          format: int64
+          description: '`delivered` counts a message once, when its last port has it.'
+        failed:
+          type: integer
+          format: int64
+          description: '`failed` counts each time that a message is suspended, refused, or sent to a failed_to port.'
+        waiting:
+          type: integer
+          format: int64
+          description: '`waiting` is the sum of each location''s largest backlog.'
+      type: object
+      required: [received, delivered, failed, waiting]
+      description: OverviewPoint counts the messages of one interval.
     PortOutcome:
       properties:
         port: {type: string}
@@ -6342,6 +6432,9 @@ components:
         name_pattern:
           type: string
           description: '`name_pattern` is set if the deployment repeats the endpoint for the rows of a table. It is the name with * in place of the row''s key.'
+        table:
+          type: string
+          description: '`table` is the name of that table, with the prefix of its application.'
         state:
           type: string
           description: '`state` is ready, backing-off, stopped or outside-window.'
@@ -6349,6 +6442,13 @@ components:
           type: integer
           format: int64
           description: '`sent` is the number of messages delivered by any node, under any deployment.'
+        last_sent:
+          type: string
+          format: date-time
+          description: '`last_sent` is when any node last delivered a message; absent if that is unknown.'
+        suspended:
+          type: integer
+          description: '`suspended` is the number of suspended messages that are still meant for the port.'
         retrying: {type: integer}
         last_error: {type: string}
         retry_error:
@@ -6758,6 +6858,12 @@ components:
           type: integer
           format: int64
           description: '`day` is the number of messages in the last 24 hours.'
+        hours:
+          items:
+            type: integer
+            format: int64
+          type: array
+          description: '`hours` has the same messages by hour, oldest first.'
       type: object
       required: [per_minute, hour, day]
       description: RecentTraffic summarizes the traffic of one endpoint.
@@ -7093,6 +7199,10 @@ components:
           items: {type: string}
           type: array
           description: '`used_by` are the receive locations and send ports that refer to the secret.'
+        certificate_expires:
+          type: string
+          format: date-time
+          description: '`certificate_expires` is the next expiry among the secret''s PEM certificates, or the last one if all have expired.'
         settable:
           type: boolean
           description: '`settable` is true if a set-secret grant lets the caller set the secret. It is absent for admins, who can set all.'
@@ -7493,6 +7603,10 @@ components:
           type: integer
           format: int64
           description: '`failures` counts a port''s failed attempts, or a location''s failed reads and suspensions.'
+        finished:
+          type: integer
+          format: int64
+          description: '`finished` is the number of messages that the latencies describe. A location''s messages may finish in a later interval than the one that counts them as received.'
         latency_ms:
           type: number
           description: '`latency_ms` is the mean and `max_latency_ms` the longest time from picking a message up to its arrival at the port. For a location, it is the time until the last port had the message.'
@@ -7500,7 +7614,7 @@ components:
           type: number
           description: '`latency_ms` is the mean and `max_latency_ms` the longest time from picking a message up to its arrival at the port. For a location, it is the time until the last port had the message.'
       type: object
-      required: [messages, bytes, failures, latency_ms, max_latency_ms]
+      required: [messages, bytes, failures, finished, latency_ms, max_latency_ms]
       description: TrafficPoint is the traffic in one interval.
     TrafficSummary:
       properties:

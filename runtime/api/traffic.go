@@ -19,7 +19,7 @@ type TrafficReader interface {
 	TrafficSummary(ctx context.Context) (*TrafficSummary, error)
 }
 
-var trafficRoutes = []*route{getTrafficSummary, getLocationTraffic, getPortTraffic}
+var trafficRoutes = []*route{getTrafficSummary, getOverview, getLocationTraffic, getPortTraffic}
 
 var getTrafficSummary = newRoute(routes.Route{
 	Pattern: "GET /v1/traffic", ID: "getTrafficSummary", Role: RoleViewer, Access: routes.Filtered,

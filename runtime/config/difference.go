@@ -26,6 +26,7 @@ const (
 // sectionNouns maps each section to the noun for its entries.
 var sectionNouns = map[string]string{
 	"hosts": "host", "receive_locations": "receive location", "send_ports": "send port", "counters": "counter", "adapters": "pin of adapter",
+	"routes": "route",
 }
 
 // Difference describes each difference between two deployments in a line. It omits the values of
@@ -53,38 +54,12 @@ func (c *comparison) deployments(before, after *Deployment) ([]string, error) {
 		return nil, err
 	}
 	for _, section := range []string{"hosts", "receive_locations", "send_ports", "counters", "adapters"} {
-		old, current := object(was, section), object(is, section)
-		for _, name := range unionKeys(old, current) {
-			of := sectionNouns[section] + " " + name
-			switch {
-			case old[name] == nil:
-				c.lines = append(c.lines, of+": added")
-			case current[name] == nil:
-				c.lines = append(c.lines, of+": removed")
-			default:
-				c.entry(of, section, object(old, name), object(current, name))
-			}
-		}
+		c.section(section, object(was, section), object(is, section))
 	}
-	c.routes(routesByName(was["routes"]), routesByName(is["routes"]))
+	c.section("routes", routesByName(was["routes"]), routesByName(is["routes"])) // order is irrelevant, because all matching routes apply
 	c.notify(object(was, notifyKey), object(is, notifyKey))
 	c.files(before, after)
 	return c.lines, nil
-}
-
-// routes compares routes by name. Order is irrelevant, because all matching routes apply.
-func (c *comparison) routes(was, is map[string]any) {
-	for _, name := range unionKeys(was, is) {
-		of := "route " + brief(name)
-		switch {
-		case was[name] == nil:
-			c.lines = append(c.lines, of+": added")
-		case is[name] == nil:
-			c.lines = append(c.lines, of+": removed")
-		default:
-			c.entry(of, "routes", object(was, name), object(is, name))
-		}
-	}
 }
 
 // routesByName indexes routes by name, or else by condition. If that key is empty or already

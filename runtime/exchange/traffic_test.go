@@ -14,6 +14,7 @@ type trafficTally struct {
 func (c *trafficTally) Received(string, int64)                    { c.received.Add(1) }
 func (c *trafficTally) Completed(string, time.Duration)           { c.completed.Add(1) }
 func (c *trafficTally) LocationFailed(string)                     { c.locationFailures.Add(1) }
+func (c *trafficTally) MessageFailed(string)                      { c.locationFailures.Add(1) }
 func (c *trafficTally) Sent(string, string, int64, time.Duration) { c.sent.Add(1) }
 func (c *trafficTally) PortFailed(string)                         { c.portFailures.Add(1) }
 

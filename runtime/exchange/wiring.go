@@ -167,5 +167,6 @@ type noTraffic struct{}
 func (noTraffic) Received(string, int64)                    {}
 func (noTraffic) Completed(string, time.Duration)           {}
 func (noTraffic) LocationFailed(string)                     {}
+func (noTraffic) MessageFailed(string)                      {}
 func (noTraffic) Sent(string, string, int64, time.Duration) {}
 func (noTraffic) PortFailed(string)                         {}

@@ -54,10 +54,12 @@ type Undecided struct {
 	tallies map[string]Tally // by record
 	// suspended has an index for each record with suspended items.
 	suspended map[string]*ageIndex
+	// suspendedFor counts the suspended items by pending port.
+	suspendedFor map[string]int
 }
 
 func newUndecided() Undecided {
-	return Undecided{byAge: newAgeIndex(), kept: newAgeIndex(), tallies: map[string]Tally{}, suspended: map[string]*ageIndex{}}
+	return Undecided{byAge: newAgeIndex(), kept: newAgeIndex(), tallies: map[string]Tally{}, suspended: map[string]*ageIndex{}, suspendedFor: map[string]int{}}
 }
 
 // UndecidedOf collects the undecided items of a state.
@@ -98,6 +100,8 @@ func (u Undecided) change(record, key string, was, is *pb.Fate) {
 		}
 	}
 	u.changeSuspended(indexEntry{of, key, was}, indexEntry{of, key, is})
+	u.countPorts(was, -1)
+	u.countPorts(is, 1)
 	before := u.tallies[record]
 	switch now := before.plus(was, -1).plus(is, 1); now {
 	case before:
@@ -123,6 +127,21 @@ func (u Undecided) changeSuspended(was, is indexEntry) {
 		u.suspended[record].add(is)
 	}
 }
+
+func (u Undecided) countPorts(f *pb.Fate, by int) {
+	if f.GetState() != pb.Fate_SUSPENDED {
+		return
+	}
+	for _, port := range f.GetPending() {
+		u.suspendedFor[port] += by
+		if u.suspendedFor[port] == 0 {
+			delete(u.suspendedFor, port)
+		}
+	}
+}
+
+// SuspendedByPort iterates over the ports that suspended items have not reached, with their numbers.
+func (u Undecided) SuspendedByPort() iter.Seq2[string, int] { return maps.All(u.suspendedFor) }
 
 // NewestSuspended returns up to limit suspended items of each record, a record's newest first.
 func (u Undecided) NewestSuspended(limit int) (items []Item) {
@@ -171,7 +190,7 @@ func (f *fsm) undecided() Undecided {
 	for record, index := range u.suspended {
 		suspended[record] = index.clone()
 	}
-	return Undecided{byAge: u.byAge.clone(), kept: u.kept.clone(), tallies: maps.Clone(u.tallies), suspended: suspended}
+	return Undecided{byAge: u.byAge.clone(), kept: u.kept.clone(), tallies: maps.Clone(u.tallies), suspended: suspended, suspendedFor: maps.Clone(u.suspendedFor)}
 }
 
 // Fates iterates over all fates of a record in unspecified order. The ledger keeps applying

@@ -132,7 +132,7 @@ func (n *Node) openBackend(context.Context) error {
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
 			return n.adaptersOf(l.Host).SuspendedAt(l.Adapter, l.Endpoint, key)
 		},
-		Totals: n.traffic, LastReceived: n.traffic.LastReceived, QueueUsers: n.queues.Users, QueueReaders: n.queues.Readers,
+		Totals: n.traffic, Latest: n.traffic.Latest, QueueUsers: n.queues.Users, QueueReaders: n.queues.Readers,
 		InFlight: n.groups.Describe, AtSource: n.groups.AtSource, HideCredentials: n.settings.HideCredentials, Replicas: n.replicas.Stores, ReplicaStats: n.replicas.Stats,
 		Journal: n.journal, CommitRecords: n.peers.Journal, CatchUp: func(ctx context.Context) error { return n.peers.Journal(ctx) },
 		Lifetime: n.ctx, Log: n.log,
@@ -151,7 +151,7 @@ func (n *Node) openBackend(context.Context) error {
 		Deployed: n.deployed, Profile: n.settings.Profile, Log: n.log,
 	})
 	n.alertLog = alertlog.New(alertlog.Config{
-		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Peers: n.peers, Status: b.StatusWithSymptoms,
+		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Peers: n.peers, Status: b.statusForAlerts,
 		Members: n.membership.Members, CurrentNotify: n.notifySettings(), Patience: n.thresholds, Log: n.log,
 		Applications: n.notifiedApplications(), Resolver: n.resolver(),
 	})

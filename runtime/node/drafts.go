@@ -53,7 +53,7 @@ func (b *backend) TestDraft(ctx context.Context, r api.DraftTestRequest) (*api.D
 	if err != nil {
 		return nil, api.Unavailable("cannot test %s on node %s: %s", e.Name, node, status.Convert(err).Message())
 	}
-	return &api.DraftTest{Node: node, Problem: reply.GetProblem(), Warnings: reply.GetWarnings()}, nil
+	return &api.DraftTest{Node: node, Problem: reply.GetProblem(), Warnings: reply.GetWarnings(), Steps: reply.GetSteps()}, nil
 }
 
 // testingNode returns a node that may run the endpoint, or "". It prefers the host's owner, then self.
@@ -115,9 +115,9 @@ func (s *draftsServer) Test(ctx context.Context, r *peerpb.TestDraftRequest) (*p
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	s.n.vault.Await(ctx, string(r.GetEndpoint())) // the editor may have stored a secret a moment ago
-	problem, warnings, err := s.n.launcher.ExamineDraft(ctx, &e)
+	found, err := s.n.launcher.ExamineDraft(ctx, &e)
 	if err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
-	return &peerpb.TestDraftReply{Problem: problem, Warnings: warnings}, nil
+	return &peerpb.TestDraftReply{Problem: found.Problem, Warnings: found.Warnings, Steps: found.Steps}, nil
 }

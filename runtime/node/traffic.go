@@ -1,9 +1,11 @@
 package node
 
 import (
+	"context"
 	"path/filepath"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/internal/traffic"
 	"github.com/fairlead-io/fairlead/runtime/membership"
 )
@@ -16,6 +18,20 @@ func (n *Node) openTraffic() {
 		Names: func() traffic.Names { return traffic.NamesIn(n.deployed) },
 		Peers: n.livePeers, Dial: n.connTo, Log: n.log,
 	})
+}
+
+// OverviewIn implements access.Source.
+func (b *backend) OverviewIn(ctx context.Context, applications api.ApplicationSet, f apitypes.OverviewFilter) (*apitypes.Overview, error) {
+	return b.node.traffic.OverviewIn(ctx, applications, f)
+}
+
+// statusForAlerts also samples the backlogs, because the leader calls it at regular intervals.
+func (b *backend) statusForAlerts(ctx context.Context) (*api.Status, error) {
+	s, err := b.StatusWithSymptoms(ctx)
+	if err == nil {
+		b.node.traffic.SampleBacklog(s.ReceiveLocations)
+	}
+	return s, err
 }
 
 // livePeers returns the names of the other live nodes.

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 // addBrokerBacklog adds a group for the messages that the broker counts and no other group does.
@@ -58,6 +60,18 @@ func countWaiting(ports []api.PortStatus, locations []api.LocationStatus, d *con
 		if p.Waiting == 0 { // a retry shows a backlog that no location counts
 			p.Waiting = p.Retrying
 		}
+	}
+}
+
+// countSuspended sets how many suspended messages are meant for each port. renames maps former names to
+// current ones.
+func countSuspended(ports []api.PortStatus, u ledger.Undecided, renames map[string]string) {
+	suspended := map[string]int{}
+	for port, n := range u.SuspendedByPort() {
+		suspended[cmp.Or(renames[port], port)] += n
+	}
+	for i := range ports {
+		ports[i].Suspended = suspended[ports[i].Name]
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/contract/schedule"
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -62,6 +63,7 @@ func locationStatuses(state *pb.State, plan *deployed.Version, reports map[strin
 		st.KeptOn = addKept(st.KeptOn, record, reports)
 		st.Name, st.Host, st.Adapter, st.Disabled = name, l.Host, l.Adapter, !l.Enabled
 		st.Description, st.NamePattern = l.Description, l.NamePattern
+		st.Table = appname.Qualify(appname.Of(name), l.ForEach)
 		st.Stopped = planning.EndpointStopped(state, name, true)
 		st.Warning, st.WarningCodes = warningOf(reports, name, true)
 		st.Source = state.GetRecords()[record].GetSource()
@@ -121,6 +123,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		p := d.SendPorts[name]
 		st := api.PortStatus{Name: name, Host: p.Host, Adapter: p.Adapter, Description: p.Description, NamePattern: p.NamePattern}
+		st.Table = appname.Qualify(appname.Of(name), p.ForEach)
 		for _, node := range slices.Sorted(maps.Keys(reports)) {
 			st = addPort(st, reports[node].Ports[name])
 		}

@@ -114,12 +114,13 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 			s.ReceiveLocations = locationStatuses(state, v.cfg.Deployed.Now(state), reports, undecided, kept)
 			s.SendPorts = v.portStatuses(state, d, reports)
 			countWaiting(s.SendPorts, s.ReceiveLocations, d)
+			countSuspended(s.SendPorts, undecided, ledger.PortsOf(state).Renames())
 			s.FormerSources, facts.FormerFolders = formerSources(state, undecided)
 		}
 	})
 	facts.Journals = addJournals(s.Nodes, reports, time.Now())
 	v.setTotals(s)
-	v.setLastReceived(s.ReceiveLocations)
+	v.setLatest(s)
 	addConnectErrors(s, v.cfg.Node, reports)
 	facts.Transitions = transitions(s.Nodes, reports)
 	if s.Cluster.Quorum {
@@ -252,7 +253,7 @@ func deadSince(record *pb.Node) string {
 	if len(expired) == 0 {
 		return ""
 	}
-	return "lease expired at " + time.UnixMilli(expired[len(expired)-1]).Local().Format(time.DateTime)
+	return "lease expired at " + time.UnixMilli(expired[len(expired)-1]).UTC().Format(time.RFC3339)
 }
 
 const reasonUnregistered = "visible in gossip but not registered in the ledger; this clears when it reaches the leader"

@@ -122,7 +122,7 @@ func TestDeadNodeReportsLeaseExpiry(t *testing.T) {
 	if got := deadSince(nil); got != "" {
 		t.Errorf("of an unknown node: %q", got)
 	}
-	want := "lease expired at " + noon.Add(-time.Minute).Local().Format(time.DateTime)
+	want := "lease expired at " + noon.Add(-time.Minute).UTC().Format(time.RFC3339)
 	if got := deadSince(&pb.Node{ExpiredAtMs: ago(time.Hour, time.Minute)}); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -42,12 +42,15 @@ func (v *View) setTotals(s *api.Status) {
 	}
 }
 
-func (v *View) setLastReceived(locations []api.LocationStatus) {
-	if v.cfg.LastReceived == nil {
+func (v *View) setLatest(s *api.Status) {
+	if v.cfg.Latest == nil {
 		return
 	}
-	last := v.cfg.LastReceived()
-	for i := range locations {
-		locations[i].LastReceived = api.Time(last[locations[i].Name])
+	received, sent := v.cfg.Latest()
+	for i := range s.ReceiveLocations {
+		s.ReceiveLocations[i].LastReceived = api.Time(received[s.ReceiveLocations[i].Name])
+	}
+	for i := range s.SendPorts {
+		s.SendPorts[i].LastSent = api.Time(sent[s.SendPorts[i].Name])
 	}
 }

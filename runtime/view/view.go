@@ -51,8 +51,8 @@ type Config struct {
 	Replicas func() []*tracking.Store
 	// ReplicaStats, if not nil, describes those that are not empty, by the node that wrote them.
 	ReplicaStats func() map[string]tracking.Stats
-	// LastReceived, if not nil, returns when each location last picked up a message.
-	LastReceived func() map[string]time.Time
+	// Latest, if not nil, returns when each location last picked up a message, and each port delivered one.
+	Latest func() (received, sent map[string]time.Time)
 	// Totals, if not nil, replaces the message counts that nodes report.
 	Totals  Totals
 	Members func() []membership.Member

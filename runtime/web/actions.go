@@ -60,6 +60,8 @@ type action struct {
 	// Body is JSON. Ask, if set, must be confirmed first.
 	Body, Ask string
 	Danger    bool
+	// Preview adds the result of a dry run to Ask.
+	Preview bool
 }
 
 // pathOf returns the path of an object's page, such as /ports/erp.

@@ -9,6 +9,8 @@ type secretsView struct {
 
 	// Settable has the names that a user who is not an admin may set.
 	Settable []string
+	// Existing has the names of the secrets that have a value.
+	Existing []string
 }
 
 func secretsPage(r *request) (string, any, error) {
@@ -17,6 +19,9 @@ func secretsPage(r *request) (string, any, error) {
 	for _, s := range all {
 		if s.Settable {
 			v.Settable = append(v.Settable, s.Name)
+		}
+		if !s.Unset {
+			v.Existing = append(v.Existing, s.Name)
 		}
 	}
 	v.list = listOf(r, all, func(s *api.Secret) (out row[api.Secret]) {

@@ -12,7 +12,7 @@ import (
 
 // filteredPages are the pages that the application filter applies to. The filter is a convenience:
 // the backend has already removed what the user may not see.
-var filteredPages = []string{"/", "/alerts", "/messages", "/events", "/locations", "/routes", "/ports", "/queues", "/hosts", "/deployments"}
+var filteredPages = []string{"/", "/alerts", "/messages", "/events", "/locations", "/routes", "/ports", "/tables", "/queues", "/hosts", "/deployments"}
 
 // application returns the selected application, or "" for all. It ignores an invalid name.
 func (r *request) application() string {

@@ -151,7 +151,10 @@ func (c *cluster) Compare(context.Context, uint64, uint64) ([]string, error) {
 	return []string{attack}, nil
 }
 
-func (c *cluster) Restore(_ context.Context, version uint64, _ bool) (*api.DeployReply, error) {
+func (c *cluster) Restore(_ context.Context, version uint64, dryRun bool) (*api.DeployReply, error) {
+	if dryRun {
+		return &api.DeployReply{Version: 3, Differences: []string{"send port erp: removed"}}, nil
+	}
 	c.note("restore %d", version)
 	return &api.DeployReply{Version: 3}, nil
 }
@@ -205,7 +208,7 @@ func TestEveryCommandInBrowser(t *testing.T) {
 		{"/messages/" + c.messages[7].ID, "", `[data-post$=discard]`, "discard 1", "Discard this message"},
 		{"/messages/" + c.messages[9000].ID, "", `[data-post$=resend] button`, "resend ", "Send this message again to its ports"},
 		{"/messages/" + c.messages[9000].ID, "document.querySelector('[name=port]').value = 'archive'", `[data-post$=resend] button`, "resend archive", "Send this message again to archive"},
-		{"/deployments", "", `[data-post="/v1/deployments/1/restore"]`, "restore 1", "Roll back application default to version 1"},
+		{"/deployments", "", `[data-post="/v1/deployments/1/restore"]`, "restore 1", "Roll back application default to version 1?\n\nsend port erp: removed"},
 	} {
 		b.Open(node + step.page)
 		before := len(c.given())

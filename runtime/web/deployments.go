@@ -58,7 +58,9 @@ func deploymentsPage(r *request) (string, any, error) {
 		restorable := i > 0 && !d.Removed
 		allowed := r.status.Cluster.Quorum && r.mayDeploy(application)
 		if restorable && allowed {
-			c.Actions = []action{command("Roll back", "restoreDeployment", version).asking("Roll back application %s to version %s?", application, version)}
+			rollback := command("Roll back", "restoreDeployment", version).with(api.RestoreRequest{Base: &all[0].Version})
+			rollback.Preview = true
+			c.Actions = []action{rollback.asking("Roll back application %s to version %s?", application, version)}
 		}
 	}
 	return "Deployments", deploymentsView{Changes: changes}, err

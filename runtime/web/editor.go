@@ -13,7 +13,7 @@ import (
 // editorView is the frame of the editor. It has nothing from the deployment file, because the
 // session's cookie is enough to get a page. The scripts fetch the file with the session's key.
 type editorView struct {
-	// Kind is a key of editedNouns, "file", or empty for the review of the draft.
+	// Kind is a key of editedNouns, "tables", "file", or empty for the review of the draft.
 	Kind, Name string
 	// Application is the application that is edited. Name has no prefix.
 	Application string
@@ -73,6 +73,10 @@ func editorPage(r *request) (string, any, error) {
 		return "Draft", v, nil
 	case v.Kind == "file" && v.Name == "":
 		return "Edit the deployment file", v, nil
+	case v.Kind == "tables" && v.Name != "" && r.query.Has("row"):
+		return "Edit row " + r.query.Get("row") + " of " + v.Name, v, nil
+	case v.Kind == "tables" && v.Name != "":
+		return "New row of " + v.Name, v, nil
 	case noun == "":
 		return "", nil, api.NotFound("The console has no page %s.", r.URL.Path)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/flowgraph"
 	"github.com/fairlead-io/fairlead/internal/control/health"
+	"github.com/fairlead-io/fairlead/internal/control/tablerows"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -49,6 +50,8 @@ type endpointView[T any] struct {
 	BatchPort string
 	// Entry is the path of the editor's page, below /edit.
 	Entry string
+	// Row is the key of the endpoint's row, if it is repeated.
+	Row string
 }
 
 type locationView struct {
@@ -69,13 +72,14 @@ func locationPage(r *request) (string, any, error) {
 	v := locationView{Schedule: deployed.Schedule, endpointView: endpointView[api.LocationStatus]{
 		row: r.locationRow(l), Alerts: r.alerts(r.health.Alerts("location", l.Name)),
 		Flows:  r.diagram(flowgraph.Filter{Focus: flowgraph.Location + "/" + l.Name}),
-		Charts: r.charts(api.TrafficReader.LocationTraffic, l.Name, l.Host),
+		Charts: r.charts("location", l.Name, l.Host),
 		Export: r.exportFormOf("location", l.Name),
 	}}
 	v.Properties, v.Settings = settingsOf(deployed.Endpoint), settingsOf(deployed, "description", "name_pattern", "endpoint", "steps")
 	v.Processing = processingOf(deployed.Steps, deployed.FailedTo)
 	v.BatchPort = r.deployment().BatchPortOf(l.Name, true)
 	v.Entry = entryOf("location", l.Name, l.NamePattern, v.BatchPort)
+	v.Row = tablerows.KeyOf(l.Name, l.NamePattern)
 	v.Processing.FailsPart = deployed.OnBadPart == "fail_part"
 	if l.State == "stopped" && !l.Stopped && l.LastError != "" && r.mayOperate(l.Host, l.Name) {
 		v.Release = extra(r, func(b api.ReleasePreviewer, ctx context.Context) (*api.ReleasePreview, error) {
@@ -99,7 +103,7 @@ func portPage(r *request) (string, any, error) {
 	v := endpointView[api.PortStatus]{
 		row: r.portRow(p), Alerts: r.alerts(r.health.Alerts("port", p.Name)),
 		Flows:      r.diagram(flowgraph.Filter{Focus: flowgraph.Port + "/" + p.Name}),
-		Charts:     r.charts(api.TrafficReader.PortTraffic, p.Name, p.Host),
+		Charts:     r.charts("port", p.Name, p.Host),
 		Export:     r.exportFormOf("port", p.Name),
 		Properties: settingsOf(deployed.Endpoint), Settings: settingsOf(deployed, "description", "name_pattern", "endpoint", "steps", "response_steps", "batch"),
 		Batches: r.batchesOf(p), BatchPort: r.deployment().BatchPortOf(p.Name, false),
@@ -107,6 +111,7 @@ func portPage(r *request) (string, any, error) {
 		Processing: processingOfPort(deployed),
 	}
 	v.Entry = entryOf("port", p.Name, p.NamePattern, v.BatchPort)
+	v.Row = tablerows.KeyOf(p.Name, p.NamePattern)
 	return p.Name, v, nil
 }
 
@@ -121,22 +126,26 @@ func entryOf(kind, name, pattern, batchPort string) string {
 	return pathOf(kind, name)
 }
 
-// member is a location or port on the page of the host that runs it.
+// member is a location or port on the page of its host, or of its table's row.
 type member struct {
 	Kind, Name, Adapter string
 	Health              health.Health
 	Traffic             recentTraffic
+	Actions             []action
 }
 
-func (r *request) endpointsOf(host string) (all []member) {
+// members returns the locations and ports that a function selects.
+func (r *request) members(selects func(kind, name, host string) bool) (all []member) {
 	for i, l := range r.status.ReceiveLocations {
-		if l.Host == host {
-			all = append(all, member{"location", l.Name, l.Adapter, r.health.Location(&r.status.ReceiveLocations[i]), recentTraffic(r.traffic().Locations[l.Name])})
+		if selects("location", l.Name, l.Host) {
+			row := r.locationRow(&r.status.ReceiveLocations[i])
+			all = append(all, member{"location", l.Name, l.Adapter, row.Health, row.Traffic, row.Actions})
 		}
 	}
 	for i, p := range r.status.SendPorts {
-		if p.Host == host {
-			all = append(all, member{"port", p.Name, p.Adapter, r.health.Port(&r.status.SendPorts[i]), recentTraffic(r.traffic().Ports[p.Name])})
+		if selects("port", p.Name, p.Host) {
+			row := r.portRow(&r.status.SendPorts[i])
+			all = append(all, member{"port", p.Name, p.Adapter, row.Health, row.Traffic, row.Actions})
 		}
 	}
 	return all

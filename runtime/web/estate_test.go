@@ -183,6 +183,16 @@ func (e *estate) Configuration(context.Context) (*api.Configuration, error) {
 
 func (e *estate) TrafficSummary(context.Context) (*api.TrafficSummary, error) { return &e.traffic, nil }
 
+func (e *estate) Overview(_ context.Context, f apitypes.OverviewFilter) (*apitypes.Overview, error) {
+	t := series(f.Application, 700, api.PeriodDay)
+	o := &apitypes.Overview{Start: t.Start, StepMS: t.StepMS, LatencyMS: 41}
+	for _, p := range t.Points {
+		o.Points = append(o.Points, apitypes.OverviewPoint{Received: p.Messages, Delivered: p.Messages - p.Failures, Failed: p.Failures, Waiting: p.Messages / 600})
+		o.Total = apitypes.OverviewPoint{Delivered: o.Total.Delivered + p.Messages - p.Failures, Waiting: max(o.Total.Waiting, p.Messages/600)}
+	}
+	return o, nil
+}
+
 func (e *estate) LocationTraffic(_ context.Context, name, period string) (*api.Traffic, error) {
 	return series(name, e.traffic.Locations[name].PerMinute, period), nil
 }

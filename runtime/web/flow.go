@@ -21,11 +21,12 @@ const (
 	shownOutages = 10
 )
 
-// flowView is the first page: the alerts, the totals and the diagram.
+// flowView is the first page: the alerts, the totals, the charts and the diagram.
 type flowView struct {
 	Alerts     []alert
 	MoreAlerts int
 	Totals     totals
+	Charts     trafficView
 
 	Filter flowgraph.Filter
 	Hosts  []string
@@ -39,7 +40,6 @@ type flowView struct {
 type totals struct {
 	BacklogUnknown                              bool
 	PerMinute                                   float64
-	Day                                         uint64
 	Waiting, Suspended, NodesUp, Nodes, Healthy int
 	Endpoints                                   int
 }
@@ -48,6 +48,7 @@ func flowPage(r *request) (string, any, error) {
 	v := flowView{Alerts: r.alerts(r.status.Attention), Totals: r.totals(), Filter: flowgraph.Filter{
 		Focus: r.query.Get("focus"), Host: r.query.Get("host"), Text: strings.TrimSpace(r.query.Get("find")), Trouble: r.query.Has("trouble"),
 	}}
+	v.Charts = r.overview()
 	critical := only(v.Alerts, func(a alert) bool { return a.Severity == alerts.Critical && a.Muted == nil })
 	if shown := min(max(shownAlerts, len(critical)), shownOutages); len(v.Alerts) > shown {
 		v.Alerts, v.MoreAlerts = v.Alerts[:shown], len(v.Alerts)-shown
@@ -72,11 +73,12 @@ func (r *request) totals() totals {
 	s := r.status
 	t := totals{Nodes: len(s.Nodes), Endpoints: len(s.ReceiveLocations) + len(s.SendPorts)}
 	count := func(h health.Health) {
-		if h.Level == health.OK {
+		if h.IsHealthy() {
 			t.Healthy++
 		}
 	}
 	for i, l := range s.ReceiveLocations {
+		t.PerMinute += r.traffic().Locations[l.Name].PerMinute
 		t.Waiting += l.Undelivered
 		t.BacklogUnknown = t.BacklogUnknown || l.BacklogUnknown && !l.Disabled
 		t.Suspended += l.Suspended
@@ -87,10 +89,6 @@ func (r *request) totals() totals {
 	}
 	for i := range s.SendPorts {
 		count(r.health.Port(&s.SendPorts[i]))
-	}
-	for _, p := range s.SendPorts {
-		recent := r.traffic().Ports[p.Name]
-		t.PerMinute, t.Day = t.PerMinute+recent.PerMinute, t.Day+recent.Day
 	}
 	for _, n := range s.Nodes {
 		if n.State != "dead" && n.State != "left" && n.State != "suspect" {
@@ -123,6 +121,9 @@ func draw(flows []*flowgraph.Flow) []template.HTML {
 }
 
 func linkTo(n *flowgraph.Node) string {
+	if n.Copies > 0 && n.Table != "" {
+		return pathOf("table", n.Table)
+	}
 	if n.Copies > 0 {
 		return "/" + n.Kind + "s?" + url.Values{"find": {n.Title}}.Encode()
 	}

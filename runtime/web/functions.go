@@ -26,6 +26,8 @@ var functions = template.FuncMap{
 	"event":    eventTitle,
 	"bytes":    exactSize,
 	"apiPath":  apiPath,
+	"inAndOut": inAndOut,
+	"isPast":   func(at *time.Time) bool { return at.Before(time.Now()) },
 	"next":     func(i int) int { return i + 1 },
 	"last":     func(all []period) period { return all[len(all)-1] }, // never empty
 }
@@ -37,6 +39,12 @@ func number(n any) string {
 		digits = digits[:i] + "," + digits[i:]
 	}
 	return digits
+}
+
+// inAndOut formats two integer counts, such as "3 in, 1 out". It omits zeros.
+func inAndOut(in, out any) string {
+	parts := []string{number(in) + " in", number(out) + " out"}
+	return strings.Join(only(parts, func(part string) bool { return part[0] != '0' }), ", ")
 }
 
 // size formats an integer number of bytes. It returns "" for 0, which often means unknown.

@@ -40,7 +40,7 @@ func hostPage(r *request) (string, any, error) {
 		return "", nil, err
 	}
 	v := hostView{row: r.hostRow(h), Alerts: r.alerts(r.health.Alerts("host", h.Name)), Settings: settingsOf(r.deployment().Hosts[h.Name])}
-	v.Endpoints, v.Pager = paginate(r, r.endpointsOf(h.Name), shownRows)
+	v.Endpoints, v.Pager = paginate(r, r.members(func(_, _, host string) bool { return host == h.Name }), shownRows)
 	if !h.Clustered {
 		return h.Name, v, nil
 	}

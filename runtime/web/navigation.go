@@ -40,6 +40,9 @@ func navigation(r *request, section string) []navigationGroup {
 		entry("Locations", "/locations"), entry("Routes", "/routes"), entry("Ports", "/ports"), entry("Queues", "/queues"),
 		entry("Hosts", "/hosts"), entry("Deployments", "/deployments"),
 	}
+	if r.hasTables() {
+		application = slices.Insert(application, 0, entry("Tables", "/tables"))
+	}
 	if r.may.Workbench {
 		application = append(application, entry("Workbench", "/workbench"))
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"html/template"
+	"net/url"
 	"slices"
 	"time"
 
@@ -39,7 +40,14 @@ type panel struct {
 
 var periodLabels = map[string]string{api.PeriodHour: "1 hour", api.PeriodDay: "24 hours", api.PeriodMonth: "30 days"}
 
-func (r *request) charts(read func(api.TrafficReader, context.Context, string, string) (*api.Traffic, error), name, host string) (v trafficView) {
+const noTraffic = "No traffic is stored for this range. Traffic is kept for 30 days."
+
+// charts returns the charts of a location or port.
+func (r *request) charts(kind, name, host string) (v trafficView) {
+	read, link := api.TrafficReader.LocationTraffic, r.receivedDuring(kind, name, "history", "1")
+	if kind == "port" {
+		read, link = api.TrafficReader.PortTraffic, r.receivedBefore(kind, name, "history", "1")
+	}
 	period := r.query.Get("period")
 	if !slices.Contains(api.TrafficPeriods, period) {
 		period = api.PeriodHour
@@ -54,7 +62,7 @@ func (r *request) charts(read func(api.TrafficReader, context.Context, string, s
 		v.Until = fieldValue(until, r.zone)
 	}
 	for _, p := range api.TrafficPeriods {
-		v.Periods = append(v.Periods, tab{periodLabels[p], r.link("period", p, "from", "", "until", "") + "#traffic", p == period && v.From == ""})
+		v.Periods = append(v.Periods, r.periodTab(periodLabels[p], p, p == period && v.From == ""))
 	}
 	traffic := extra(r, func(b api.TrafficReader, ctx context.Context) (*api.Traffic, error) {
 		return read(b, ctx, name, period)
@@ -66,14 +74,45 @@ func (r *request) charts(read func(api.TrafficReader, context.Context, string, s
 		traffic = chart.Between(traffic, from, until)
 	}
 	if len(traffic.Points) == 0 {
-		v.Problem = "No traffic is stored for this range. Traffic is kept for 30 days."
+		v.Problem = noTraffic
 	}
 	v.Step = span(time.Duration(traffic.StepMS) * time.Millisecond)
-	for _, p := range chart.Traffic(traffic, r.events, r.health.Group(host)) {
-		p.Start = p.Start.In(r.zone)
-		v.Panels = append(v.Panels, panel{p.Title, p.Summary, template.HTML(p.SVG())}) // chart escapes all text
-	}
+	panels := chart.Traffic(traffic, r.events, r.health.Group(host))
+	panels[0].Link = link
+	v.Panels = r.panels(panels...)
 	return v
+}
+
+func (r *request) periodTab(label, period string, current bool) tab {
+	return tab{label, r.link("period", period, "from", "", "until", "") + "#traffic", current}
+}
+
+func (r *request) panels(all ...*chart.Panel) (drawn []panel) {
+	for _, p := range all {
+		p.Start = p.Start.In(r.zone)
+		drawn = append(drawn, panel{p.Title, p.Summary, template.HTML(p.SVG())}) // chart escapes all text
+	}
+	return drawn
+}
+
+// receivedDuring returns the link from a bar to its messages, with more parameters of the search.
+func (r *request) receivedDuring(namesAndValues ...string) func(from, until time.Time) string {
+	return func(from, until time.Time) string {
+		q := url.Values{}
+		all := append([]string{"application", r.application(), "since", fieldValue(from, r.zone), "until", fieldValue(until, r.zone)}, namesAndValues...)
+		for pair := range slices.Chunk(all, 2) {
+			if pair[1] != "" {
+				q.Set(pair[0], pair[1])
+			}
+		}
+		return "/messages?" + q.Encode()
+	}
+}
+
+// receivedBefore is like receivedDuring, for a bar that counts messages which may have waited.
+func (r *request) receivedBefore(namesAndValues ...string) func(from, until time.Time) string {
+	link := r.receivedDuring(namesAndValues...)
+	return func(_, until time.Time) string { return link(time.Time{}, until) }
 }
 
 // fieldValue formats a time for a datetime-local field.

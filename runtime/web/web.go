@@ -67,6 +67,8 @@ var allPages = []page{
 	{"GET /ports", "ports", "/ports", portsPage},
 	{"GET /ports/{name}", "port", "/ports", portPage},
 	{"GET /routes", "routes", "/routes", routesPage},
+	{"GET /tables", "tables", "/tables", tablesPage},
+	{"GET /tables/{name}", "table", "/tables", tablePage},
 	{"GET /queues", "queues", "/queues", queuesPage},
 	{"GET /queues/{name}", "queue", "/queues", queuePage},
 	{"GET /hosts", "hosts", "/hosts", hostsPage},
@@ -152,6 +154,8 @@ type view struct {
 	CanSignIn bool
 	// Address is the path and query of this page, to which a sign-in returns.
 	Address string
+	// Sort is the order of a list, which its filter keeps.
+	Sort string
 	// Application is the selected application, or "". Applications are the filter's options.
 	Application  string
 	Applications []string
@@ -170,6 +174,7 @@ func (p *pages) serve(w http.ResponseWriter, httpRequest *http.Request, page pag
 	r, err := p.newRequest(httpRequest)
 	v := view{Status: r.status, Who: api.PrincipalFrom(r.Context()), May: r.may, Navigation: navigation(r, page.section), zone: r.zone}
 	v.Address = httpRequest.URL.RequestURI()
+	v.Sort = r.query.Get("sort")
 	v.CanSignIn = p.provider != nil && v.Who == nil
 	if v.Application = r.application(); slices.Contains(filteredPages, r.URL.Path) {
 		v.Applications = r.applicationChoices()

@@ -30,6 +30,8 @@ type Chart struct {
 	// Alarming draws the bars in red.
 	Alarming bool
 	Marks    []Mark
+	// Link, if set, returns the address that a click on an interval's bar opens.
+	Link func(from, until time.Time) string
 }
 
 // Mark is an event on the time axis.
@@ -45,6 +47,7 @@ const (
 	// Height is the height of a chart.
 	Height            = 150
 	plotTop, plotBase = 20, 128
+	markTop           = 10
 )
 
 const (
@@ -60,6 +63,7 @@ func (c *Chart) SVG() string {
 		c.Start.UnixMilli(), c.Step.Milliseconds()*int64(len(c.Values)), Height, html.EscapeString(c.Title+": at most "+c.Format(highest)))
 	scale := c.scale(highest)
 	c.writeGrid(&out, scale)
+	c.writeMarks(&out) // behind the bars
 	c.writeBars(&out, "peak", "#b9cff3", c.Peaks, scale)
 	if c.Alarming {
 		c.writeBars(&out, "bar alarming", "#dc4b42", c.Values, scale)
@@ -67,7 +71,6 @@ func (c *Chart) SVG() string {
 		c.writeBars(&out, "bar", "#3b78dc", c.Values, scale)
 	}
 	c.writeTimes(&out)
-	c.writeMarks(&out)
 	out.WriteString("</svg>")
 	return out.String()
 }
@@ -119,9 +122,13 @@ func (c *Chart) writeBars(out *strings.Builder, class, color string, values []fl
 			continue
 		}
 		height := max(1.5, v/scale*(plotBase-plotTop))
-		at := c.Start.Add(time.Duration(i) * c.Step).Format(tooltipTime)
-		fmt.Fprintf(out, `<rect x="%.2f%%" y="%.1f" width="%.2f%%" height="%.1f"><title>%s: %s</title></rect>`,
-			float64(i)*width, plotBase-height, 0.8*width, height, at, html.EscapeString(c.Format(v)))
+		at := c.Start.Add(time.Duration(i) * c.Step)
+		link := ""
+		if c.Link != nil {
+			link = ` data-href="` + html.EscapeString(c.Link(at, at.Add(c.Step))) + `"`
+		}
+		fmt.Fprintf(out, `<rect x="%.2f%%" y="%.1f" width="%.2f%%" height="%.1f"%s><title>%s: %s</title></rect>`,
+			float64(i)*width, plotBase-height, 0.8*width, height, link, at.Format(tooltipTime), html.EscapeString(c.Format(v)))
 	}
 	out.WriteString("</g>")
 }
@@ -163,7 +170,7 @@ func (c *Chart) writeMarks(out *strings.Builder) {
 			class, color, dashes = "failover", "#b86e00", ""
 		}
 		fmt.Fprintf(out, `<g class="mark %s" stroke="%s" fill="%[2]s"><title>%s</title><line x1="%.2f%%" x2="%.2[4]f%%" y1="%d" y2="%d"%s/><circle cx="%.2[4]f%%" cy="%[5]d" r="3"/></g>`,
-			class, color, html.EscapeString(m.At.In(c.Start.Location()).Format(tooltipTime)+": "+m.Text), x, plotTop, plotBase, dashes)
+			class, color, html.EscapeString(m.At.In(c.Start.Location()).Format(tooltipTime)+": "+m.Text), x, markTop, plotBase, dashes)
 	}
 }
 

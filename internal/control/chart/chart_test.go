@@ -12,7 +12,8 @@ import (
 func TestTrafficCharts(t *testing.T) {
 	start := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	traffic := &apitypes.Traffic{Start: start, StepMS: 60_000, Points: []apitypes.TrafficPoint{
-		{Messages: 3, Bytes: 1024, LatencyMS: 10, MaxLatencyMS: 20}, {}, {}, {Messages: 1, Bytes: 512, Failures: 2, LatencyMS: 50, MaxLatencyMS: 1500},
+		{Messages: 3, Bytes: 1024}, {Finished: 3, LatencyMS: 10, MaxLatencyMS: 20}, {},
+		{Messages: 1, Bytes: 512, Failures: 2, Finished: 1, LatencyMS: 50, MaxLatencyMS: 1500},
 	}}
 	panels := Traffic(traffic, []apitypes.Event{
 		{Kind: "deployed", At: start.Add(time.Minute), Text: "<version 2>"}, {Kind: "deployed", At: start.Add(-time.Hour)},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"html"
+	"strconv"
 	"strings"
 	"time"
 
@@ -24,13 +25,7 @@ func Traffic(t *apitypes.Traffic, events []apitypes.Event, group string) []*Pane
 	step := time.Duration(t.StepMS) * time.Millisecond
 	marks := marksOf(events, group)
 	panel := func(title string, format func(float64) string, value func(apitypes.TrafficPoint) float64) *Panel {
-		p := &Panel{Chart: Chart{Title: title, Start: t.Start.UTC(), Step: step, Format: format, Marks: marks}}
-		total := 0.0
-		for _, point := range t.Points {
-			p.Values, total = append(p.Values, value(point)), total+value(point)
-		}
-		p.Summary = format(total)
-		return p
+		return panelOf(Chart{Title: title, Start: t.Start.UTC(), Step: step, Format: format, Marks: marks}, t.Points, value)
 	}
 	messages := panel("Messages", humanize.Count, func(p apitypes.TrafficPoint) float64 { return float64(p.Messages) })
 	bytes := panel("Bytes", humanize.Bytes, func(p apitypes.TrafficPoint) float64 { return float64(p.Bytes) })
@@ -41,13 +36,46 @@ func Traffic(t *apitypes.Traffic, events []apitypes.Event, group string) []*Pane
 	var count, sum, longest float64
 	for _, p := range t.Points {
 		latency.Peaks = append(latency.Peaks, p.MaxLatencyMS)
-		count, sum, longest = count+float64(p.Messages), sum+p.LatencyMS*float64(p.Messages), max(longest, p.MaxLatencyMS)
+		count, sum, longest = count+float64(p.Finished), sum+p.LatencyMS*float64(p.Finished), max(longest, p.MaxLatencyMS)
 	}
 	latency.Summary = "none"
 	if longest > 0 {
 		latency.Summary = humanize.Milliseconds(sum/max(count, 1)) + " mean, " + humanize.Milliseconds(longest) + " max"
 	}
 	return []*Panel{messages, bytes, latency, failures}
+}
+
+// Overview returns the charts of the received, delivered, failed and waiting messages. The deployments among
+// the events are marked.
+func Overview(o *apitypes.Overview, events []apitypes.Event) (received, delivered, failed, waiting *Panel) {
+	step := time.Duration(o.StepMS) * time.Millisecond
+	marks := marksOf(events, "")
+	panel := func(title string, value func(apitypes.OverviewPoint) uint64) *Panel {
+		c := Chart{Title: title, Start: o.Start.UTC(), Step: step, Format: humanize.Count, Marks: marks}
+		p := panelOf(c, o.Points, func(p apitypes.OverviewPoint) float64 { return float64(value(p)) })
+		p.Summary = strconv.FormatUint(value(o.Total), 10) // not rounded, so that it can be reconciled
+		return p
+	}
+	received = panel("Received", func(p apitypes.OverviewPoint) uint64 { return p.Received })
+	delivered = panel("Delivered", func(p apitypes.OverviewPoint) uint64 { return p.Delivered })
+	failed = panel("Failed", func(p apitypes.OverviewPoint) uint64 { return p.Failed })
+	waiting = panel("Waiting", func(p apitypes.OverviewPoint) uint64 { return p.Waiting })
+	failed.Alarming = true
+	if o.Total.Delivered > 0 {
+		delivered.Summary += " (" + humanize.Milliseconds(o.LatencyMS) + " mean)"
+	}
+	waiting.Summary = "at most " + waiting.Summary
+	return received, delivered, failed, waiting
+}
+
+// panelOf fills a chart with a value of each point, and sums them up.
+func panelOf[T any](c Chart, points []T, value func(T) float64) *Panel {
+	total := 0.0
+	for _, point := range points {
+		c.Values = append(c.Values, value(point))
+		total += value(point)
+	}
+	return &Panel{Chart: c, Summary: c.Format(total)}
 }
 
 // Between returns the intervals of t that overlap a range. A zero time leaves that end open.

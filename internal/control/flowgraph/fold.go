@@ -53,6 +53,15 @@ func foldNodes(all []*Node) *Node {
 	if i := slices.IndexFunc(all, func(m *Node) bool { return m.Health.Level == health.OK }); i >= 0 {
 		n.Health = all[i].Health
 	}
+	silent := 0
+	for _, member := range all {
+		if member.isSilent {
+			silent++
+		}
+	}
+	if silent > 0 {
+		n.Health = health.Health{Level: health.Off, Text: fmt.Sprintf("%d of %d silent", silent, len(all))}
+	}
 	return &n
 }
 

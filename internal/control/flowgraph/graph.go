@@ -47,9 +47,12 @@ type Node struct {
 	// Copies is the number of nodes that this one stands for in a [Graph.Folded], or 0. Name is then
 	// that of the first.
 	Copies int
+	// Table is the table for whose rows the endpoint is repeated, if any.
+	Table string
 
 	// pattern is as in [config.Repetition]. application tells apart equal patterns of routes.
 	pattern, application string
+	isSilent             bool
 }
 
 // ID identifies the node in its graph, such as "port/erp".
@@ -136,13 +139,15 @@ func (b *builder) addEndpoints() {
 		l := &b.Status.ReceiveLocations[i]
 		b.locations[l.Name] = l
 		n := add(Location, l.Name, l.Adapter, l.Host, x.Location(l), b.Deployment.ReceiveLocations[l.Name].Steps)
-		n.pattern = l.NamePattern
+		n.pattern, n.Table = l.NamePattern, l.Table
+		n.isSilent = health.OfSilence(l.LastReceived) != health.Health{}
 	}
 	for i := range b.Status.SendPorts {
 		p := &b.Status.SendPorts[i]
 		b.ports[p.Name] = p
 		n := add(Port, p.Name, p.Adapter, p.Host, x.Port(p), b.Deployment.SendPorts[p.Name].Steps)
-		n.pattern = p.NamePattern
+		n.pattern, n.Table = p.NamePattern, p.Table
+		n.isSilent = health.OfSilence(p.LastSent) != health.Health{}
 	}
 }
 

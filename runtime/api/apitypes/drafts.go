@@ -52,7 +52,9 @@ type DraftTestRequest struct {
 type DraftTest struct {
 	// Node is the node that connected.
 	Node string `json:"node"`
-	// Problem is empty if the test passed.
+	// Problem is empty if the test found no error.
 	Problem  string   `json:"problem,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
+	// Steps describe what the test has checked, and what it could not check.
+	Steps []string `json:"steps,omitempty"`
 }

@@ -26,6 +26,8 @@ type LocationStatus struct {
 	// NamePattern is set if the deployment repeats the endpoint for the rows of a table. It is the name
 	// with * in place of the row's key.
 	NamePattern string `json:"name_pattern,omitempty"`
+	// Table is the name of that table, with the prefix of its application.
+	Table string `json:"table,omitempty"`
 	// Nodes lists the nodes that run a location whose host is not clustered. The counts are then their
 	// totals, and Node is the one whose state is shown.
 	Nodes []string `json:"nodes,omitempty"`
@@ -148,10 +150,16 @@ type PortStatus struct {
 	// NamePattern is set if the deployment repeats the endpoint for the rows of a table. It is the name
 	// with * in place of the row's key.
 	NamePattern string `json:"name_pattern,omitempty"`
+	// Table is the name of that table, with the prefix of its application.
+	Table string `json:"table,omitempty"`
 	// State is ready, backing-off, stopped or outside-window.
 	State string `json:"state"`
 	// Sent is the number of messages delivered by any node, under any deployment.
-	Sent      uint64 `json:"sent"`
+	Sent uint64 `json:"sent"`
+	// LastSent is when any node last delivered a message; nil if that is unknown.
+	LastSent *time.Time `json:"last_sent,omitempty"`
+	// Suspended is the number of suspended messages that are still meant for the port.
+	Suspended int    `json:"suspended,omitempty"`
 	Retrying  int    `json:"retrying"`
 	LastError string `json:"last_error"`
 	// RetryError is the last error of the message that is retried next. Unlike LastError, it remains

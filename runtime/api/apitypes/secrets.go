@@ -9,6 +9,8 @@ type Secret struct {
 	Changed time.Time `json:"changed"`
 	// UsedBy are the receive locations and send ports that refer to the secret.
 	UsedBy []string `json:"used_by"`
+	// CertificateExpires is the next expiry among the secret's PEM certificates, or the last one if all have expired.
+	CertificateExpires *time.Time `json:"certificate_expires,omitempty"`
 	// Settable is true if a set-secret grant lets the caller set the secret. It is absent for admins, who can set all.
 	Settable bool `json:"settable,omitempty"`
 	// Unset is true for a settable secret that has no value yet.

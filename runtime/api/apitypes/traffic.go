@@ -30,6 +30,9 @@ type TrafficPoint struct {
 	Bytes    uint64 `json:"bytes"`
 	// Failures counts a port's failed attempts, or a location's failed reads and suspensions.
 	Failures uint64 `json:"failures"`
+	// Finished is the number of messages that the latencies describe. A location's messages may finish
+	// in a later interval than the one that counts them as received.
+	Finished uint64 `json:"finished"`
 	// LatencyMS is the mean and MaxLatencyMS the longest time from picking a message up to its
 	// arrival at the port. For a location, it is the time until the last port had the message.
 	LatencyMS    float64 `json:"latency_ms"`
@@ -53,6 +56,8 @@ type RecentTraffic struct {
 	Hour []uint64 `json:"hour"`
 	// Day is the number of messages in the last 24 hours.
 	Day uint64 `json:"day"`
+	// Hours has the same messages by hour, oldest first.
+	Hours []uint64 `json:"hours,omitempty"`
 }
 
 // TrafficLink is the current rate of the messages from one location to one port.

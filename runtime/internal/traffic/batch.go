@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// bucketWidth is the number of values per bucket in TrafficSeries.buckets.
-	bucketWidth = 8
+	// bucketWidth and outcomesWidth are the numbers of values per bucket in the lists of a TrafficSeries.
+	bucketWidth, outcomesWidth = 8, 2
 	// batchSeries keeps a batch far below gRPC's message size limit.
 	batchSeries = 50
 )
@@ -42,6 +42,7 @@ func (s *series) encode(id seriesID, after uint64) *peerpb.TrafficSeries {
 		for _, b := range s.buckets[i] {
 			if b.changed > after {
 				out.Buckets = append(out.Buckets, r.seconds, b.slot, b.messages, b.bytes, b.failures, b.latencies, b.latencySum, b.latencyMax)
+				out.Outcomes = append(out.Outcomes, b.failed, b.waiting)
 			}
 		}
 	}
@@ -73,12 +74,15 @@ func (s *series) merge(k key, in *peerpb.TrafficSeries, sequence uint64, now tim
 		changed = true
 	}
 	known := resolutionsOf(k)
+	outcomes := in.GetOutcomes()
 	for v := in.GetBuckets(); len(v) >= bucketWidth; v = v[bucketWidth:] {
+		var o [outcomesWidth]uint64
+		outcomes = outcomes[copy(o[:], outcomes):]
 		i := slices.IndexFunc(known, func(r resolution) bool { return r.seconds == v[0] })
 		if i < 0 || !known[i].retains(v[1], now) {
 			continue
 		}
-		if b := s.bucket(i, v[1]); b.merge(counts{v[2], v[3], v[4], v[5], v[6], v[7]}) {
+		if b := s.bucket(i, v[1]); b.merge(counts{v[2], v[3], v[4], v[5], v[6], v[7], o[0], o[1]}) {
 			b.changed, changed = sequence, true
 			if b.messages > 0 { // earlier versions record only buckets
 				s.latest = max(s.latest, b.slot*known[i].seconds)

@@ -54,3 +54,12 @@ func (n Names) location(record string) string {
 	}
 	return name
 }
+
+// recordsByLocation returns one of the records of each location that has any.
+func (n Names) recordsByLocation() map[string]string {
+	records := map[string]string{}
+	for record, location := range n.Records {
+		records[location] = max(records[location], record)
+	}
+	return records
+}

@@ -61,7 +61,7 @@ func (s *Store) traffic(names Names, location, port, period string) (*api.Traffi
 	t := &api.Traffic{Period: period, Start: time.Unix(start, 0).UTC(), StepMS: step * 1000}
 	for _, c := range sums {
 		t.Points = append(t.Points, api.TrafficPoint{
-			Messages: c.messages, Bytes: c.bytes, Failures: c.failures,
+			Messages: c.messages, Bytes: c.bytes, Failures: c.failures, Finished: c.latencies,
 			LatencyMS: float64(c.latencySum/max(c.latencies, 1)) / 1000, MaxLatencyMS: float64(c.latencyMax) / 1000,
 		})
 	}
@@ -92,6 +92,8 @@ func (s *Store) TrafficSummary(context.Context) (*api.TrafficSummary, error) {
 	return summary, nil
 }
 
+const hoursPerDay = 24
+
 // addRecent adds one series to an endpoint's summary.
 func addRecent(all map[string]api.RecentTraffic, name string, k key, one *series, now time.Time) {
 	recent := all[name]
@@ -101,7 +103,9 @@ func addRecent(all map[string]api.RecentTraffic, name string, k key, one *series
 	}
 	if recent.Hour == nil {
 		recent.Hour = make([]uint64, resolutions[hour].steps)
+		recent.Hours = make([]uint64, hoursPerDay)
 	}
+	one.each(k, day, now, func(step uint64, c *counts) { recent.Hours[step*hoursPerDay/resolutions[day].steps] += c.messages })
 	one.each(k, hour, now, func(step uint64, c *counts) { recent.Hour[step] += c.messages })
 	recent.PerMinute = 0
 	for i, n := range recent.Hour[len(recent.Hour)-rateSteps:] {
@@ -135,16 +139,18 @@ func (s *Store) Totals() (received, sent map[string]uint64) {
 	return received, sent
 }
 
-// LastReceived returns when each deployed location last picked up a message, if that is known.
-func (s *Store) LastReceived() map[string]time.Time {
-	last := map[string]time.Time{}
-	s.visit(s.cfg.Names(), func(location, port string, _ key, one *series) {
-		if port != "" || one.latest == 0 {
-			return
+// Latest returns when each deployed location last picked up a message, and each port last delivered one,
+// if that is known.
+func (s *Store) Latest() (received, sent map[string]time.Time) {
+	received, sent = map[string]time.Time{}, map[string]time.Time{}
+	s.visit(s.cfg.Names(), func(location, port string, k key, one *series) {
+		last, name := received, location
+		if location == "" {
+			last, name = sent, port
 		}
-		if at := time.Unix(int64(one.latest), 0).UTC(); at.After(last[location]) {
-			last[location] = at
+		if at := time.Unix(int64(one.latest), 0).UTC(); !k.isPair() && one.latest > 0 && at.After(last[name]) {
+			last[name] = at
 		}
 	})
-	return last
+	return received, sent
 }

@@ -22,8 +22,13 @@ func (r *Recorder) Completed(record string, latency time.Duration) {
 	r.add(key{record: record}, timed(latency))
 }
 
-// LocationFailed counts a failed read or a suspension.
+// LocationFailed counts a failed read.
 func (r *Recorder) LocationFailed(record string) { r.add(key{record: record}, counts{failures: 1}) }
+
+// MessageFailed counts a message that is suspended, refused, or sent to a failed_to port.
+func (r *Recorder) MessageFailed(record string) {
+	r.add(key{record: record}, counts{failures: 1, failed: 1})
+}
 
 // Sent counts a message that has arrived at a port.
 func (r *Recorder) Sent(record, port string, size int64, latency time.Duration) {

@@ -8,10 +8,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
-// resolution divides a period into steps.
+// resolution divides a period into steps. The last kept steps are stored.
 type resolution struct {
-	period         string
-	seconds, steps uint64
+	period               string
+	seconds, steps, kept uint64
 }
 
 // Indexes in resolutions.
@@ -26,12 +26,12 @@ const rateSteps = 6
 
 var (
 	resolutions = [...]resolution{
-		hour:  {apitypes.PeriodHour, 60, 60},
-		day:   {apitypes.PeriodDay, 15 * 60, 96},
-		month: {apitypes.PeriodMonth, 6 * 60 * 60, 120},
+		hour:  {apitypes.PeriodHour, 60, 60, 62},
+		day:   {apitypes.PeriodDay, 15 * 60, 96, 200}, // all of yesterday, in any time zone
+		month: {apitypes.PeriodMonth, 6 * 60 * 60, 120, 120},
 	}
 	// Pairs far outnumber endpoints, and only their current rate is shown.
-	pairResolutions = [...]resolution{hour: {seconds: 60, steps: rateSteps}}
+	pairResolutions = [...]resolution{hour: {seconds: 60, steps: rateSteps, kept: rateSteps}}
 )
 
 func resolutionsOf(k key) []resolution {
@@ -47,15 +47,20 @@ func (r resolution) slot(t time.Time) uint64 { return unsigned(t.Unix()) / r.sec
 // first returns the oldest slot of the period that ends now.
 func (r resolution) first(now time.Time) uint64 { return max(r.slot(now)+1, r.steps) - r.steps }
 
+// oldest returns the first slot that is stored.
+func (r resolution) oldest(now time.Time) uint64 { return max(r.slot(now)+1, r.kept) - r.kept }
+
 // retains reports whether a slot is worth storing. It allows for a writer whose clock is ahead.
 func (r resolution) retains(slot uint64, now time.Time) bool {
-	return slot >= r.first(now) && slot <= r.slot(now)+r.steps
+	return slot >= r.oldest(now) && slot <= r.slot(now)+r.steps
 }
 
 // counts only ever grow. Latencies are in microseconds.
 type counts struct {
 	messages, bytes, failures         uint64
 	latencies, latencySum, latencyMax uint64
+	// failed counts the failures that are messages, and waiting is the largest backlog.
+	failed, waiting uint64
 }
 
 func (c *counts) add(o counts) {
@@ -65,6 +70,8 @@ func (c *counts) add(o counts) {
 	c.latencies += o.latencies
 	c.latencySum += o.latencySum
 	c.latencyMax = max(c.latencyMax, o.latencyMax)
+	c.failed += o.failed
+	c.waiting = max(c.waiting, o.waiting)
 }
 
 // merge combines two copies of one bucket, and reports whether c has changed.
@@ -73,6 +80,7 @@ func (c *counts) merge(o counts) bool {
 	*c = counts{
 		max(c.messages, o.messages), max(c.bytes, o.bytes), max(c.failures, o.failures),
 		max(c.latencies, o.latencies), max(c.latencySum, o.latencySum), max(c.latencyMax, o.latencyMax),
+		max(c.failed, o.failed), max(c.waiting, o.waiting),
 	}
 	return *c != before
 }
@@ -105,9 +113,14 @@ func (s *series) bucket(resolution int, slot uint64) *bucket {
 // each calls visit for the buckets of the period that ends now, with their positions in it.
 func (s *series) each(k key, resolution int, now time.Time, visit func(step uint64, c *counts)) {
 	r := resolutionsOf(k)[resolution]
-	first, list := r.first(now), s.buckets[resolution]
+	s.within(resolution, r.first(now), r.steps, visit)
+}
+
+// within is like each, for a number of steps from the slot first.
+func (s *series) within(resolution int, first, steps uint64, visit func(step uint64, c *counts)) {
+	list := s.buckets[resolution]
 	for i := range list {
-		if b := &list[i]; b.slot >= first && b.slot < first+r.steps {
+		if b := &list[i]; b.slot >= first && b.slot < first+steps {
 			visit(b.slot-first, &b.counts)
 		}
 	}

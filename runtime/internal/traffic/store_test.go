@@ -44,7 +44,7 @@ func TestPeriods(t *testing.T) {
 		s.Sent("in#2", "out", 50, 3*time.Second)
 		s.PortFailed("out")
 		s.flush()
-		want := api.TrafficPoint{Messages: 2, Bytes: 150, Failures: 1, LatencyMS: 2000, MaxLatencyMS: 3000}
+		want := api.TrafficPoint{Messages: 2, Bytes: 150, Failures: 1, Finished: 2, LatencyMS: 2000, MaxLatencyMS: 3000}
 		summary, _ := s.TrafficSummary(t.Context())
 		if l := summary.Links; len(l) != 1 || l[0] != (api.TrafficLink{Location: "in", Port: "out", PerMinute: 0.4}) || summary.Ports["out"].Hour[59] != 2 {
 			t.Errorf("summary is %+v", summary)
@@ -193,7 +193,7 @@ func TestLastReceived(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		check := func(when string, s *Store, want time.Time) {
 			t.Helper()
-			if got := s.LastReceived()["in"]; !got.Equal(want) {
+			if got, _ := s.Latest(); !got["in"].Equal(want) {
 				t.Errorf("%s: got %v, want %v", when, got, want)
 			}
 		}

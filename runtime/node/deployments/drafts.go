@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -94,11 +96,33 @@ func contentOf(d *api.Draft) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
+	var root yaml.Node
 	content := map[string]any{}
-	if err := yaml.Unmarshal([]byte(source), &content); err != nil {
+	err = yaml.Unmarshal([]byte(source), &root)
+	if err == nil && root.Kind != 0 {
+		for pair := range slices.Chunk(root.Content[0].Content, 2) {
+			if pair[0].Value == "tables" {
+				keepSpelling(pair[1])
+			}
+		}
+		err = root.Decode(&content)
+	}
+	if err != nil {
 		return nil, api.Invalid(err.Error())
 	}
 	return json.Marshal(content)
+}
+
+// keepSpelling turns the cells that a browser would write differently, such as 01067 or 1.10, into text.
+func keepSpelling(n *yaml.Node) {
+	if tag := n.ShortTag(); tag == "!!int" || tag == "!!float" {
+		if number, err := strconv.ParseFloat(n.Value, 64); err != nil || strconv.FormatFloat(number, 'f', -1, 64) != n.Value {
+			n.Tag = "!!str"
+		}
+	}
+	for _, child := range n.Content {
+		keepSpelling(child)
+	}
 }
 
 // DraftEndpoint returns the endpoint to test, after the checks that a deployment applies to it.

@@ -68,7 +68,9 @@ func (l *Launcher) Examine(ctx context.Context, hosts []string, deployment uint6
 			if e.receive {
 				results[i].Kind = "location"
 			}
-			if results[i].Problem, results[i].Warnings = l.examine(ctx, e); results[i].Problem == "" {
+			found := l.examine(ctx, e)
+			results[i].Problem, results[i].Warnings = found.Problem, found.Warnings
+			if found.Problem == "" {
 				results[i].Problem = l.examineSteps(ctx, e.name, e.steps)
 			}
 		})
@@ -78,17 +80,17 @@ func (l *Launcher) Examine(ctx context.Context, hosts []string, deployment uint6
 }
 
 // ExamineDraft is like Examine for one endpoint that is not deployed.
-func (l *Launcher) ExamineDraft(ctx context.Context, e *config.DraftEndpoint) (problem string, warnings []string, err error) {
+func (l *Launcher) ExamineDraft(ctx context.Context, e *config.DraftEndpoint) (api.DraftTest, error) {
 	select {
 	case l.examining <- struct{}{}:
 	case <-ctx.Done():
-		return "", nil, ctx.Err()
+		return api.DraftTest{}, ctx.Err()
 	}
 	defer func() { <-l.examining }()
 	// The name selects the grants. It is not validated, and a dot would select those of another application.
 	name := appname.Qualify(e.Application, strings.ReplaceAll(e.Name, ".", "-"))
-	problem, warnings = l.examine(ctx, examination{name: name, adapter: e.Adapter, receive: e.Receive, properties: e.Properties, pinned: e.Pinned})
-	return problem, warnings, ctx.Err()
+	found := l.examine(ctx, examination{name: name, adapter: e.Adapter, receive: e.Receive, properties: e.Properties, pinned: e.Pinned})
+	return found, ctx.Err()
 }
 
 func (l *Launcher) awaitDeployment(ctx context.Context, number uint64) (*deployed.Version, error) {
@@ -124,44 +126,47 @@ func examinationsOf(v *deployed.Version, hosts []string) (all []examination) {
 	return all
 }
 
-func (l *Launcher) examine(ctx context.Context, e examination) (problem string, warnings []string) {
+func (l *Launcher) examine(ctx context.Context, e examination) api.DraftTest {
 	if err := l.cfg.Adapters.Load(ctx, adapterinfo.Named(e.adapter)); err != nil {
-		return err.Error(), nil
+		return api.DraftTest{Problem: err.Error()}
 	}
 	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
 	defer cancel()
 	binary, err := l.cfg.Adapters.Choose(e.adapter, e.pinned...)
 	if err != nil {
-		return err.Error(), nil
+		return api.DraftTest{Problem: err.Error()}
 	}
 	if e.replicated || binary.UsesQueueServer(e.receive, e.properties) {
 		if runs, state := l.cfg.QueueServer(); !runs {
-			return state, nil
+			return api.DraftTest{Problem: state}
 		}
 	}
 	confinement := l.confinement(binary, host.Endpoint{Name: e.name, Receive: e.receive, Properties: e.properties})
 	if _, err := confinement.Check(ctx, l.cfg.Resolver); err != nil {
-		return err.Error(), nil
+		return api.DraftTest{Problem: err.Error()}
 	}
 	properties, err := l.properties(ctx, binary, e.name, e.receive, e.properties)
 	if err != nil {
-		return err.Error(), nil
+		return api.DraftTest{Problem: err.Error()}
 	}
 	found, err := handler.Examine(ctx, binary, l.cfg.Env, &adapterpb.ExamineRequest{
 		Endpoint: &adapterpb.Endpoint{Name: e.name, Receive: e.receive, Properties: properties, MaxInFlight: 1},
 	})
 	switch {
 	case errors.Is(err, handler.ErrCannotExamine):
-		return "", []string{"not checked: " + err.Error()}
+		return api.DraftTest{Warnings: []string{"not checked: " + err.Error()}}
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return fmt.Sprintf("no response within %v; check the firewall or the mount on this node", examineTimeout), nil
+		return api.DraftTest{Problem: fmt.Sprintf("no response within %v; check the firewall or the mount on this node", examineTimeout)}
 	case err != nil:
-		return err.Error(), nil
+		return api.DraftTest{Problem: err.Error()}
 	}
+	result := api.DraftTest{Warnings: found.GetWarnings()}
 	for _, step := range found.GetSteps() {
 		if step.GetProblem() != "" {
-			problem = step.GetProblem()
+			result.Problem = step.GetProblem()
+		} else {
+			result.Steps = append(result.Steps, strings.TrimSuffix(step.GetName()+": "+step.GetDetail(), ": "))
 		}
 	}
-	return problem, found.GetWarnings()
+	return result
 }

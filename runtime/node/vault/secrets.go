@@ -22,6 +22,7 @@ var _ api.SecretStore = (*Vault)(nil)
 // Secrets implements api.SecretStore.
 func (v *Vault) Secrets(context.Context) ([]api.Secret, error) {
 	list := []api.Secret{}
+	var sealed [][]byte
 	v.cfg.Deployed.View(func(s *pb.State) {
 		users := v.secretUsers(s)
 		for _, name := range slices.Sorted(maps.Keys(s.GetVault().GetSecrets())) {
@@ -30,8 +31,10 @@ func (v *Vault) Secrets(context.Context) ([]api.Secret, error) {
 			}
 			at := s.GetVault().GetSecrets()[name].GetAtMs()
 			list = append(list, api.Secret{Name: name, Changed: time.UnixMilli(at).UTC(), UsedBy: api.List(users[name])})
+			sealed = append(sealed, s.GetVault().GetSecrets()[name].GetSealed())
 		}
 	})
+	v.addExpiries(list, sealed)
 	return list, nil
 }
 

@@ -73,6 +73,7 @@ type TestDraftReply struct {
 	// Empty if the test passed.
 	Problem       string   `protobuf:"bytes,1,opt,name=problem,proto3" json:"problem,omitempty"`
 	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Steps         []string `protobuf:"bytes,3,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -121,16 +122,24 @@ func (x *TestDraftReply) GetWarnings() []string {
 	return nil
 }
 
+func (x *TestDraftReply) GetSteps() []string {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
 var File_runtime_transport_peerpb_drafts_proto protoreflect.FileDescriptor
 
 const file_runtime_transport_peerpb_drafts_proto_rawDesc = "" +
 	"\n" +
 	"%runtime/transport/peerpb/drafts.proto\x12\x10fairlead.peer.v1\".\n" +
 	"\x10TestDraftRequest\x12\x1a\n" +
-	"\bendpoint\x18\x01 \x01(\fR\bendpoint\"F\n" +
+	"\bendpoint\x18\x01 \x01(\fR\bendpoint\"\\\n" +
 	"\x0eTestDraftReply\x12\x18\n" +
 	"\aproblem\x18\x01 \x01(\tR\aproblem\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings2V\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12\x14\n" +
+	"\x05steps\x18\x03 \x03(\tR\x05steps2V\n" +
 	"\x06Drafts\x12L\n" +
 	"\x04Test\x12\".fairlead.peer.v1.TestDraftRequest\x1a .fairlead.peer.v1.TestDraftReplyB:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
 

@@ -152,7 +152,10 @@ type TrafficSeries struct {
 	// failures, the number of latencies, and their sum and maximum in microseconds.
 	Buckets []uint64 `protobuf:"varint,5,rep,packed,name=buckets,proto3" json:"buckets,omitempty"`
 	// The Unix time of the latest message, in seconds. Older nodes omit it.
-	Latest        uint64 `protobuf:"varint,6,opt,name=latest,proto3" json:"latest,omitempty"`
+	Latest uint64 `protobuf:"varint,6,opt,name=latest,proto3" json:"latest,omitempty"`
+	// Two more numbers for each of the buckets: the failed messages, and the largest backlog. Older
+	// nodes omit them.
+	Outcomes      []uint64 `protobuf:"varint,7,rep,packed,name=outcomes,proto3" json:"outcomes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -229,6 +232,13 @@ func (x *TrafficSeries) GetLatest() uint64 {
 	return 0
 }
 
+func (x *TrafficSeries) GetOutcomes() []uint64 {
+	if x != nil {
+		return x.Outcomes
+	}
+	return nil
+}
+
 var File_runtime_transport_peerpb_traffic_proto protoreflect.FileDescriptor
 
 const file_runtime_transport_peerpb_traffic_proto_rawDesc = "" +
@@ -240,14 +250,15 @@ const file_runtime_transport_peerpb_traffic_proto_rawDesc = "" +
 	"\fTrafficBatch\x127\n" +
 	"\x06series\x18\x01 \x03(\v2\x1f.fairlead.peer.v1.TrafficSeriesR\x06series\x123\n" +
 	"\x04next\x18\x02 \x01(\v2\x1f.fairlead.peer.v1.TrafficCursorR\x04next\x12\x16\n" +
-	"\x06writer\x18\x03 \x01(\x04R\x06writer\"\x9b\x01\n" +
+	"\x06writer\x18\x03 \x01(\x04R\x06writer\"\xb7\x01\n" +
 	"\rTrafficSeries\x12\x16\n" +
 	"\x06writer\x18\x01 \x01(\x06R\x06writer\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x12\n" +
 	"\x04port\x18\x03 \x01(\tR\x04port\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\x04R\x05total\x12\x18\n" +
 	"\abuckets\x18\x05 \x03(\x04R\abuckets\x12\x16\n" +
-	"\x06latest\x18\x06 \x01(\x04R\x06latest2W\n" +
+	"\x06latest\x18\x06 \x01(\x04R\x06latest\x12\x1a\n" +
+	"\boutcomes\x18\a \x03(\x04R\boutcomes2W\n" +
 	"\aTraffic\x12L\n" +
 	"\aChanges\x12\x1f.fairlead.peer.v1.TrafficCursor\x1a\x1e.fairlead.peer.v1.TrafficBatch0\x01B:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
 

@@ -43,6 +43,14 @@ export async function call(path, body, signal) {
 export const prose = (text) =>
   text.split(/`(fairlead [^`]+|[a-z_.]+: [^`]+)`/).map((part, i) => (i % 2 ? Object.assign(document.createElement("code"), { textContent: part }) : part)).filter(Boolean);
 
+// describeTest summarizes the reply of a connection test. It lists the steps, which say what was not checked.
+export function describeTest({ node, problem, steps = [], warnings = [] }) {
+  const details = [problem, ...warnings, ...steps].filter(Boolean);
+  if (problem) return { level: "critical", title: `The test failed on ${node}.`, details };
+  const title = `The test found no error on ${node}${warnings.length > 0 ? ", but has warnings" : ""}. Nothing was received or sent.`;
+  return { level: warnings.length > 0 ? "warning" : "ok", title, details };
+}
+
 const notice = document.querySelector("#notice");
 let clearing = null;
 

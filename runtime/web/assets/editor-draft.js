@@ -82,9 +82,12 @@ export function parseFinding(finding, fileName) {
 // errorsIn returns a file's validation errors. Other failures are left for the review to show.
 export const errorsIn = (file) => preview(file).then(() => [], (failure) => (failure.problem?.findings ? findingsOf(failure, file.name) : []));
 
+// entryOf returns the path of the entry, or the table's row, that a path leads into.
+const entryOf = (path) => path.slice(0, path[0] === "tables" ? 4 : 2);
+
 // save makes a file the draft. before is the content that the changes were applied to.
 export function save(file, changes, before) {
-  const entries = changes?.map(({ path }) => [path.slice(0, 2), valueAt(before, path.slice(0, 2)) ?? null]);
+  const entries = changes?.map(({ path }) => [entryOf(path), valueAt(before, entryOf(path)) ?? null]);
   if (file.source === draft.source) return;
   draft = { ...draft, name: file.name, source: file.source, steps: changes && draft.steps ? [...draft.steps, { changes, entries }] : null };
   store();

@@ -1,5 +1,5 @@
 // The page that creates, changes or deletes one location, port, route or host.
-import { call } from "./api.js";
+import { call, describeTest } from "./api.js";
 import { apiPath, application, banner, bullets, button, card, element, inApplication, leave, link, plural, show, task, tools, workspace, yamlEditor } from "./editor-dom.js";
 import { draft, edit, errorsIn, findingsOf, notes, save, storeSecret, test, valueAt } from "./editor-draft.js";
 import { allFields, changesBetween, clearErrors, field, place } from "./editor-fields.js";
@@ -22,10 +22,10 @@ function whyNoForm(entry, content) {
   if ([entry, entry?.endpoint].some((value) => typeof value === "string")) return ["The form cannot show settings that come from one variable. ", "To change the variable, edit the whole file."];
   if (!content.tables || !usesTable(entry)) return undefined;
   const title = entry.for_each ? `This entry is repeated for each row of table ${entry.for_each}, so a change applies to all of them. ` : "The form cannot show a list that is repeated for the rows of a table. ";
-  return [title, "To change a row, ", element("a", { href: "/edit/file" }, "edit the whole file"), "."];
+  return [title, "To change one row, choose it ", element("a", { href: "/edit#tables" }, "in the draft"), "."];
 }
 
-class EntryPage {
+export class EntryPage {
   // earlier has the changes from before the last switch between form and YAML, with paths below the entry.
   earlier = [];
   body = element("div");
@@ -50,10 +50,11 @@ class EntryPage {
     tools.append(element("span", { class: "tabs switch", role: "group", "aria-label": "View" }, this.switches));
     const submit = element("div", { class: "actions submit" },
       element("button", { class: "primary" }, "Save to draft"),
-      kind.side && button("Test connection", task(() => this.test())),
+      (kind.side || kind.section === "tables") && button("Test connection", task(() => this.test())),
       link("Cancel", "/edit"),
       !this.isNew && file === this.original && button("Delete", task(() => this.remove()), { class: "danger" }));
     this.node = element("form", { novalidate: true, onsubmit: task(() => this.save()) }, this.body, this.outcome, submit);
+    this.body.addEventListener("input", () => this.outcome.querySelector(".tested")?.remove());
     workspace.append(...notes().map((note) => element("p", { class: "banner warning" }, note)), this.node);
     this.draw("Form", file);
   }
@@ -71,14 +72,16 @@ class EntryPage {
     this.yaml = view === "YAML" && yamlEditor(`YAML of the ${kind.noun}`, file.entry);
     const name = () => (this.name ? [card("General", element("div", { class: "form" }, this.name.node))] : []);
     this.body.replaceChildren(...(this.form ? this.form.nodes : [...name(), card("YAML", this.yaml.node)]));
-    this.outcome.replaceChildren(...(noForm ? [banner("off", ...noForm)] : []));
+    if (noForm) this.body.prepend(banner("off", ...noForm));
+    this.outcome.replaceChildren();
+    this.switches[0].parentNode.hidden = Boolean(noForm) && this.earlier.length === 0;
     this.switches.forEach((b) => (b.ariaPressed = String(b.textContent === view)));
   }
 
   // ownChanges returns all changes to the entry. It first stores the secrets that were entered.
   async ownChanges() {
     if (this.yaml) return this.yaml.changed() ? [...this.earlier, { path: [], yaml: this.yaml.read() }] : this.earlier;
-    for (const f of allFields(this.form)) await f.storeSecret?.((property, value) => storeSecret(`${application === "default" ? "" : application + "."}${this.path()[1]}.${property}`, value));
+    for (const f of allFields(this.form)) await f.storeSecret?.((property, value) => storeSecret(`${application === "default" ? "" : application + "."}${this.path().at(-1)}.${property}`, value));
     return [...this.earlier, ...changesBetween(this.entry, this.form.read() ?? {})];
   }
 
@@ -90,7 +93,7 @@ class EntryPage {
     if (this.kind.section === "hosts") changes.unshift(...implied);
     try {
       let file = await edit(draft, changes, this.path());
-      const host = valueAt(file.content, [...this.path(), "host"]);
+      const host = this.hostOf(file.content);
       if (typeof host === "string" && validName.test(host) && valueAt(file.content, ["hosts", host]) === undefined) {
         changes.unshift(...implied, { path: ["hosts", host], value: { clustered: true } });
         file = await edit(draft, changes, this.path());
@@ -100,6 +103,10 @@ class EntryPage {
       const findings = findingsOf(failure, "entry");
       show(this.outcome, banner("critical", "This change cannot be applied.", bullets(this.yaml ? this.yaml.mark(findings) : findings.map((f) => f.text))));
     }
+  }
+
+  hostOf(content) {
+    return valueAt(content, [...this.path(), "host"]);
   }
 
   async switchTo(view) {
@@ -167,17 +174,26 @@ class EntryPage {
   async test() {
     const applied = this.checkInput() && (await this.apply());
     if (!applied) return;
-    if (valueAt(applied.file.content, [...this.path(), "for_each"])) return show(this.outcome, banner("off", "The console cannot test an entry that is repeated. ", "Run `fairlead validate --live`."));
     show(this.outcome, banner("off", "Connecting…"));
+    const results = [];
     try {
-      const { node, problem, warnings } = await test(applied.file, this.kind.noun, this.path()[1]);
-      const level = problem ? "critical" : warnings ? "warning" : "ok";
-      const title = problem ? `The test failed on ${node}. ` : `The test passed on ${node}${warnings ? ", with warnings" : ""}. `;
-      show(this.outcome, banner(level, title, problem ?? "Nothing was received or sent.", bullets(warnings)));
+      for (const [noun, name] of this.tested(applied.file.content)) {
+        const { level, title, details } = describeTest(await test(applied.file, noun, name));
+        results.push(banner(level, `${noun} ${name}: ${title}`.replace(/^./, (c) => c.toUpperCase()), bullets(details)));
+      }
     } catch (failure) {
       this.outcome.replaceChildren();
-      this.showErrors(findingsOf(failure, applied.file.name), applied.file);
+      return this.showErrors(findingsOf(failure, applied.file.name), applied.file);
     }
+    if (results.length === 0) results.push(banner("off", "No location or port is repeated for this table."));
+    show(this.outcome, element("div", { class: "tested", tabindex: -1 }, results));
+  }
+
+  // tested returns the noun and name of each endpoint to test. A repeated entry is tested for its first row.
+  tested(content) {
+    const table = valueAt(content, [...this.path(), "for_each"]);
+    const [row] = Object.keys(valueAt(content, ["tables", table, "rows"]) ?? {});
+    return [[this.kind.noun, [this.path()[1], row].filter(Boolean).join("-")]];
   }
 
   async remove() {

@@ -77,7 +77,8 @@ function parse(schema, text) {
   if (schema.type === "string") return text;
   try {
     const value = JSON.parse(text);
-    const isExact = typeof value !== "number" || Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+    // Without a type, 1.10 may be a version or an identifier.
+    const isExact = typeof value !== "number" || (Math.abs(value) <= Number.MAX_SAFE_INTEGER && (schema.type || String(value) === text));
     return isExact && (typeof value === "object" || ![schema.type].flat().includes("string")) ? value : text;
   } catch {
     return text;

@@ -31,6 +31,15 @@ function entries([name, kind], content) {
     links.length > 0 ? element("div", { class: "entries scroll short" }, links) : element("p", { class: "dim" }, "None"));
 }
 
+// rowsOf lists the rows of one of the draft's tables, with links to their forms.
+function rowsOf([name, table]) {
+  const address = "/edit/tables/" + encodeURIComponent(name);
+  const links = Object.keys(table?.rows ?? {}).map((key) => link(key, `${address}?row=${encodeURIComponent(key)}`));
+  return element("section", { class: "card" },
+    element("div", { class: "heading" }, element("h2", {}, "Table " + name), link("New row", address)),
+    element("div", { class: "entries scroll short" }, links));
+}
+
 // withRemedy adds a link to the form in which a finding can be fixed.
 function withRemedy({ text }, content) {
   const [, section, key, index, to] = text.match(/^(\w+)(?:\.([\w-]+)|\[(\d+)\])(?:\.to\[(\d+)\])?/) ?? [];
@@ -136,5 +145,6 @@ export async function reviewPage() {
     ...notes().map((note) => element("p", { class: "banner warning" }, note)),
     summary,
     ...storedFiles(),
+    element("div", { id: "tables" }, Object.entries(content.tables ?? {}).map(rowsOf)),
     element("div", { class: "columns" }, Object.entries(kinds).map((kind) => entries(kind, content))));
 }

@@ -2,6 +2,7 @@
 import { application, banner, bullets, button, card, element, leave, link, plural, show, task, tools, workspace, yamlEditor } from "./editor-dom.js";
 import { deployed, download, draft, edit, errorsIn, findingsOf, isEdited, kinds, load, save } from "./editor-draft.js";
 import { entryPage } from "./editor-entry.js";
+import { rowPage } from "./editor-row.js";
 import { reviewPage } from "./editor-review.js";
 
 function filePage() {
@@ -36,6 +37,7 @@ try {
   await load();
   const isChosen = application !== "default" || new URLSearchParams(location.search).has("application");
   if (!isChosen && deployed.version === 0 && !isEdited()) document.querySelector("#choose-application").hidden = false;
+  else if (kind === "tables") await rowPage(name, new URLSearchParams(location.search).get("row") ?? "");
   else await (kind === "" ? reviewPage() : kind === "file" ? filePage() : entryPage(kinds[kind], name, JSON.parse(schema)));
 } catch (failure) {
   if ([401, 403].includes(failure.problem?.status)) document.querySelector("#sign-in-first").hidden = false;

@@ -7,6 +7,8 @@
 //   data-ask       a question to confirm first; {target} stands for the choice in the form's select that has
 //                  an ID and data-target, or for that attribute's value if the choice is empty; {messages}
 //                  counts the selected messages
+//   data-ask-for   names, separated by spaces; the question is asked only if the field "name" has one of them
+//   data-preview   a dry run comes first, and its differences, effects and warnings are added to the question
 //   data-result    text to show in the form's output; {NAME} stands for the reply's field NAME
 //   data-download  the name under which to save the reply
 import { call, report } from "./api.js";
@@ -47,7 +49,9 @@ function summarize(reply) {
   const skipped = reply?.skipped ?? [];
   let result = reply?.done > 1 ? `Done for ${reply.done} messages.` : "Done.";
   if (skipped.length > 0) result = `Done for ${reply.done}, skipped ${skipped.length}: ${skipped[0].reason}.`;
-  if (reply?.done && reply.warnings) return [`${result} Warning: ${reply.warnings.join(". Also, ")}.`, true];
+  const isDeployment = reply?.differences !== undefined;
+  const warnings = (isDeployment ? reply.pending : reply?.warnings) ?? []; // a rollback's preview has shown its warnings
+  if (warnings.length > 0) return [`${result} Warning: ${warnings.join(". Also, ")}.`, true];
   return [result, skipped.length > 0 && reply.done === 0];
 }
 
@@ -63,20 +67,37 @@ async function download(response, name) {
   URL.revokeObjectURL(href);
 }
 
+// questionOf returns the question that the user must confirm before a command, if any.
+function questionOf(source, body) {
+  const { ask, askFor } = source.dataset;
+  const name = source.elements?.name?.value;
+  if (!ask || askFor?.split(" ").includes(name) === false) return undefined;
+  const target = source.querySelector("select[data-target]");
+  const messages = body.ids?.length === 1 ? "1 message" : `${body.ids?.length} messages`;
+  const values = { target: target?.value || target?.dataset.target, messages, name };
+  return ask.replace(/\{(target|messages|name)\}/g, (_, key) => values[key]);
+}
+
+async function previewOf(path, body) {
+  const { effects, warnings, differences } = await (await call(path, { ...body, dry_run: true })).json();
+  return ["", "", ...effects, ...warnings, ...differences].join("\n");
+}
+
 async function send(source, button) {
   const [path, body] = requestOf(source);
   if (body.ids?.length === 0) return report("Select at least one message.", true);
-  const target = source.querySelector("select[data-target]");
-  const messages = body.ids?.length === 1 ? "1 message" : `${body.ids?.length} messages`;
-  const values = { target: target?.value || target?.dataset.target, messages };
-  const question = source.dataset.ask?.replace(/\{(target|messages)\}/g, (_, name) => values[name]);
-  if (question && !confirm(question)) return;
+  const output = source.dataset.result && source.querySelector("output");
   button.disabled = true;
   try {
+    let question = questionOf(source, body);
+    if ("preview" in source.dataset) question += await previewOf(path, body);
+    if (question && !confirm(question)) return;
+    if (output) output.value = ""; // an earlier result must not pass for this command's
     const response = await call(path, body);
     const reply = source.dataset.download ? await download(response, source.dataset.download) : await response.json();
     source.reset?.();
-    if (source.dataset.result) source.querySelector("output").value = fill(source.dataset.result, reply);
+    if (output) output.value = fill(source.dataset.result, reply);
+    if (output) output.dataset.name = reply.name;
     chosen().forEach((box) => (box.checked = false));
     report(...summarize(reply));
   } catch (failure) {
@@ -101,6 +122,12 @@ document.addEventListener("submit", (event) => {
   if (!event.target.dataset.post) return;
   event.preventDefault();
   send(event.target, event.target.querySelector("button"));
+});
+document.addEventListener("keydown", (event) => {
+  const isShortcut = event.key === "/" && !event.ctrlKey && !event.metaKey && !event.altKey;
+  if (!isShortcut || event.target.closest("input, textarea, select, dialog")) return;
+  event.preventDefault();
+  document.querySelector("header [type=search]").focus();
 });
 const more = document.querySelector("#more");
 more.addEventListener("click", () => (more.ariaExpanded = String(more.ariaExpanded !== "true")));

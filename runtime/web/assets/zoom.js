@@ -1,4 +1,4 @@
-// Dragging across a chart shows that range of time.
+// Dragging across a chart shows that range of time, and clicking a bar opens its messages.
 const minimumDrag = 8; // in pixels
 
 const highlight = document.createElementNS("http://www.w3.org/2000/svg", "rect");
@@ -32,7 +32,12 @@ document.addEventListener("pointerup", (event) => {
   if (drag && Math.abs(event.clientX - drag.x) >= minimumDrag) {
     const { start, length } = drag.chart.dataset;
     const [from, until] = selected(event).map((fraction) => new Date(Number(start) + fraction * length).toISOString());
-    location.assign(`?${new URLSearchParams({ from, until })}#traffic`);
+    const query = new URLSearchParams(location.search);
+    query.set("from", from);
+    query.set("until", until);
+    location.assign(`?${query}#traffic`);
+  } else if (drag && event.target.dataset.href) {
+    location.assign(event.target.dataset.href);
   }
   endDrag();
 });

@@ -290,6 +290,7 @@ func (quietLocation) IsRemovalDeferred(string) bool                      { retur
 func (quietLocation) Removed(string, uint64)                             {}
 func (quietLocation) Received(string, int64)                             {}
 func (quietLocation) Completed(string, time.Duration)                    {}
+func (quietLocation) MessageFailed(string)                               {}
 func (quietLocation) LocationFailed(string)                              {}
 func (quietLocation) Sent(string, string, int64, time.Duration)          {}
 func (quietLocation) PortFailed(string)                                  {}

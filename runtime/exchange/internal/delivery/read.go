@@ -243,7 +243,7 @@ func (d *Delivery) handleReadError(ctx context.Context, err error) error {
 			return d.suspendFor(ctx, because(reasons.Unreadable, fmt.Sprintf("reading the item failed %d times: %s", n, a.Text)))
 		}
 	}
-	d.recorder.countFailed()
+	d.recorder.countFailedRead()
 	if a.Kind == adapterpb.Error_BUSY { // for example, its writer still has it locked
 		return fmt.Errorf("read: %w", err)
 	}

@@ -79,7 +79,7 @@ func (rec *recorder) key() string { return rec.item.GetKey() }
 func (rec *recorder) log() *slog.Logger {
 	return rec.to.Log.With("item", rec.name(), "message", rec.id)
 }
-func (rec *recorder) countFailed() { rec.to.Traffic.LocationFailed(rec.to.Record) }
+func (rec *recorder) countFailed() { rec.to.Traffic.MessageFailed(rec.to.Record) }
 
 // name returns the name by which users know the message. A result without a file name has that of its item.
 func (rec *recorder) name() string {

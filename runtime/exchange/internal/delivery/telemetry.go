@@ -21,8 +21,10 @@ type TrafficRecorder interface {
 	Received(record string, size int64)
 	// Completed records the time from picking a message up until its last port had it.
 	Completed(record string, latency time.Duration)
-	// LocationFailed counts a failed read or a suspension.
+	// LocationFailed counts a failed read.
 	LocationFailed(record string)
+	// MessageFailed counts a message that is suspended, refused, or sent to a failed_to port.
+	MessageFailed(record string)
 	// Sent counts a message that has arrived at a port.
 	Sent(record, port string, size int64, latency time.Duration)
 	// PortFailed counts a failed attempt.
@@ -58,6 +60,8 @@ func (rec *recorder) countCompleted() {
 		rec.to.Traffic.Completed(rec.to.Record, time.Since(rec.pickedUp))
 	}
 }
+
+func (rec *recorder) countFailedRead() { rec.to.Traffic.LocationFailed(rec.to.Record) }
 
 func (s *portSend) countSent() {
 	if s.state == dropped {

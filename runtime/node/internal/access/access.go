@@ -43,6 +43,7 @@ type Source interface {
 	api.Workbench
 	SaveWorkbench(ctx context.Context, r apitypes.WorkbenchSaveRequest) (*apitypes.WorkbenchSaved, error)
 	BatchesIn(ctx context.Context, applications api.ApplicationSet, port string) (*apitypes.BatchList, error)
+	OverviewIn(ctx context.Context, applications api.ApplicationSet, f apitypes.OverviewFilter) (*apitypes.Overview, error)
 	GrantedTo(applications ...string) grants.Set
 }
 

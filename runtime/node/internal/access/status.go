@@ -80,6 +80,11 @@ func (f *Filter) TrafficSummary(ctx context.Context) (*api.TrafficSummary, error
 	}, nil
 }
 
+// Overview implements api.OverviewReader.
+func (f *Filter) Overview(ctx context.Context, filter apitypes.OverviewFilter) (*apitypes.Overview, error) {
+	return f.source.OverviewIn(ctx, visible(ctx), filter)
+}
+
 // LocationTraffic implements api.TrafficReader.
 func (f *Filter) LocationTraffic(ctx context.Context, name, period string) (*api.Traffic, error) {
 	if err := api.Require(ctx, appname.View, appname.Of(name)); err != nil {
