@@ -19,11 +19,11 @@ BASE     ?= HEAD
 COUNT    ?= 3
 
 GOTESTSUM_VERSION  := v1.13.0
-GOLANGCI_LINT      := v2.15.0
+GOLANGCI_LINT      := v2.16.0
 PROTOC_GEN_GO      := v1.36.12
 PROTOC_GEN_GO_GRPC := v1.6.2
-VTPROTOBUF         := v0.6.1-0.20240319094008-0393e58bdf10
-NFPM               := v2.48.0
+VTPROTOBUF         := v0.6.1
+NFPM               := v2.49.2
 GOVULNCHECK        := v1.11.0
 
 # Static binaries without the build machine's paths or gRPC's trace pages (a third of each adapter).

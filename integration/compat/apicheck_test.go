@@ -90,7 +90,7 @@ func recordModule(t *testing.T, apicheck string, sources map[string]string) stri
 // writeModule creates the module m from one source file per directory.
 func writeModule(t *testing.T, sources map[string]string) string {
 	t.Helper()
-	root, files := t.TempDir(), fstest.MapFS{"go.mod": {Data: []byte("module m\ngo 1.26\n")}}
+	root, files := t.TempDir(), fstest.MapFS{"go.mod": {Data: []byte("module m\ngo 1.27\n")}}
 	for dir, source := range sources {
 		files[dir+"/source.go"] = &fstest.MapFile{Data: []byte(source)}
 	}

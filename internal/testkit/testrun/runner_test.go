@@ -36,7 +36,7 @@ func read(t *testing.T, file string) string {
 func module(t *testing.T, files map[string]string) packages {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	files["go.mod"] = "module sample\n\ngo 1.26\n"
+	files["go.mod"] = "module sample\n\ngo 1.27\n"
 	for name, content := range files {
 		must(t, os.MkdirAll(filepath.Dir(name), 0o700))
 		must(t, os.WriteFile(name, []byte(content), 0o600))
