@@ -25,7 +25,7 @@ jobs:
       - name: Install base packages
         run: |
           apt-get -qq update
-          apt-get -qq install -y --no-install-recommends bzip2 ca-certificates curl git openssl procps python3
+          apt-get -qq install -y --no-install-recommends bzip2 ca-certificates curl git maven openssl procps python3
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
@@ -34,6 +34,13 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/product"
+	"github.com/fairlead-io/fairlead/internal/testkit/pythonenv"
 )
 
 // newProject writes a project that uses this checkout.
@@ -79,10 +80,7 @@ func TestGeneratedPythonAdaptersPassConformance(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs the conformance kit on four Python adapters")
 	}
-	const interpreter = "/usr/bin/python3"
-	if out, err := exec.Command(interpreter, "-c", "import grpc, google.protobuf").CombinedOutput(); err != nil {
-		t.Skipf("%s has no grpcio (Debian: python3-grpcio; `make servers` installs it): %v: %s", interpreter, err, out)
-	}
+	interpreter := pythonenv.Interpreter(t)
 	for _, kind := range sortedKinds() { // not in parallel: each run already starts several processes
 		t.Run(kind, func(t *testing.T) {
 			dir := newProject(t, "python", kind)
@@ -114,7 +112,7 @@ func TestPythonProjectExplainsMissingPrerequisites(t *testing.T) {
 	}
 	dir := newProject(t, "python", "sink")
 	for python, want := range map[string]string{
-		"false": "apt install python3-grpcio",
+		"false": "pip install grpcio protobuf",
 		`sh -c 'test "$$1" != "import fairlead_sdk"'`: "make sdk",
 	} {
 		out, err := exec.CommandContext(t.Context(), "make", "-C", dir, "build", "PYTHON="+python).CombinedOutput()

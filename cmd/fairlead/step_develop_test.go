@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 	"time"
-)
 
-const debianPython = "/usr/bin/python3"
+	"github.com/fairlead-io/fairlead/internal/testkit/pythonenv"
+)
 
 // newStepProject generates and builds the step "tidy", and returns its directory and binary.
 func newStepProject(t *testing.T, language string) (dir, binary string) {
@@ -17,8 +17,9 @@ func newStepProject(t *testing.T, language string) (dir, binary string) {
 	if testing.Short() {
 		t.Skip("slow: builds a project")
 	}
-	if language == "python" && exec.Command(debianPython, "-c", "import grpc, google.protobuf").Run() != nil {
-		t.Skipf("%s has no grpcio (Debian: python3-grpcio; `make servers` installs it)", debianPython)
+	build := []string{"build"}
+	if language == "python" {
+		build = append(build, "PYTHON="+pythonenv.Interpreter(t))
 	}
 	root, dir := must2(filepath.Abs("../..")), filepath.Join(t.TempDir(), "project")
 	if r := fairlead(t, "step", "new", "tidy", "--language", language, "--dir", dir, "--sdk", root); r.code != 0 {
@@ -26,7 +27,7 @@ func newStepProject(t *testing.T, language string) (dir, binary string) {
 	}
 	// Reuse this repository's checksums, so that the test needs no network.
 	write(t, filepath.Join(dir, "go.sum"), string(must2(os.ReadFile(filepath.Join(root, "go.sum")))))
-	inProject(t, dir, "make", "build", "PYTHON="+debianPython)
+	inProject(t, dir, "make", build...)
 	return dir, filepath.Join(dir, "adapters", "fairlead-adapter-tidy")
 }
 
@@ -77,10 +78,10 @@ func TestGeneratedPythonStep(t *testing.T) {
 	// Only real processes show that a result depends on the process.
 	source := filepath.Join(dir, "step.py")
 	write(t, source, strings.Replace(string(must2(os.ReadFile(source))), "str(removed)", `str(__import__("os").getpid())`, 1))
-	inProject(t, dir, "make", "build", "PYTHON="+debianPython)
+	inProject(t, dir, "make", "build", "PYTHON="+pythonenv.Interpreter(t))
 	stepCheck(t, 1, "FAILED  tidy: repeats its result in a new process", binary, filepath.Join(dir, "case.yaml"), "new process")
 
 	sdk, example := must2(filepath.Abs("../../sdk/python")), filepath.Join(dir, "fairlead-adapter-records")
-	inProject(t, sdk, debianPython, "-B", "-m", "fairlead_sdk", "examples/records.py", "-o", example)
+	inProject(t, sdk, pythonenv.Interpreter(t), "-B", "-m", "fairlead_sdk", "examples/records.py", "-o", example)
 	stepCheck(t, 0, "1 check, 0 failed", example, filepath.Join(sdk, "examples", "records.yaml"), "accepts")
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/pythonenv"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
@@ -19,10 +20,7 @@ import (
 // step, and the adapter's processes at the steps that involve them. It does not run beside
 // the other tests, whose nodes would leave Python too little CPU to start in time.
 func TestPythonAdapterDeliversOnceAcrossCrashes(t *testing.T) {
-	const interpreter = "/usr/bin/python3"
-	if out, err := exec.Command(interpreter, "-c", "import grpc, google.protobuf").CombinedOutput(); err != nil {
-		t.Skipf("%s has no grpcio (Debian: python3-grpcio; `make servers` installs it): %v: %s", interpreter, err, out)
-	}
+	interpreter := pythonenv.Interpreter(t)
 	w := newWorld(t)
 	install := func(t *testing.T, name string) *campaign {
 		c := between(t, w.source(t, python, name), w.destination(t, python, name))

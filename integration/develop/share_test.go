@@ -14,6 +14,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/pythonenv"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
@@ -43,8 +44,8 @@ func TestClonedProjectWorksByItsReadme(t *testing.T) {
 	}
 	for _, language := range []string{"go", "python"} {
 		t.Run(language, func(t *testing.T) {
-			if language == "python" && exec.Command("/usr/bin/python3", "-c", "import grpc").Run() != nil {
-				t.Skip("needs python3-grpcio, which `make servers` installs")
+			if language == "python" {
+				t.Setenv("PYTHON", pythonenv.Interpreter(t))
 			}
 			p := newProject(t)
 			root, err := filepath.Abs("../..")

@@ -1,6 +1,5 @@
 // Package python tests adapters that are not written in Go: the sdk/python example, packaged as
 // a single executable, and a Ruby adapter written from docs/protocol.md alone.
 //
-// Run `make` to build the node, and `make servers` to install Debian's python3-grpcio and
-// ruby-grpc.
+// Run `make` to build the node, and `make servers` to install gRPC for both languages.
 package python

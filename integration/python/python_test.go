@@ -13,11 +13,10 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/pythonenv"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
-
-const interpreter = "/usr/bin/python3"
 
 // sdk returns the folder of the Python package, and skips the test where it cannot run.
 func sdk(t *testing.T) string {
@@ -25,9 +24,7 @@ func sdk(t *testing.T) string {
 	if testing.Short() {
 		t.Skip("runs Python")
 	}
-	if out, err := exec.Command(interpreter, "-c", "import grpc, google.protobuf").CombinedOutput(); err != nil {
-		t.Skipf("%s has no grpcio (Debian: python3-grpcio; `make servers` installs it): %v: %s", interpreter, err, out)
-	}
+	pythonenv.Interpreter(t)
 	dir, err := filepath.Abs("../../sdk/python")
 	if err != nil {
 		t.Fatal(err)
@@ -38,7 +35,7 @@ func sdk(t *testing.T) string {
 // python runs a module in the package's folder.
 func python(t *testing.T, dir string, args ...string) {
 	t.Helper()
-	run(t, dir, interpreter, args...)
+	run(t, dir, pythonenv.Interpreter(t), args...)
 }
 
 func run(t *testing.T, dir, program string, args ...string) {

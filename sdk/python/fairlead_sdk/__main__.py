@@ -13,6 +13,7 @@ import os
 import pathlib
 import shutil
 import stat
+import sys
 import tempfile
 import zipfile
 
@@ -63,7 +64,7 @@ def main() -> None:
     parser.add_argument("main", type=pathlib.Path, help="the adapter's main file, which calls fairlead_sdk.serve")
     parser.add_argument("modules", type=pathlib.Path, nargs="*", help="other modules and packages to include")
     parser.add_argument("-o", "--output", type=pathlib.Path, required=True, help="output file: fairlead-adapter-NAME")
-    parser.add_argument("--python", default="/usr/bin/python3", help="interpreter with grpcio and protobuf installed")
+    parser.add_argument("--python", default=sys.executable, help="the nodes' interpreter (default: this one)")
     args = parser.parse_args()
     if not args.output.name.startswith("fairlead-adapter-"):
         parser.error("the output file must be named fairlead-adapter-NAME, where NAME is the adapter's name")
