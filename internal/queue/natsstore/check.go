@@ -103,7 +103,11 @@ func (d Dir) checkConfig(dir, owner string) []Damage {
 	if err != nil || string(sum) == hex.EncodeToString(checksum(owner, config)) {
 		return nil
 	}
-	if json.Valid(config) && modified(configFile).After(modified(sumFile)) { // a crash between the two writes
+	staged, _ := os.ReadFile(configFile + ".new")
+	if len(staged) > 0 && string(sum) == hex.EncodeToString(checksum(owner, staged)) { // NATS completes the change
+		return nil
+	}
+	if json.Valid(config) && modified(configFile).After(modified(sumFile)) { // a crash between two writes, before NATS 2.15.4
 		return nil
 	}
 	return []Damage{d.DamageAt(configFile, "does not match its checksum")}

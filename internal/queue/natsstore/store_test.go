@@ -20,7 +20,7 @@ import (
 )
 
 // reviewedVersion is the version of the library whose source was compared with this package.
-const reviewedVersion = "v2.15.2"
+const reviewedVersion = "v2.15.4"
 
 func TestLibraryVersionWasReviewed(t *testing.T) {
 	got := released.Run(t, "", "go", "list", "-m", "-f", "{{.Version}}{{with .Replace}} => {{.}}{{end}}", "github.com/nats-io/nats-server/v2")
