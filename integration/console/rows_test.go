@@ -85,7 +85,7 @@ func showsTheDay(u user, n *node) {
 }
 
 func showsEachRow(u user, n *node) {
-	u.Open(n.url + "/tables")
+	u.Open(n.url + "/tables/partners")
 	u.sees("30 rows, 1 failing, 28 silent")
 	u.inspect("rows")
 	if order := u.Run(`[0, 1, 29].map((i) => document.querySelectorAll(".dense tbody th")[i].textContent.trim()).join()`); order != "acme,p00,zeta" {
@@ -140,7 +140,10 @@ func editsOneRow(u user, n *node, source string) string {
 	u.click("Apply my edits to version 2")
 	u.click("Deploy version 3")
 	u.sees("Version 3 is deployed")
-	source = strings.NewReplacer("<b>Zeta</b>", "<i>Zeta</i>", "      p27: {zip: 20027, title: Idle}\n", "      new:\n        zip: \"00501\"\n        title: New\n").Replace(source)
+	source = strings.NewReplacer(
+		`"<b>Zeta</b>"`, "<i>Zeta</i>",
+		"      p27: {zip: 20027, title: Idle}\n", "      new:\n        title: New\n        zip: \"00501\"\n",
+	).Replace(source)
 	n.runs(source)
 	return source
 }

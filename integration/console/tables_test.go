@@ -65,7 +65,7 @@ func TestTablesInTheConsole(t *testing.T) {
 	u.inspect("tables-edit")
 	u.fill("textarea", strings.Replace(u.Run(`document.querySelector("textarea").value`).(string), "${row}-", "${row}_", 1))
 	u.click("Save to draft")
-	u.sees("send ports out-* (all 3): endpoint.name")
+	u.sees("send port out-north: endpoint.name")
 	u.click("Deploy version 2")
 	u.sees("Version 2 is deployed")
 	source = strings.Replace(source, "${row}-", "${row}_", 1)
