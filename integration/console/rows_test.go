@@ -154,7 +154,7 @@ func previewsARollback(u user, n *node, source string) {
 	source = strings.Replace(source, "every: 1s", "every: 2s", 1)
 	n.mustDeploy(source)
 	u.click("Roll back")
-	u.sees("current deployment is 4")
+	u.sees("now at deployment 4, which you have not reviewed")
 	n.runs(source)
 
 	u.Open(n.url + "/deployments")
