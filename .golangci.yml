@@ -1,4 +1,4 @@
-# golangci-lint 2.15.0. Each rule's message explains why it exists.
+# golangci-lint 2.16.0. Each rule's message explains why it exists.
 version: "2"
 
 run:
