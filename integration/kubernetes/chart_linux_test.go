@@ -145,9 +145,9 @@ func TestLint(t *testing.T) {
 
 func TestInvalidValuesAreRefused(t *testing.T) {
 	for value, want := range map[string]string{
-		`replicas=2`:                           "replicas",
-		`replicaCount=5`:                       "replicaCount",
-		`listeners=[{"name":"a","port":8080}]`: "host",
+		`replicas=2`:                                      "replicas",
+		`replicaCount=5`:                                  "replicaCount",
+		`listeners=[{"name":"a","port":8080}]`:            "host",
 		`listeners=[{"name":"a","host":"h","port":7948}]`: "port 7948 is used",
 	} {
 		_, err := output(command(helm(t), "template", "edi", chartDir, "--set-json", value))

@@ -36,7 +36,7 @@ func OpenIdentity(dataDir, passphrase string) (*Identity, error) {
 	path := filepath.Join(dataDir, identityFile)
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		x, err := age.GenerateX25519Identity()
+		x, err := age.GenerateX25519Identity() //nolint:staticcheck // stored keys are X25519, and nodes of 0.8.0 can use no others
 		if err != nil {
 			return nil, fmt.Errorf("generate the node's identity: %w", err)
 		}

@@ -22,7 +22,7 @@ type Key struct{ identity *age.X25519Identity }
 
 // NewKey generates a random key.
 func NewKey() (*Key, error) {
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //nolint:staticcheck // stored keys are X25519, and nodes of 0.8.0 can use no others
 	if err != nil {
 		return nil, fmt.Errorf("generate the cluster's key: %w", err)
 	}
@@ -75,7 +75,7 @@ func Seal(recipient, name, value string) ([]byte, error) {
 }
 
 func encrypt(recipient string, text []byte) ([]byte, error) {
-	to, err := age.ParseX25519Recipient(recipient)
+	to, err := age.ParseX25519Recipient(recipient) //nolint:staticcheck // stored keys are X25519, and nodes of 0.8.0 can use no others
 	if err != nil {
 		return nil, fmt.Errorf("encrypt: %w", err)
 	}
