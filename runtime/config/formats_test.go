@@ -75,7 +75,8 @@ func TestFilesThatDoNotParse(t *testing.T) {
 		{"JSON, cut off", "a.json", "{\n  \"hosts\": {", `a.json:2:13: invalid JSON: unexpected end of file; check for a missing or extra comma, quote or brace at or just before this position`},
 		{"JSON, twice", "a.json", "{\"hosts\": {}, \"hosts\": {}}", `a.json:1:15: duplicate key "hosts", first defined on line 1; remove one of them`},
 		{"TOML, quote", "a.toml", "[hosts.x]\ngroup = \"edi\n", `a.toml:2:13: invalid TOML: basic strings cannot have new lines; check for a missing quote, a missing bracket or a duplicate key`},
-		{"TOML, twice", "a.toml", "[hosts.x]\n[hosts.x]\n", `a.toml:2:2: duplicate key "hosts.x", first defined on line 1; remove one of them`},
+		{"TOML, twice", "a.toml", "[hosts.x]\n[hosts.x]\n", `a.toml:2:2: invalid TOML: table x already exists; check for a missing quote, a missing bracket or a duplicate key`},
+		{"TOML, key twice", "a.toml", "[hosts.x]\ngroup = 'a'\ngroup = 'b'\n", `a.toml:3:1: invalid TOML: key group is already defined; check for a missing quote, a missing bracket or a duplicate key`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := ParseDeployment(c.file, []byte(c.text), testFacts())
