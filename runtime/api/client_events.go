@@ -35,7 +35,7 @@ func (c *Client) FollowEvents(ctx context.Context, after uint64, each func(Event
 	alive := time.AfterFunc(silence, func() { cancel(errSilent) })
 	defer alive.Stop()
 
-	resp, err := c.send(ctx, http.MethodGet, listEvents.path()+"?follow=1&after="+strconv.FormatUint(after, 10), "text/event-stream", nil)
+	resp, err := c.send(ctx, http.MethodGet, listEvents.path()+"?follow=true&after="+strconv.FormatUint(after, 10), "text/event-stream", nil)
 	if err != nil {
 		return c.streamError(caller, ctx, err)
 	}

@@ -69,7 +69,7 @@ func wantsStream(r *http.Request) (bool, error) {
 	if v := r.URL.Query().Get("follow"); v != "" {
 		follow, err := strconv.ParseBool(v)
 		if err != nil {
-			return false, BadRequest("invalid follow=%q: must be 1 or 0", v)
+			return false, BadRequest("invalid follow=%q: must be true or false", v)
 		}
 		return follow, nil
 	}

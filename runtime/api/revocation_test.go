@@ -85,7 +85,7 @@ func TestRevocationEndsAnEventStream(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b, request := serveRevocable(t)
 			b.live = make(chan Event, 1)
-			resp := request(http.MethodGet, "/v1/events?follow=1", nil)
+			resp := request(http.MethodGet, "/v1/events?follow=true", nil)
 			defer resp.Body.Close()
 			stream := bufio.NewReader(resp.Body)
 			if _, err := stream.ReadString('\n'); err != nil || resp.StatusCode != http.StatusOK {

@@ -326,7 +326,7 @@ func (c *teams) checkOwnCommands(token string) {
 
 func (c *teams) checkEventStream(token string) {
 	c.must(c.admin.EditGrants(c.t.Context(), "billing", apitypes.GrantsEdit{Add: []string{"env:LAST"}}))
-	response := c.open(token, "GET /v1/events?follow=1", "")
+	response := c.open(token, "GET /v1/events?follow=true", "")
 	defer response.Body.Close()
 	text := ""
 	for lines := bufio.NewScanner(response.Body); !strings.Contains(text, "env:LAST") && lines.Scan(); {
