@@ -109,6 +109,8 @@ func (p Properties) compile() (*plan, error) {
 		errs = append(errs, sdk.PropertyErrorf("share_transactions", "needs the ID table, or an unconfirmed commit could repeat a whole group; remove id_table: none"))
 	case mayEndTransaction(p.Driver, statement):
 		errs = append(errs, sdk.PropertyErrorf("share_transactions", "is not available on SQL Server or for a MySQL procedure, which can commit part of a group; remove it"))
+	case statement.Words[0] == "CALL":
+		errs = append(errs, sdk.PropertyErrorf("share_transactions", "is not available for a procedure, whose temporary tables would mix the rows of a group; remove it"))
 	}
 	return c, errors.Join(errs...)
 }

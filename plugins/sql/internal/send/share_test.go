@@ -99,10 +99,11 @@ func TestAnUnconfirmedCommitLeavesItsWholeGroupInDoubt(t *testing.T) {
 	}, database.Postgres)
 }
 
-func TestSharingIsRefusedWhereAGroupCouldBeWrittenTwice(t *testing.T) {
+func TestSharingIsRefusedWhereItCouldChangeTheResult(t *testing.T) {
 	for _, p := range []Properties{
 		{Connection: database.Connection{Driver: database.Postgres}, Statement: insertPayment, IDTable: noIDTable},
 		{Connection: database.Connection{Driver: database.MySQL}, Statement: "CALL pay(:id)", IDTable: "sent"},
+		{Connection: database.Connection{Driver: database.Postgres}, Statement: "CALL pay(:id)", IDTable: "sent"},
 		{Connection: database.Connection{Driver: database.SQLServer}, Statement: insertPayment, IDTable: "sent"},
 	} {
 		p.ShareTransactions = true
