@@ -34,7 +34,12 @@ func (l line) overrides(shared kgo.RecordHeader) bool {
 	return slices.ContainsFunc(l.headers, func(h kgo.RecordHeader) bool { return h.Key == shared.Key })
 }
 
-var errNoValue = errors.New(`each record must be an object such as {"key": "4711", "value": "text"}; for a tombstone, set value to null`)
+var (
+	errNotObject = errors.New(`each record must be an object such as {"key": "4711", "value": "text"}`)
+	// A tombstone deletes its key, so a value that a mapping has left null by mistake must not become one.
+	errNoValue      = errors.New(`value is missing or null; to skip the record, filter it with select, and to delete its key, set "tombstone": true`)
+	errTombstoneHas = errors.New("a tombstone cannot have a value; set one of them to null")
+)
 
 // readLines parses content in FormatRecords. A line without the member key gets defaultKey.
 func readLines(content, defaultKey []byte) (lines []line, _ error) {
@@ -66,10 +71,10 @@ func readLines(content, defaultKey []byte) (lines []line, _ error) {
 // read parses the line that starts with t. It continues after an unknown member to find the offset.
 func (l *line) read(s *jsonscan.Scanner, t *jsonscan.Token) error {
 	if t.Raw[0] != '{' {
-		return errNoValue
+		return errNotObject
 	}
 	var unknown error
-	hasValue := false
+	isTombstone := false
 	err := eachItem(s, func(name string, t *jsonscan.Token) error {
 		if name == "headers" {
 			return l.readHeaders(s, t)
@@ -79,7 +84,9 @@ func (l *line) read(s *jsonscan.Scanner, t *jsonscan.Token) error {
 		case "key":
 			l.key = value
 		case "value":
-			l.value, hasValue = value, true
+			l.value = value
+		case "tombstone":
+			isTombstone = string(value) == "true"
 		case "offset":
 			l.offset = string(value)
 		case "time": // not restored, because a probe searches from the time when the message was created
@@ -91,10 +98,14 @@ func (l *line) read(s *jsonscan.Scanner, t *jsonscan.Token) error {
 	switch {
 	case err != nil:
 		return err
-	case unknown == nil && !hasValue:
+	case unknown != nil:
+		return unknown
+	case l.value == nil && !isTombstone:
 		return errNoValue
+	case l.value != nil && isTombstone:
+		return errTombstoneHas
 	}
-	return unknown
+	return nil
 }
 
 func (l *line) readHeaders(s *jsonscan.Scanner, t *jsonscan.Token) error {

@@ -20,7 +20,7 @@ func TestLinesOfABatch(t *testing.T) {
 		{Offset: 9, Timestamp: at, Value: []byte{0, 1}},
 	}}
 	const want = `{"key":"k","headers":{"a":null,"z":["2","1"]},"time":"2027-01-05T08:00:00.000Z","offset":7,"value":"{\"a\": 1.0}\n"}
-{"key":{"$base64":"/w=="},"headers":{},"time":null,"offset":8,"value":null}
+{"key":{"$base64":"/w=="},"headers":{},"time":null,"offset":8,"tombstone":true,"value":null}
 {"key":null,"headers":{},"time":"2027-01-05T08:00:00.000Z","offset":9,"value":{"$base64":"AAE="}}
 `
 	m := p.content(nil)
@@ -53,7 +53,9 @@ func TestInvalidLines(t *testing.T) {
 	for content, want := range map[string]string{
 		" \n":                                 "no records",
 		`"text"`:                              "record 1: each record must be an object",
-		`{"value":1} {"key":1,"offset":41}`:   "record 2 (offset 41): each record must be an object",
+		`{"value":1} {"key":1,"offset":41}`:   "record 2 (offset 41): value is missing or null",
+		`{"key":1,"value":null}`:              "value is missing or null",
+		`{"tombstone":true,"value":""}`:       "cannot have a value",
 		`{"id":1,"offset":5,"value":1}`:       `record 1 (offset 5): unknown member "id"`,
 		`{"value":1,"headers":[]}`:            "headers is an array",
 		`{"value":{"$base64":"!"}}`:           "must be a string in base64",

@@ -53,7 +53,7 @@ func (p *recordGroup) lines() *mq.Message {
 		b = appendLine(b, r, slices.DeleteFunc(slices.Clone(r.Headers), isCredential))
 	}
 	if withheld != "" {
-		m.Drop("record headers such as "+validName(withheld), "they look like credentials, which cannot be masked in a batch's content")
+		m.Drop("record headers such as "+validName(withheld), "they are credentials, which cannot be masked in a batch's content")
 	}
 	m.Body = b
 	return m
@@ -74,6 +74,9 @@ func appendLine(b []byte, r *kgo.Record, headers []kgo.RecordHeader) []byte {
 		b = r.Timestamp.UTC().AppendFormat(b, `"2006-01-02T15:04:05.000Z"`)
 	}
 	b = strconv.AppendInt(append(b, `,"offset":`...), r.Offset, 10)
+	if r.Value == nil {
+		b = append(b, `,"tombstone":true`...)
+	}
 	b = appendBytes(append(b, `,"value":`...), r.Value)
 	return append(b, "}\n"...)
 }

@@ -63,9 +63,10 @@ func TestBatchOfRecordsOmitsCredentials(t *testing.T) {
 	k.Put(t, &kgo.Record{Topic: "orders", Value: []byte("a"), Headers: []kgo.RecordHeader{
 		{Key: "Authorization", Value: []byte("x")}, {Key: "forwarded", Value: []byte("Bearer x")},
 		{Key: "Fairlead-Context-http.query.api_key", Value: []byte("x")}, {Key: "region", Value: []byte("north")},
+		{Key: "tenant-key", Value: []byte("7")}, {Key: "session_id", Value: []byte("8")},
 	}})
 	h := inBatches(t, k, asRecords(1), nil)
-	if got := contentOf(t, h, h.WaitItems("in", 1)[0].Key); !strings.Contains(got, `"headers":{"region":"north"}`) {
+	if got := contentOf(t, h, h.WaitItems("in", 1)[0].Key); !strings.Contains(got, `"headers":{"region":"north","session_id":"8","tenant-key":"7"}`) {
 		t.Errorf("got %q", got)
 	}
 }
@@ -99,7 +100,7 @@ func TestSplitRecordsFollowThePortsRules(t *testing.T) {
 	t.Parallel()
 	const content = `{"key":7,"value":{"a": [1.0]},"headers":{"region":"north","message-id":"m","content-type":"text/x","Content-Length":"9",` +
 		`"Fairlead-Redelivered":"true","fairlead-id":"x","Nats-Msg-Id":"x","Kafka-Key":"x","Fairlead-Context-fairlead.part":"1","Fairlead-Context-custom.a":"b"}}
-{"value":null}`
+{"tombstone":true}`
 	for name, c := range map[string]struct {
 		port map[string]any
 		want []string

@@ -26,10 +26,14 @@ func propertyOf(header string) string {
 	return propHeader + header
 }
 
-// IsCredentialHeader reports whether the history would mask a header.
+// IsCredentialHeader reports whether a header is known to be a credential. The history also masks names such as
+// tenant-key, but dropping them on that suspicion would lose data.
 func IsCredentialHeader(name, value string) bool {
 	property := propertyOf(name)
-	return !itemcontext.IsAddress(property) && credential.Declared().Property(property, value) != value
+	hasCredential := itemcontext.IsCredential(property, value) || itemcontext.WithoutCredentials(property, value) != value
+	isCallers := strings.HasPrefix(property, "http.") && hasCredential
+	isStandard := credential.IsAuthenticationHeader(name) || strings.HasPrefix(value, "Bearer ")
+	return isCallers || isStandard || credential.Declared().Lists(property)
 }
 
 // Replaces reports whether the port's settings give all records their own value of a header.
