@@ -135,6 +135,18 @@ func TestApplicationsAreLimitedToTheirQueues(t *testing.T) {
 	}
 }
 
+func TestClientPortSendsInfoAfterTheFirstPong(t *testing.T) {
+	a := startAppServer(t, map[string]string{"shop": "orders"})
+	start := time.Now()
+	conn := a.login(t, "shop").Conn()
+	if time.Since(start) >= conn.Opts.Timeout {
+		t.Error("the client has waited for INFO until its timeout")
+	}
+	if servers := conn.DiscoveredServers(); len(servers) > 0 || conn.ConnectedServerId() != "fairlead" {
+		t.Errorf("the client knows of the servers %q and %q behind the gateway", conn.ConnectedServerId(), servers)
+	}
+}
+
 func TestClientPortRequiresAValidToken(t *testing.T) {
 	a := startAppServer(t, map[string]string{"shop": "orders", "erp": "orders"})
 	shop, erp := a.login(t, "shop"), a.login(t, "erp")

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"sync"
 	"time"
 )
@@ -45,6 +46,7 @@ type login struct {
 	User         string `json:"user"`
 	Password     string `json:"pass"`
 	Name         string `json:"name"`
+	Protocol     int    `json:"protocol"`
 	Verbose      bool   `json:"verbose"`
 	Headers      bool   `json:"headers"`
 	NoResponders bool   `json:"no_responders"`
@@ -85,9 +87,7 @@ func (s *session) serve(ctx context.Context, conn net.Conn, secured *tls.Config)
 // logIn sends the greeting that NATS clients expect before TLS, and authenticates the client.
 func (s *session) logIn(conn net.Conn, secured *tls.Config) (l login, err error) {
 	_ = conn.SetDeadline(time.Now().Add(loginTimeout))
-	const greeting = `INFO {"server_id":"fairlead","server_name":"fairlead","version":%q,"proto":1,"headers":true,"jetstream":true,` +
-		`"max_payload":%d,"auth_required":true,"tls_required":true}` + "\r\n"
-	if _, err := fmt.Fprintf(conn, greeting, s.g.cfg.Version, s.g.cfg.MaxPayload); err != nil {
+	if err := s.writeInfo(conn); err != nil {
 		return l, err
 	}
 	client := tls.Server(conn, secured)
@@ -100,6 +100,14 @@ func (s *session) logIn(conn net.Conn, secured *tls.Config) (l login, err error)
 		return l, errors.Join(errUnauthorized, s.refuse("Authorization Violation"))
 	}
 	return l, conn.SetDeadline(time.Time{})
+}
+
+// writeInfo describes the gateway in place of the server, whose addresses applications cannot use.
+func (s *session) writeInfo(w io.Writer) error {
+	const info = `INFO {"server_id":"fairlead","server_name":"fairlead","version":%q,"proto":1,"headers":true,"jetstream":true,` +
+		`"max_payload":%d,"auth_required":true,"tls_required":true}` + "\r\n"
+	_, err := fmt.Fprintf(w, info, s.g.cfg.Version, s.g.cfg.MaxPayload)
+	return err
 }
 
 // refuse sends an error worded like a NATS server's, so that clients recognize it.
@@ -188,6 +196,8 @@ func (s *session) relayReplies() error {
 		s.mu.Lock()
 		if op.verb != "INFO" {
 			err = op.relay(s.toClient, nil, s.fromServer)
+		} else if strings.Contains(op.args[0], `"connect_info":true`) { // clients wait for this one after their first PONG
+			err = s.writeInfo(s.toClient)
 		}
 		if err == nil && s.fromServer.Buffered() == 0 {
 			err = s.toClient.Flush()
