@@ -32,7 +32,7 @@ type guards struct {
 
 // guardValues wraps each expression that is used as one value in a check of its results.
 func guardValues(query *gojq.Query) {
-	g := guards{newYields(query), map[any]bool{}, slices.ContainsFunc(find[*gojq.Term](query), isRowFormat)}
+	g := guards{newYields(query), map[any]bool{}, writesRows(query)}
 	c := columns{ignored: map[*gojq.Term]bool{}}
 	for _, q := range find[*gojq.Query](query) {
 		c.inspect(q)
@@ -163,8 +163,6 @@ func (g guards) operands(q *gojq.Query) {
 		g.pick("the variable "+q.Patterns[0].String(), orLoop, q.Left)
 	}
 }
-
-func isRowFormat(t *gojq.Term) bool { return t.Format == "@csv" || t.Format == "@tsv" }
 
 // items guards an array. In a row, positions matter. Other arrays are lists, whose items select may leave out.
 func (g guards) items(items []*gojq.Query) {

@@ -36,17 +36,36 @@ func (p *Program) prepare(query *gojq.Query) {
 			if name, ok := operators[n.Op]; ok {
 				*n = gojq.Query{Imports: n.Imports, FuncDefs: n.FuncDefs, Term: call(name, n.Left, n.Right).Term}
 			}
+		case *gojq.FuncDef:
+			allowValuesAsFilters(n)
+		case *gojq.String:
+			useOwnFormat(n)
 		case *gojq.Term:
 			if n.Object != nil && len(n.Object.KeyVals) > 1 {
 				replace(n, p.orderedLiteral(n.Object.KeyVals))
 			}
-			if isRowFormat(n) && n.Str == nil {
-				replace(n, pipe(call("_cells"), withoutSuffixes(n)))
+			if own := ownFormat(n.Format); own != nil {
+				replace(n, own)
 			}
 			rewriteIteration(n, "_each")
 			rewriteSlice(n)
 		}
 	})
+}
+
+// allowValuesAsFilters lets the body of def f($a) call a, as jq does. It writes def f(a): a as $a | body.
+func allowValuesAsFilters(def *gojq.FuncDef) {
+	isValue := func(arg string) bool { return arg[0] == '$' }
+	callsValue := func(f *gojq.Func) bool { return len(f.Args) == 0 && slices.Contains(def.Args, "$"+f.Name) }
+	if !slices.ContainsFunc(def.Args, isValue) || !slices.ContainsFunc(find[*gojq.Func](def.Body), callsValue) {
+		return
+	}
+	for i, arg := range slices.Backward(def.Args) {
+		if isValue(arg) {
+			def.Args[i] = arg[1:]
+			def.Body = &gojq.Query{Left: call(arg[1:]), Op: gojq.OpPipe, Patterns: []*gojq.Pattern{{Name: arg}}, Right: def.Body}
+		}
+	}
 }
 
 // expandUpdate turns a += b into b as $operand | a |= . + $operand, and returns the addition. It
