@@ -44,8 +44,9 @@ func TestClonedProjectWorksByItsReadme(t *testing.T) {
 	}
 	for _, language := range []string{"go", "python"} {
 		t.Run(language, func(t *testing.T) {
+			python := "PYTHON="
 			if language == "python" {
-				t.Setenv("PYTHON", pythonenv.Interpreter(t))
+				python += pythonenv.Interpreter(t)
 			}
 			p := newProject(t)
 			root, err := filepath.Abs("../..")
@@ -64,7 +65,7 @@ func TestClonedProjectWorksByItsReadme(t *testing.T) {
 
 			before, _, _ := strings.Cut(p.read("README.md"), "    make run")
 			for _, command := range regexp.MustCompile(`(?m)^    .+`).FindAllString(before, -1) {
-				p.sh(command, url)
+				p.sh(command, url, python)
 			}
 			p.run("validate app.yaml", 0, "app.yaml")
 			p.run("validate app.yaml --adapters adapters", 0, "app.yaml")
@@ -75,7 +76,7 @@ func TestClonedProjectWorksByItsReadme(t *testing.T) {
 			elsewhere.run("validate clone/app.yaml", 0, "app.yaml")
 			elsewhere.write("app.yaml", p.read("app.yaml"))
 			elsewhere.run("validate app.yaml", 2, "searched for adapters in /")
-			node := p.shell("exec make run >dev.log 2>&1", "DEV_FLAGS=--listen "+adaptertest.FreeAddress(t))
+			node := p.shell("exec make run >dev.log 2>&1", python, "DEV_FLAGS=--listen "+adaptertest.FreeAddress(t))
 			p.must(node.Start())
 			t.Cleanup(func() { node.Wait() })
 			p.await("dev.log", "http://127.0.0.1:")

@@ -109,7 +109,7 @@ func TestBombStopsEarlyInFlatMemory(t *testing.T) {
 		t.Skip("writes 64 MiB")
 	}
 	var member bytes.Buffer
-	w := gzip.NewWriter(&member)
+	w, _ := gzip.NewWriterLevel(&member, gzip.BestCompression)
 	w.Write(make([]byte, 4<<20))
 	w.Close()
 	bomb := bytes.Repeat(member.Bytes(), 50)

@@ -31,7 +31,7 @@ def text(value: object, number_format: str) -> str:
     if isinstance(value, (dt.datetime, dt.time)):
         return value.isoformat()
     if isinstance(value, float):
-        return format(decimal.Decimal(repr(value)).normalize(), "f")
+        return format(decimal.Decimal(f"{value:.15g}").normalize(), "f")
     if isinstance(value, bool):
         return str(value).lower()
     return "" if value is None else str(value)
