@@ -5142,7 +5142,7 @@ components:
         steps:
           items: {type: string}
           type: array
-          description: '`steps` describe what the test has checked, and what it could not check.'
+          description: '`steps` lists the completed checks and the skipped ones.'
       type: object
       required: [node]
       description: DraftTest is the result of connecting to an endpoint of a draft.
@@ -7606,7 +7606,7 @@ components:
         finished:
           type: integer
           format: int64
-          description: '`finished` is the number of messages that the latencies describe. A location''s messages may finish in a later interval than the one that counts them as received.'
+          description: '`finished` is the number of latency samples. A message can be received in one interval and finish in a later one.'
         latency_ms:
           type: number
           description: '`latency_ms` is the mean and `max_latency_ms` the longest time from picking a message up to its arrival at the port. For a location, it is the time until the last port had the message.'

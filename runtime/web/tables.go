@@ -40,7 +40,7 @@ type selectedRow struct {
 
 	Endpoints []member
 	Alerts    []alert
-	// Secrets has those that the user may set.
+	// Secrets lists the row's secrets that the user may set.
 	Secrets []string
 	// File is the API path of the deployment file, which a connection test needs.
 	File string

@@ -9,7 +9,7 @@ import (
 const day = 24 * time.Hour
 
 // OfSilence describes a last message that is nil or older than a day, and otherwise returns the zero value.
-// Silence is no trouble, because only an expect rule says when messages are due.
+// Silence is not a warning, because only an expect rule defines when messages are due.
 func OfSilence(last *time.Time) Health {
 	switch {
 	case last == nil:

@@ -55,6 +55,6 @@ type DraftTest struct {
 	// Problem is empty if the test found no error.
 	Problem  string   `json:"problem,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
-	// Steps describe what the test has checked, and what it could not check.
+	// Steps lists the completed checks and the skipped ones.
 	Steps []string `json:"steps,omitempty"`
 }

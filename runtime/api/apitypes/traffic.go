@@ -30,8 +30,7 @@ type TrafficPoint struct {
 	Bytes    uint64 `json:"bytes"`
 	// Failures counts a port's failed attempts, or a location's failed reads and suspensions.
 	Failures uint64 `json:"failures"`
-	// Finished is the number of messages that the latencies describe. A location's messages may finish
-	// in a later interval than the one that counts them as received.
+	// Finished is the number of latency samples. A message can be received in one interval and finish in a later one.
 	Finished uint64 `json:"finished"`
 	// LatencyMS is the mean and MaxLatencyMS the longest time from picking a message up to its
 	// arrival at the port. For a location, it is the time until the last port had the message.
