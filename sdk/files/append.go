@@ -45,20 +45,15 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 		return beforeArrival(fmt.Errorf("append to %s: %w", target, err))
 	}
 	exists := err == nil
-	if size != 0 && k.Name.Unique() { // some servers report a missing file as empty
-		if hasSiblings(m) && isFirstAttempt(m) {
-			return sdk.Permanent(fmt.Errorf("another send port has already written this message to %s; give each port its own directory or name before you resume it", target))
-		}
-		// An earlier attempt created this message's file. Writes are sequential, so the right
-		// size means it is complete.
-		if size == m.Body().Size && !isFirstAttempt(m) {
-			return nil
-		}
-		if err := removeIfThere(ctx, k.server, target); err != nil {
-			err = fmt.Errorf("remove %s, left by an earlier attempt: %w", target, err)
-			if !isRefusal(err) {
-				err = sdk.Interrupted(err)
-			}
+	startsOver := exists && k.Name.Unique() && !isFirstAttempt(m)
+	if startsOver && size == m.Body().Size && size > 0 {
+		return nil // writes are sequential, so the earlier attempt is complete
+	}
+	if size != 0 && k.Name.Unique() && hasSiblings(m) && isFirstAttempt(m) {
+		return sdk.Permanent(fmt.Errorf("another send port has already written this message to %s; give each port its own directory or name before you resume it", target))
+	}
+	if startsOver || size != 0 && k.Name.Unique() {
+		if err := k.removePartial(ctx, target, size); err != nil {
 			return err
 		}
 		size = 0
@@ -79,16 +74,34 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 		return k.failedWrite(ctx, target, size, err)
 	}
 	info, err = k.server.Stat(ctx, target)
-	if err == nil {
-		// The file may be larger than expected if another writer also appended.
-		if has := k.sizeOf(ctx, target, info, size+m.Body().Size); has < size+m.Body().Size {
-			err = Refused(fmt.Errorf("the file had %d bytes, %d were appended, and it now has %d", size, m.Body().Size, has))
-		}
-	}
 	if err != nil {
 		return partialWriteError(target, err)
 	}
+	want := size + m.Body().Size
+	has := k.sizeOf(ctx, target, info, want)
+	// A shared file may be larger because of other writers. A message's own file then mixes two attempts.
+	mixed := startsOver && has > want && k.SizeIs != sdk.Estimated
+	if has < want || mixed {
+		return partialWriteError(target, Refused(fmt.Errorf("the file had %d bytes, %d were appended, and it now has %d", size, m.Body().Size, has)))
+	}
 	return nil
+}
+
+// removePartial removes the file that an earlier attempt left. It removes an empty one too, because
+// the server may still be writing that attempt's data to it.
+func (k *sink) removePartial(ctx context.Context, target string, size int64) error {
+	err := removeIfThere(ctx, k.server, target)
+	if err == nil {
+		return nil
+	}
+	err = fmt.Errorf("remove %s, left by an earlier attempt: %w", target, err)
+	switch {
+	case !isRefusal(err):
+		return sdk.Interrupted(err)
+	case size == 0:
+		return nil // the user may not delete, or the server reports a missing file as empty
+	}
+	return err
 }
 
 // failedWrite classifies a failed write to a file that had the given size. If the server had no
