@@ -2,6 +2,7 @@ package pipeline
 
 import (
 	"context"
+	"runtime"
 	"sync"
 	"time"
 
@@ -33,6 +34,8 @@ type sharing struct {
 	started time.Time
 	// size is the number of messages that fills a group.
 	size int
+	// finished counts the messages of all finished groups.
+	finished int
 }
 
 // group is the messages of one call. The first one makes the call.
@@ -41,6 +44,9 @@ type group struct {
 	// results has nil for each input that needs a call of its own. It is valid once done is closed.
 	results     []*adapterpb.StepResult
 	ready, done chan struct{}
+	// started is the start of the call, and finishedBefore is sharing.finished at that time.
+	started        time.Time
+	finishedBefore int
 }
 
 // shareOrCall is like call, but lets a small message share its call.
@@ -54,13 +60,12 @@ func (s *stage) shareOrCall(ctx context.Context) error {
 	g, index := sharing.join(input)
 	if index == 0 {
 		sharing.await(g)
-		start := time.Now()
 		if len(g.inputs) == 1 {
-			defer sharing.finish(g, start)
+			defer sharing.finish(g)
 			return s.call(ctx)
 		}
 		s.callFor(ctx, g)
-		sharing.finish(g, start)
+		sharing.finish(g)
 	}
 	select {
 	case <-g.done:
@@ -132,18 +137,25 @@ func (s *sharing) await(g *group) {
 }
 
 func (s *sharing) startLocked() {
+	s.started = time.Now()
+	s.forming.started = s.started
+	s.forming.finishedBefore = s.finished
 	close(s.forming.ready)
 	s.forming = nil
 	s.running++
-	s.started = time.Now()
 }
 
 // finish ends a group's call, fits the size of groups to its speed, and starts the next group.
-func (s *sharing) finish(g *group, start time.Time) {
+func (s *sharing) finish(g *group) {
 	close(g.done)
-	each := max(time.Since(start)/time.Duration(len(g.inputs)), sharedTarget/sharedInputs)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	// On a busy machine, calls mostly wait for each other. A message's cost therefore follows from all
+	// that finished during this call, or sharing would stop just when it is needed.
+	s.finished += len(g.inputs)
+	processors := min(s.running, runtime.GOMAXPROCS(0))
+	work := time.Since(g.started) * time.Duration(processors)
+	each := max(work/time.Duration(s.finished-g.finishedBefore), sharedTarget/sharedInputs)
 	s.size = max(int(sharedTarget/each), s.size/2) // one slow call may be chance
 	s.running--
 	if s.forming != nil {

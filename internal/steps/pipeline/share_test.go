@@ -3,6 +3,7 @@ package pipeline
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,8 +21,10 @@ type sharingFixture struct {
 	*fixture
 	chain *Chain
 	each  time.Duration
-	// largest is the highest number of inputs in a call, and runs the total.
-	largest, runs atomic.Int32
+	// processors, if set, limits how many messages take their time at once.
+	processors chan struct{}
+	// largest is the highest number of inputs in a call, runs the total, and alone counts calls with one.
+	largest, runs, alone atomic.Int32
 }
 
 func newSharingFixture(t *testing.T, pure bool, each time.Duration) *sharingFixture {
@@ -37,9 +40,16 @@ func newSharingFixture(t *testing.T, pure bool, each time.Duration) *sharingFixt
 
 func (f *sharingFixture) process(c *call) {
 	f.runs.Add(1)
+	if len(c.request.GetInputs()) == 1 {
+		f.alone.Add(1)
+	}
 	f.mu.Lock()
 	f.largest.Store(max(f.largest.Load(), int32(len(c.request.GetInputs()))))
 	f.mu.Unlock()
+	if f.processors != nil {
+		f.processors <- struct{}{}
+		defer func() { <-f.processors }()
+	}
 	pause.For(c.ctx, f.each)
 	switch c.text {
 	case "fail":
@@ -175,5 +185,25 @@ func TestClosingDuringASharedCallFailsNoMessage(t *testing.T) {
 		time.Sleep(quick * 3 / 2)
 		f.chain.Close()
 		wg.Wait()
+	})
+}
+
+func TestSharingResumesWhileCallsWaitForAProcessor(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		f := newSharingFixture(t, true, time.Second) // after which calls are not shared
+		f.each = time.Millisecond
+		f.processors = make(chan struct{}, runtime.GOMAXPROCS(0))
+		var senders sync.WaitGroup
+		for range 32 * cap(f.processors) {
+			senders.Go(func() {
+				for range 10 {
+					equal(t, <-f.start(t.Context(), f.chain, "m"), "M")
+				}
+			})
+		}
+		senders.Wait()
+		if alone, runs := f.alone.Load(), f.runs.Load(); alone > runs/2 {
+			t.Errorf("%d of %d messages had a call of their own", alone, runs)
+		}
 	})
 }
