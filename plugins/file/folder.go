@@ -58,6 +58,17 @@ func (f *folder) writeDelay(info fs.FileInfo) time.Duration {
 	return 0
 }
 
+// isLocal reports whether every listed directory was on a local file system.
+func (f *folder) isLocal() (local bool) {
+	for _, system := range f.systems.Range {
+		if system != localSystem {
+			return false
+		}
+		local = true
+	}
+	return local
+}
+
 // checkLinks returns an error if a link takes one of the paths out of the granted directories. A
 // listing skips links, but one can replace a listed file or subdirectory, or lie below move_to.
 func (f *folder) checkLinks(paths ...string) error {
@@ -293,7 +304,9 @@ func (f *folder) Rename(_ context.Context, from, to string, replace bool) error 
 	case err != nil:
 		return f.classify(err)
 	case filepath.Dir(from) == filepath.Dir(to):
-		refreshName(to)
+		if !f.isLocal() {
+			refreshName(to)
+		}
 		return nil
 	}
 	return errors.Join(f.removals.do(filepath.Dir(to)), f.removals.do(filepath.Dir(from)))

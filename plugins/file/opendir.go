@@ -24,18 +24,15 @@ func (o *openDir) Close() error {
 // the last of them, because an open directory would keep its file system from being unmounted. The
 // zero value is ready.
 type sharedDirectory struct {
-	// verify, if set, runs after the directory is opened, because its file system may have been
-	// unmounted since the caller checked.
-	verify func() error
-
 	mu    sync.Mutex
 	root  *os.Root // nil if not open
 	info  os.FileInfo
 	users map[*os.Root]int // includes roots that have been replaced
 }
 
-// open opens the directory that path currently refers to.
-func (s *sharedDirectory) open(path string) (*openDir, error) {
+// open returns the directory that path currently refers to. It calls openRoot unless that one is
+// open already, which also shows that its file system is still mounted.
+func (s *sharedDirectory) open(path string, openRoot func(string) (*os.Root, error)) (*openDir, error) {
 	now, err := os.Stat(path)
 	if err != nil {
 		return nil, err
@@ -43,14 +40,11 @@ func (s *sharedDirectory) open(path string) (*openDir, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.root == nil || !os.SameFile(s.info, now) {
-		root, err := os.OpenRoot(path)
+		root, err := openRoot(path)
 		if err != nil {
 			return nil, err
 		}
 		info, err := root.Stat(".") // path may have changed since the stat above
-		if err == nil && s.verify != nil {
-			err = s.verify()
-		}
 		if err != nil {
 			_ = root.Close()
 			return nil, err

@@ -18,7 +18,7 @@ func TestSendsShareOpenDirectoryUntilItIsReplaced(t *testing.T) {
 	var s sharedDirectory
 	open := func() *openDir {
 		t.Helper()
-		o, err := s.open(dir)
+		o, err := s.open(dir, os.OpenRoot)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -50,9 +50,7 @@ var (
 )
 
 func newTarget(base string, log *slog.Logger) *target {
-	t := &target{base: base, mount: newMount(base).remember(), log: log, contents: newGroupCommit(syncContents), names: newGroupCommit(renameAndSync)}
-	t.shared.verify = t.mount.check
-	return t
+	return &target{base: base, mount: newMount(base).remember(), log: log, contents: newGroupCommit(syncContents), names: newGroupCommit(renameAndSync)}
 }
 
 // below returns dir relative to base. ok is false unless dir is strictly inside base.
@@ -63,25 +61,21 @@ func (t *target) below(dir string) (path string, ok bool) {
 
 // open opens a directory.
 func (t *target) open(dir string) (*openDir, error) {
-	if err := t.mount.check(); err != nil {
-		return nil, err
-	}
 	dir = native(dir)
 	below, ok := t.below(dir)
 	if !ok && dir != t.base {
-		root, err := os.OpenRoot(dir)
+		root, err := t.openMounted(dir)
 		if err != nil {
-			return nil, refused(err)
-		}
-		if err := t.mount.check(); err != nil { // see sharedDirectory.verify
-			_ = root.Close()
-			return nil, err
+			return nil, cmp.Or(t.mount.check(), refused(err))
 		}
 		return &openDir{Root: root}, nil
 	}
-	base, err := t.shared.open(t.base)
-	if err != nil || !ok {
-		return base, refused(err)
+	base, err := t.shared.open(t.base, t.openMounted)
+	if err != nil {
+		return nil, cmp.Or(t.mount.check(), refused(err))
+	}
+	if !ok {
+		return base, nil
 	}
 	defer base.Close()
 	root, err := base.OpenRoot(below)
@@ -90,6 +84,22 @@ func (t *target) open(dir string) (*openDir, error) {
 		return nil, refused(cmp.Or(confine.Check(t.granted, dir), err))
 	}
 	return &openDir{Root: root}, nil
+}
+
+// openMounted opens a directory if its file system is mounted.
+func (t *target) openMounted(dir string) (*os.Root, error) {
+	if err := t.mount.check(); err != nil {
+		return nil, err
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := t.mount.check(); err != nil { // it may have been unmounted in between
+		_ = root.Close()
+		return nil, err
+	}
+	return root, nil
 }
 
 // in opens the parent directory of path and calls do with it and the base name.
