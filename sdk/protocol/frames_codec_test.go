@@ -182,7 +182,10 @@ func eachField(m protoreflect.Message, text string, visit func(name protoreflect
 }
 
 func emptyFrames() map[vtFrame]schema {
-	return map[vtFrame]schema{fromFrame(): fromAdapterSchema(), toFrame(): toAdapterSchema()}
+	return map[vtFrame]schema{
+		fromFrame(): fromAdapterSchema(), toFrame(): toAdapterSchema(),
+		&adapterpb.ProcessRequest{}: processRequestSchema(), &adapterpb.ProcessResponse{}: processResponseSchema(),
+	}
 }
 
 // This also fails when the vtprotobuf code is older than the message types.

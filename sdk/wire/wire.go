@@ -88,7 +88,7 @@ type stepsClientPlugin struct{ clientPlugin }
 
 // GRPCClient returns an adapterpb.StepsClient on conn.
 func (stepsClientPlugin) GRPCClient(_ context.Context, _ *plugin.GRPCBroker, conn *grpc.ClientConn) (any, error) {
-	return adapterpb.NewStepsClient(conn), nil
+	return protocol.NewStepsClient(conn), nil
 }
 
 type serverPlugin struct {
@@ -108,7 +108,7 @@ func (serverPlugin) GRPCClient(context.Context, *plugin.GRPCBroker, *grpc.Client
 func (p serverPlugin) GRPCServer(_ *plugin.GRPCBroker, s *grpc.Server) error {
 	adapterpb.RegisterAdapterServer(s, p.server)
 	if p.steps != nil {
-		adapterpb.RegisterStepsServer(s, p.steps)
+		protocol.RegisterStepsServer(s, p.steps)
 	}
 	return nil
 }

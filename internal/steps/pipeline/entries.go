@@ -2,6 +2,8 @@ package pipeline
 
 import (
 	"bufio"
+	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -9,7 +11,6 @@ import (
 	"os"
 	"slices"
 
-	"google.golang.org/protobuf/encoding/protodelim"
 	"google.golang.org/protobuf/encoding/protowire"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -125,9 +126,10 @@ func (l *entryList) readFile(yield func(*entry, error) bool) error {
 	}
 	defer f.Close()
 	r := bufio.NewReaderSize(f, 64<<10)
+	var encoded bytes.Buffer
 	for range l.count {
-		e := &entry{}
-		if err := (protodelim.UnmarshalOptions{MaxSize: -1}).UnmarshalFrom(r, e); errors.Is(err, io.EOF) {
+		e, err := readEntry(r, &encoded)
+		if errors.Is(err, io.EOF) {
 			return io.ErrUnexpectedEOF
 		} else if err != nil {
 			return err
@@ -137,4 +139,18 @@ func (l *entryList) readFile(yield func(*entry, error) bool) error {
 		}
 	}
 	return nil
+}
+
+// readEntry reads what write has written. The entry keeps no reference to encoded.
+func readEntry(r *bufio.Reader, encoded *bytes.Buffer) (*entry, error) {
+	size, err := binary.ReadUvarint(r)
+	if err != nil {
+		return nil, err
+	}
+	encoded.Reset()
+	if _, err := io.CopyN(encoded, r, int64(size)); err != nil {
+		return nil, err
+	}
+	e := &entry{}
+	return e, e.UnmarshalVT(encoded.Bytes())
 }
