@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -37,6 +38,9 @@ func (s *Server) withServer(r *http.Request) *http.Request {
 	return r.WithContext(context.WithValue(r.Context(), serverKey{}, s))
 }
 
+// ErrQueueToken is the error of [BeginSession] for a token that can open no page.
+var ErrQueueToken error = refused("a token with the role application only connects to queues")
+
 // BeginSession exchanges a token for the ID of a console session, for use in [TokenCookie]. The
 // session has the token's rights and ends when the token is revoked. r must be a request to one of
 // Options.Pages. The error is a *Problem.
@@ -49,6 +53,9 @@ func BeginSession(r *http.Request, token string) (id string, err error) {
 	if p != nil {
 		return "", p
 	}
+	if h.Role == RoleApplication {
+		return "", ErrQueueToken
+	}
 	audit.Note(r.Context(), audit.SignIn(h.Name, h.Role, h.Applications))
 	if sharer, ok := s.backend.(sessionSharer); ok && sharer.TokenOf(token) != nil {
 		id = sessions.NewID()
@@ -56,6 +63,16 @@ func BeginSession(r *http.Request, token string) (id string, err error) {
 		return id, nil
 	}
 	return s.sessions.Begin(token, time.Now()), nil
+}
+
+// IsSignedIn reports whether a session is still valid. r must be a request to one of Options.Pages.
+func IsSignedIn(r *http.Request, id string) bool {
+	s, ok := r.Context().Value(serverKey{}).(*Server)
+	if !ok {
+		return false
+	}
+	_, p := s.bearer(r, "Bearer "+id, fromLoopback(r))
+	return p == nil
 }
 
 // EndSession ends a session that [BeginSession] started.
@@ -89,6 +106,28 @@ func LandingPage(r *http.Request, session string) string {
 		return "/#key=" + s.sessionKey(session)
 	}
 	return "/"
+}
+
+// keyHolderCookie has the address at which the browser got the key of its session.
+const keyHolderCookie = "fairlead_signed_in_at"
+
+// NoteKeyHolder records the address of a sign-in, for [LacksSessionKey].
+func NoteKeyHolder(w http.ResponseWriter, r *http.Request) {
+	http.SetCookie(w, &http.Cookie{
+		Name: keyHolderCookie, Value: r.Host, Path: "/", MaxAge: int(sessions.Lifetime.Seconds()),
+		HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil,
+	})
+}
+
+// LacksSessionKey reports whether a browser signed in at another port of this host name. It then has the
+// session's cookie, but not its key. Another name means that a proxy has rewritten it.
+func LacksSessionKey(r *http.Request) bool {
+	c, err := r.Cookie(keyHolderCookie)
+	if err != nil || !sessions.IsID(strings.TrimPrefix(authorization(r), "Bearer ")) {
+		return false
+	}
+	there, here := url.URL{Host: c.Value}, url.URL{Host: r.Host}
+	return there.Hostname() == here.Hostname() && there.Port() != here.Port()
 }
 
 // checkSession refuses a session's request for an admin route unless it has the session's key.

@@ -154,6 +154,7 @@ func (p *Provider) done(w http.ResponseWriter, r *http.Request) {
 		Name: api.TokenCookie, Value: session, Path: "/",
 		MaxAge: int(sessions.Lifetime.Seconds()), SameSite: http.SameSiteStrictMode,
 	})
+	api.NoteKeyHolder(w, r)
 	// An HTTP redirect would still count as cross-site, and browsers would withhold the cookie.
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", "default-src 'none'")

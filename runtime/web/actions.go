@@ -19,6 +19,8 @@ type permissions struct {
 	Edit, ReadOnly bool
 	// Workbench is like Edit, but also true in a read-only console.
 	Workbench bool
+	// Keyless is true if the user signed in at another port, so that admin routes would refuse.
+	Keyless bool
 	// ReadQueues and Diagnose are the parts of OperateAll and Admin that work without a quorum.
 	ReadQueues, Diagnose bool
 }
@@ -31,6 +33,8 @@ func permissionsOf(r *http.Request) permissions {
 		Operate: operate || inSome(appname.Operate), OperateAll: operate && (who == nil || who.All()),
 		Admin: role == api.RoleAdmin, Edit: role == api.RoleAdmin || inSome(appname.Deploy),
 	}
+	may.Keyless = api.LacksSessionKey(r) && may.Edit
+	may.Admin = may.Admin && !may.Keyless
 	may.ReadQueues = may.OperateAll
 	may.Diagnose = may.Admin
 	may.Workbench = may.Edit

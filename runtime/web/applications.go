@@ -75,9 +75,21 @@ func only[T any](all []T, keep func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !keep(v) })
 }
 
-// mayDeploy reports whether the user may change an application.
+// mayDeploy reports whether the user may change an application in the console.
 func (r *request) mayDeploy(application string) bool {
 	return r.may.Edit && api.ApplicationsWith(r.Context(), appname.Deploy).Has(application)
+}
+
+// missingDeployRight names what the user lacks for the commands that need the deploy right, or returns "".
+// Correcting and erasing a message need that right, but change no deployment, so console.read_only allows them.
+func (r *request) missingDeployRight(application string) string {
+	switch {
+	case r.may.Keyless:
+		return "a sign-in at this address"
+	case !r.may.Workbench || !api.ApplicationsWith(r.Context(), appname.Deploy).Has(application):
+		return "the admin role, or the right to deploy application " + application
+	}
+	return ""
 }
 
 // editedApplication returns the application that the editor opens for a link without an object.

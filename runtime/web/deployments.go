@@ -27,6 +27,8 @@ type deploymentsView struct {
 	// Applications is set if none is selected and some are named.
 	Applications []api.Application
 	Changes      []change
+	// Missing is the right that the user lacks for editing and rolling back, if any.
+	Missing string
 }
 
 // deploymentHistory returns the versions of the selected application, or else of the default one.
@@ -56,12 +58,12 @@ func deploymentsPage(r *request) (string, any, error) {
 		}
 		application := cmp.Or(d.Application, appname.Default)
 		restorable := i > 0 && !d.Removed
-		allowed := r.status.Cluster.Quorum && r.mayDeploy(application)
+		allowed := r.status.Cluster.Quorum && r.mayDeploy(application) && !r.may.Keyless
 		if restorable && allowed {
 			rollback := command("Roll back", "restoreDeployment", version).with(api.RestoreRequest{Base: &all[0].Version})
 			rollback.Preview = true
 			c.Actions = []action{rollback.asking("Roll back application %s to version %s?", application, version)}
 		}
 	}
-	return "Deployments", deploymentsView{Changes: changes}, err
+	return "Deployments", deploymentsView{Changes: changes, Missing: r.missingDeployRight(cmp.Or(r.application(), appname.Default))}, err
 }

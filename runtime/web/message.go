@@ -25,7 +25,7 @@ type messageView struct {
 	CanResume, CanRedirect, CanDiscard, CanResend, CanRead bool
 	// Unavailable explains why the content cannot be read or resent.
 	Unavailable string
-	// CanReplace is set only for users with the right to deploy, and NotReplaceable tells them why not.
+	// CanReplace is set only for users with the right to deploy, and NotReplaceable tells an operator why not.
 	CanReplace     bool
 	NotReplaceable string
 	// Erasure is the request that erases the message, if the user may do that now.
@@ -90,7 +90,7 @@ func (r *request) offerCommands(v *messageView) {
 		suspended := v.State == api.MessageSuspended
 		v.CanRedirect = canSend && !v.isGone()
 		v.CanResume = v.CanRedirect
-		if canSend && suspended && r.mayDeploy(appname.Of(v.Location)) {
+		if canSend && suspended {
 			r.offerReplace(v)
 		}
 		v.CanRead = stored.Found || r.isReadableAtSource(v.Message)
@@ -107,7 +107,7 @@ func (r *request) offerCommands(v *messageView) {
 
 func (r *request) erasureOf(m *api.Message) string {
 	_, supported := r.backend.(api.Eraser)
-	allowed := supported && r.status.Cluster.Quorum && r.mayDeploy(appname.Of(m.Location))
+	allowed := supported && r.status.Cluster.Quorum && r.missingDeployRight(appname.Of(m.Location)) == ""
 	ended := isFinished(*m) || m.State == apitypes.MessageNotSent || m.State == apitypes.MessageUnknown
 	if !allowed || !ended || m.Context[apitypes.ErasedProperty] != "" {
 		return ""
@@ -117,6 +117,10 @@ func (r *request) erasureOf(m *api.Message) string {
 }
 
 func (r *request) offerReplace(v *messageView) {
+	if missing := r.missingDeployRight(appname.Of(v.Location)); missing != "" {
+		v.NotReplaceable = "it needs " + missing
+		return
+	}
 	_, supported := r.backend.(api.Replacer)
 	v.NotReplaceable = extra(r, func(b api.Replacer, ctx context.Context) (string, error) { return b.CheckReplace(ctx, v.ID) })
 	v.CanReplace = supported && v.NotReplaceable == ""

@@ -18,6 +18,8 @@ const (
 	signOutPath = api.SignInPath + "/end"
 	// whyInvalid is the reason after a sign-in with an unknown token.
 	whyInvalid = "invalid"
+	// whyQueueToken is the reason after a sign-in with the token of a queue application.
+	whyQueueToken = "queue-token"
 )
 
 // signInProblems explains why the user is back on the sign-in page.
@@ -28,6 +30,7 @@ var signInProblems = map[string]string{
 	signin.WhyTooManyGroups: "You are in more groups than your sign-in provider reports. Ask an administrator to use app roles instead.",
 	signin.WhyInsecure:      "This connection is not encrypted, so your session could be stolen. Use an https:// address.",
 	whyInvalid:              "This token is not valid. It may have expired or been revoked.",
+	whyQueueToken:           "This token has the role application, so it only connects to queues. Use a token with another role.",
 	"token":                 "Your session has ended, or its token is no longer valid.",
 }
 
@@ -41,7 +44,7 @@ type signInForm struct {
 
 func (p *pages) signIn(w http.ResponseWriter, r *http.Request) {
 	why := r.URL.Query().Get("why")
-	if c, err := r.Cookie(api.TokenCookie); err == nil && c.Value != "" && why == "" {
+	if c, err := r.Cookie(api.TokenCookie); err == nil && c.Value != "" && why == "" && !api.IsSignedIn(r, c.Value) {
 		why = "token" // the cookie was rejected
 	}
 	form := signInForm{Reason: signInProblems[why]}
@@ -58,7 +61,9 @@ func (p *pages) signedIn(w http.ResponseWriter, r *http.Request) {
 	session, err := api.BeginSession(r, strings.TrimSpace(r.PostFormValue("token")))
 	if err != nil {
 		why := whyInvalid
-		if refusal := (*api.Problem)(nil); errors.As(err, &refusal) && refusal.Status == http.StatusForbidden {
+		if errors.Is(err, api.ErrQueueToken) {
+			why = whyQueueToken
+		} else if refusal, ok := errors.AsType[*api.Problem](err); ok && refusal.Status == http.StatusForbidden {
 			why = signin.WhyInsecure
 		}
 		p.log.Warn("sign-in refused", "from", r.RemoteAddr, "error", err)
@@ -68,6 +73,7 @@ func (p *pages) signedIn(w http.ResponseWriter, r *http.Request) {
 	}
 	p.endSession(r)
 	setSessionCookie(w, r, session, 0)
+	api.NoteKeyHolder(w, r)
 	http.Redirect(w, r, api.LandingPage(r, session), http.StatusSeeOther)
 }
 

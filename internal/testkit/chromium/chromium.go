@@ -40,14 +40,20 @@ globalThis.confirm = (text) => asked.push(text) > 0;
   globalThis.setTimeout = (action, delay) => (delay >= 8000 ? 0 : start(action, delay));
 }`
 
-// Browser is a headless Chromium, controlled through the DevTools protocol over two pipes.
+// Browser is a tab of a headless Chromium. Only one goroutine may use the tabs of one process.
 type Browser struct {
-	t       testing.TB
-	to      io.Writer
-	pipe    *os.File // read through from
-	from    *bufio.Reader
-	session string
-	calls   int
+	*connection
+
+	target, session string
+}
+
+// connection controls the process through the DevTools protocol over two pipes.
+type connection struct {
+	t     testing.TB
+	to    io.Writer
+	pipe  *os.File // read through from
+	from  *bufio.Reader
+	calls int
 }
 
 // Start starts Chromium with one empty page, or skips the test if it is not installed.
@@ -80,7 +86,7 @@ func Start(t testing.TB) *Browser {
 	}
 	commands.Close()
 	answers.Close()
-	b := &Browser{t: t, to: to, pipe: from, from: bufio.NewReaderSize(from, 1<<20)}
+	b := &Browser{connection: &connection{t: t, to: to, pipe: from, from: bufio.NewReaderSize(from, 1<<20)}}
 	t.Cleanup(func() {
 		_ = cmd.Wait() // the end of the test's context has killed it
 		to.Close()
@@ -90,14 +96,28 @@ func Start(t testing.TB) *Browser {
 			time.Sleep(50 * time.Millisecond)
 		}
 	})
+	return b.NewTab()
+}
+
+// NewTab opens an empty page that shares cookies and local storage with the other tabs.
+func (b *Browser) NewTab() *Browser {
+	b.t.Helper()
+	b = &Browser{connection: b.connection}
 	var target struct{ TargetID string }
 	b.Call("Target.createTarget", map[string]any{"url": "about:blank"}, &target)
 	var attached struct{ SessionID string }
 	b.Call("Target.attachToTarget", map[string]any{"targetId": target.TargetID, "flatten": true}, &attached)
-	b.session = attached.SessionID
+	b.target, b.session = target.TargetID, attached.SessionID
 	b.Call("Page.enable", nil, nil)
 	b.Call("Page.addScriptToEvaluateOnNewDocument", map[string]any{"source": prelude}, nil)
 	return b
+}
+
+// Close closes the tab.
+func (b *Browser) Close() {
+	b.t.Helper()
+	process := Browser{connection: b.connection}
+	process.Call("Target.closeTarget", map[string]any{"targetId": b.target}, nil)
 }
 
 // Call sends a command and reads until its response, ignoring other messages.

@@ -11,24 +11,20 @@ if (location.hash.startsWith("#key=")) {
   if (next?.startsWith("/")) location.replace(location.origin + next);
 }
 
-// The editor's draft may contain passwords, so it ends with the session.
-export const draftName = "fairlead-draft";
-document.querySelector("form.who")?.addEventListener("submit", () => {
-  for (const key of Object.keys(sessionStorage)) if (key.startsWith(draftName)) sessionStorage.removeItem(key);
-});
-
 // A command may wait three minutes for its effect.
 const timeout = 200_000;
 
 // call sends a request, a POST if it has a body. It returns the response, or throws an Error whose
-// problem property has the node's problem details. signal, if given, cancels the request.
-export async function call(path, body, signal) {
+// problem property has the node's problem details. signal, if given, cancels the request. With
+// keepalive, the request outlives the page.
+export async function call(path, body, signal, keepalive = false) {
   let response;
   try {
     response = await fetch(path, {
       method: body === undefined ? "GET" : "POST",
       headers: { "Content-Type": "application/json", "Fairlead-Session-Key": localStorage.getItem(keyName) ?? "" },
       body: JSON.stringify(body),
+      keepalive,
       signal: signal ? AbortSignal.any([signal, AbortSignal.timeout(timeout)]) : AbortSignal.timeout(timeout),
     });
   } catch (failure) {

@@ -1,10 +1,10 @@
 // The draft: a copy of the deployment file that collects edits until they are deployed together.
-// It is kept in this tab's session storage, and the node stores nothing of it.
-import { call, draftName, report } from "./api.js";
+// The browser's tabs share it, and the node stores nothing of it.
+import { call, report } from "./api.js";
+import { readDraft, removeSecrets, writeDraft } from "./drafts.js";
 import { apiPath, application } from "./editor-dom.js";
 
 const isDefault = application === "default";
-const storageKey = isDefault ? draftName : `${draftName}.${application}`;
 
 const json = async (path, body) => (await call(path, body)).json();
 
@@ -28,11 +28,29 @@ export let deployed;
 //   steps         the edits, for repeating them on a newer version; null after an edit of the whole file
 //   files         the steps' files that the workbench has changed, if any
 //   secrets       the names of the secrets that were stored for it
+//   sent          true once the user has tried to deploy it
 export let draft;
 
-const unedited = () => ({ base: deployed.version, name: deployed.name, source: deployed.source, steps: [], secrets: draft?.secrets ?? [] });
-const store = () => sessionStorage.setItem(storageKey, JSON.stringify(draft));
+// stored is the text from which draft was read, or null.
+let stored;
+// unsavedSecrets were stored for this page's form, which is not in the draft yet.
+let unsavedSecrets = [];
+addEventListener("pagehide", () => removeSecrets(unsavedSecrets.splice(0)));
+
 export const isEdited = () => draft.steps?.length !== 0;
+export const isChangedElsewhere = () => readDraft(application) !== stored;
+
+function read() {
+  stored = readDraft(application);
+  draft = JSON.parse(stored) ?? { base: deployed.version, name: deployed.name, source: deployed.source, steps: [], secrets: [] };
+}
+
+function store(changed) {
+  if (isChangedElsewhere()) throw new Error("Another tab has changed the draft, so nothing was saved. Copy your input, and reload this page.");
+  writeDraft(application, JSON.stringify({ ...draft, ...changed, secrets: [...draft.secrets, ...unsavedSecrets] }));
+  unsavedSecrets = [];
+  read();
+}
 
 const emptySource = isDefault ? "" : `application: ${application}\n`;
 const emptyFile = (version) => ({ version, name: "deployment.yaml", source: emptySource });
@@ -44,16 +62,30 @@ async function newest() {
 }
 
 // editMark starts the name of an edited file, so that the history does not attribute it to the original.
-const editMark = "console edit of ";
+export const editMark = "console edit of ";
 
+// versionOfDraft returns the version as which the draft was deployed, if it was. The reply may have been lost.
+async function versionOfDraft() {
+  if (!draft.sent || draft.base === deployed.version) return undefined;
+  const history = await json(apiPath("listApplicationDeployments", application));
+  const next = history.findLast(({ version }) => version > draft.base);
+  const file = next && (await json(apiPath("getDeploymentFile", next.version)));
+  const hasFiles = Object.entries(draft.files ?? {}).every(([path, content]) => (file?.files?.[path] ?? content) === content);
+  return file?.source === draft.source && hasFiles ? file.version : undefined;
+}
+
+// load reads the deployed file and the draft. If the draft turns out to be deployed, load ends it, and
+// returns its version.
 export async function load() {
   deployed = await newest().catch((failure) => {
     if (failure.problem?.status !== 404) throw failure;
     return emptyFile(0);
   });
   deployed.name = deployed.name.replace(editMark, "");
-  draft = JSON.parse(sessionStorage.getItem(storageKey));
-  if (!draft || !isEdited()) draft = unedited();
+  read();
+  const version = await versionOfDraft();
+  if (version) await discard(draft.source);
+  return version;
 }
 
 // edit returns a file with changes applied, and with the entry at the path show.
@@ -85,31 +117,61 @@ export const errorsIn = (file) => preview(file).then(() => [], (failure) => (fai
 // entryOf returns the path of the entry, or the table's row, that a path leads into.
 const entryOf = (path) => path.slice(0, path[0] === "tables" ? 4 : 2);
 
-// save makes a file the draft. before is the content that the changes were applied to.
-export function save(file, changes, before) {
-  const entries = changes?.map(({ path }) => [entryOf(path), valueAt(before, entryOf(path)) ?? null]);
+// save makes a file the draft. before is the content that the changes were applied to. If another tab
+// has edited the draft since this page loaded, the changes are repeated on its result.
+export async function save(file, changes, before) {
   if (file.source === draft.source) return;
-  draft = { ...draft, name: file.name, source: file.source, steps: changes && draft.steps ? [...draft.steps, { changes, entries }] : null };
-  store();
+  const step = changes && { changes, entries: changes.map(({ path }) => [entryOf(path), valueAt(before, entryOf(path)) ?? null]) };
+  if (step && isChangedElsewhere()) {
+    const loaded = { deployed, draft, stored };
+    try {
+      await load();
+      file = await repeat([step], loaded.draft.source, draft, "Another tab", "Copy your input, and reload this page.");
+    } catch (failure) {
+      ({ deployed, draft, stored } = loaded); // the form still shows that draft
+      throw failure;
+    }
+  }
+  store({ name: file.name, source: file.source, steps: step && draft.steps ? [...draft.steps, step] : null });
 }
 
 // saveFiles replaces files of steps. Such an edit cannot be repeated on a newer version.
 export function saveFiles(files) {
-  if (Object.keys(files).length === 0) return;
-  draft = { ...draft, files: { ...draft.files, ...files }, steps: null };
-  store();
+  if (Object.keys(files).length > 0) store({ files: { ...draft.files, ...files }, steps: null });
 }
 
-// rebase repeats the edits on the deployed file, unless that has changed one of the same entries.
-export async function rebase() {
-  let file = await edit(deployed);
-  for (const { changes, entries } of draft.steps) {
-    const clash = entries.find(([path, was]) => !same(valueAt(file.content, path) ?? null, was));
-    if (clash) throw new Error(`Version ${deployed.version} also changed ${clash[0].join(".")}. Download your draft, discard it, and edit again.`);
-    file = await edit(file, changes);
+// locate returns the path that an entry has in other content. A route has no key, so it is found by
+// its value, and a new one goes last.
+function locate([path, was], content) {
+  if (path[0] !== "routes" || (was !== null && same(valueAt(content, path), was))) return path;
+  const routes = content.routes ?? [];
+  return ["routes", String(was === null ? routes.length : routes.findIndex((route) => same(route, was)))];
+}
+
+const commentsIn = (source) => source.match(/(?<=^|\s)#.*/gm) ?? [];
+
+// repeat applies steps, which were made on the text original, to another file. It fails if the author
+// of that file has changed one of the same entries, and asks before it drops one of their comments.
+async function repeat(steps, original, onto, author, remedy) {
+  let file = await edit(onto);
+  for (const { changes, entries } of steps) {
+    const paths = entries.map((entry) => locate(entry, file.content));
+    const [clash] = entries.find(([, was], i) => !same(valueAt(file.content, paths[i]) ?? null, was)) ?? [];
+    if (clash) throw new Error(`${author} also changed ${clash[0] === "routes" ? "a route that you edited" : clash.join(".")}. ${remedy}`);
+    file = await edit(file, changes.map((change, i) => ({ ...change, path: [...paths[i], ...change.path.slice(paths[i].length)] })));
   }
-  draft = { ...draft, base: deployed.version, name: file.name, source: file.source };
-  store();
+  const known = new Set([...commentsIn(original), ...commentsIn(file.source)]);
+  const dropped = commentsIn(onto.source).filter((comment) => !known.has(comment));
+  const question = [`${author} added comments that your edits would remove. Apply your edits anyway?`, "", ...dropped].join("\n");
+  if (dropped.length > 0 && !confirm(question)) throw new Error("Your edits were not applied.");
+  return file;
+}
+
+// rebase repeats the edits on the deployed file.
+export async function rebase() {
+  const base = draft.base > 0 && (await json(apiPath("getDeploymentFile", draft.base)).catch(() => null)); // the history is limited
+  const file = await repeat(draft.steps, base?.source ?? "", deployed, `Version ${deployed.version}`, "Download your draft, discard it, and edit again.");
+  store({ base: deployed.version, name: file.name, source: file.source, sent: false });
 }
 
 // storeSecret stores a value and returns a reference to it. The name is always new, because changing
@@ -121,20 +183,22 @@ export async function storeSecret(label, value) {
     if (failure.problem?.status !== 403) throw failure;
     throw new Error(`Only an admin can store a secret. Ask an admin to create it and grant it to ${application}, then enter \${secret:NAME} instead of the value.`);
   });
-  draft.secrets.push(name);
-  store();
+  unsavedSecrets.push(name);
   return "${secret:" + name + "}";
 }
 
 // discard ends the draft, and removes the secrets that were stored for it and that source does not use.
+// It leaves a draft that another tab has changed since.
 export async function discard(source = "") {
+  if (isChangedElsewhere()) return;
   const unused = draft.secrets.filter((name) => !source.includes(name));
-  draft.secrets = [];
-  sessionStorage.removeItem(storageKey);
-  await Promise.allSettled(unused.map((name) => call(apiPath("removeSecret", name), {}))); // the node refuses if one is in use
+  writeDraft(application, null);
+  read();
+  await removeSecrets(unused);
 }
 
 export async function deploy() {
+  store({ sent: true });
   const reply = await submit({ ...draft, name: editMark + draft.name }, false);
   await discard(draft.source);
   return reply;

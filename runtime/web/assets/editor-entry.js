@@ -165,9 +165,9 @@ export class EntryPage {
     this.showErrors(findings, applied.file, button("Save with errors", anyway));
   }
 
-  keep(applied) {
+  async keep(applied) {
     if (!applied) return;
-    save(applied.file, applied.changes, this.original.content);
+    await save(applied.file, applied.changes, this.original.content);
     leave("/edit");
   }
 
@@ -199,7 +199,7 @@ export class EntryPage {
   async remove() {
     if (!confirm(`Delete this ${this.kind.noun} from the draft? Nothing changes until you deploy.`)) return;
     const changes = [{ path: this.path() }];
-    this.keep({ file: await edit(draft, changes), changes });
+    await this.keep({ file: await edit(draft, changes), changes });
   }
 }
 

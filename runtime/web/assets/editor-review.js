@@ -1,7 +1,7 @@
 // The page that shows the draft with its differences and effects, and deploys it.
 import { call } from "./api.js";
-import { apiPath, banner, bullets, button, card, element, link, plural, show, task, tools, workspace } from "./editor-dom.js";
-import { deploy, deployed, discard, download, draft, edit, findingsOf, isEdited, kinds, load, notes, parseFinding, preview, rebase, valueAt } from "./editor-draft.js";
+import { apiPath, application, banner, bullets, button, card, element, link, plural, show, task, tools, workspace } from "./editor-dom.js";
+import { deploy, deployed, discard, download, draft, edit, editMark, findingsOf, isChangedElsewhere, isEdited, kinds, load, notes, parseFinding, preview, rebase, valueAt } from "./editor-draft.js";
 import { consequences } from "./editor-groups.js";
 
 const addressOf = (kind, key) => `/edit/${kind}/${encodeURIComponent(key)}${kind === "routes" ? "?draft" : ""}`;
@@ -13,14 +13,25 @@ const lineKinds = { "  - ": "removed", "  + ": "added", "    ": "unchanged", "  
 const differences = (lines) =>
   lines.length > 0 && element("ul", { class: "differences" }, lines.map((line) => element("li", { class: lineKinds[line.slice(0, 4)] }, line)));
 
+// A finding's path counts routes from 0, and the console from 1.
+const withRouteNumber = (text) => text.replace(/^routes\[(\d+)\](\.?)/, (_, index, dot) => `route ${Number(index) + 1}${dot && ", "}`);
+const warningText = (warning) => withRouteNumber(parseFinding(warning.replace(editMark, ""), draft.name).text);
+
 async function reload() {
-  await load();
-  await reviewPage();
+  await reviewPage(await load());
   workspace.querySelector("[tabindex]")?.focus();
 }
 
+// onReviewed returns a listener that acts only on the draft that this page shows.
+const onReviewed = (action) =>
+  task(async () => {
+    if (!isChangedElsewhere()) return action();
+    await reload();
+    throw new Error("Another tab has changed the draft. Review it again.");
+  });
+
 const discardButton = () =>
-  button("Discard draft", task(async () => confirm("Discard all changes in the draft?") && (await discard(), await reload())), { class: "danger" });
+  button("Discard draft", onReviewed(async () => confirm("Discard all changes in the draft?") && (await discard(), await reload())), { class: "danger" });
 
 // entries lists one section of the draft, with links to its forms.
 function entries([name, kind], content) {
@@ -48,7 +59,7 @@ function withRemedy({ text }, content) {
   const missing = typeof port === "string" && valueAt(content, ["send_ports", port]) === undefined;
   const create = missing && [element("a", { href: "/edit/ports?name=" + encodeURIComponent(port) }, "Create port " + port), " · "];
   const fix = name ? element("a", { href: addressOf(name, key ?? index) }, `Edit ${kinds[name].noun} ${key ?? Number(index) + 1}`) : element("a", { href: "/edit/file" }, "Edit the file");
-  return [text, element("br"), create, fix].flat();
+  return [withRouteNumber(text), element("br"), create, fix].flat();
 }
 
 async function conflict() {
@@ -56,7 +67,7 @@ async function conflict() {
   return card("Changes",
     banner("critical", `Version ${deployed.version} was deployed while you were editing. `, "Your draft is not deployed, because it would undo that change."),
     ...part(`Changes since version ${draft.base}`, compared && differences(await compared.json())),
-    actions(draft.steps && button(`Apply my edits to version ${deployed.version}`, task(async () => (await rebase(), await reload())), { class: "primary" }), discardButton()));
+    actions(draft.steps && button(`Apply my edits to version ${deployed.version}`, onReviewed(async () => (await rebase(), await reload())), { class: "primary" }), discardButton()));
 }
 
 // nextLink leads back to the message that the user has opened in the workbench, if any.
@@ -65,20 +76,30 @@ function nextLink() {
   return message ? element("a", { href: "/messages/" + encodeURIComponent(message) }, "Back to the message") : element("a", { href: "/" }, "Show the flow");
 }
 
-async function deployDraft() {
+function showDeployed(version, warnings) {
+  const result = element("div");
+  workspace.prepend(result);
+  show(result, banner(warnings.length > 0 ? "warning" : "ok", `Version ${version} is deployed. `, nextLink(), bullets(warnings)));
+}
+
+// deployDraft takes the warnings that the preview has shown.
+async function deployDraft(previewed) {
   let reply;
   try {
     reply = await deploy();
   } catch (failure) {
-    if (failure.problem?.status === 409) await reload();
-    if (draft.base === deployed.version) throw failure; // otherwise the page shows the conflict
-    return;
+    const status = failure.problem?.status ?? 500;
+    const isRefused = status < 500;
+    if (isRefused && status !== 409) throw failure;
+    const before = deployed.version;
+    await reload().catch(() => {}); // the failure below says what to do
+    if (deployed.version !== before) return; // the page shows the deployed draft, or the conflict
+    throw isRefused ? failure : new Error(`${failure.message}\nThe draft may still have been deployed. Reload this page to find out.`);
   }
+  const known = previewed.map(warningText);
+  const warnings = reply.warnings.map(warningText).filter((text) => !known.includes(text));
   await reload();
-  const pending = bullets(reply.pending);
-  const result = element("div");
-  workspace.prepend(result);
-  show(result, banner(pending ? "warning" : "ok", `Version ${reply.version} is deployed. `, nextLink(), pending));
+  showDeployed(reply.version, [...reply.pending, ...warnings]);
 }
 
 // describeSteps returns a text for each step. Secrets, lists, mappings and URLs can hold a credential.
@@ -116,17 +137,17 @@ async function changes(content) {
     const found = failure.problem?.findings ? findingsOf(failure, draft.name).map((f) => withRemedy(f, content)) : [failure.message];
     return card("Changes", banner("critical", `The draft cannot be deployed yet: ${plural(found.length, "error")}.`, bullets(found)), actions(discardButton()));
   }
+  const warnings = reply.warnings.length > 0 && banner("warning", "Warnings", bullets(reply.warnings.map(warningText)));
   if (!reply.changed) {
-    return card("Changes", element("p", {}, "Only comments or formatting differ. They stay in the draft, and are deployed with your next change."), actions(discardButton()));
+    return card("Changes", element("p", {}, "Only comments or formatting differ. They stay in the draft, and are deployed with your next change."), warnings, actions(discardButton()));
   }
-  const warnings = reply.warnings.map((text) => parseFinding(text, draft.name).text);
   return card("Changes",
     element("p", { class: "dim", tabindex: -1 }, "The draft is valid. Deploy it now, or add more edits first."),
-    ...part(draft.base > 0 ? `Differences from version ${draft.base}` : "Differences", differences(reply.differences)),
+    ...part(draft.base > 0 ? `Differences from version ${draft.base}` : `New application ${application}`, differences(reply.differences)),
     ...(await additions(content)),
     reply.effects.length > 0 && banner("warning", "Effects on tracked items", bullets(reply.effects)),
-    warnings.length > 0 && banner("warning", "Warnings", bullets(warnings)),
-    actions(button(`Deploy version ${reply.version}`, task(deployDraft), { class: "primary" }), discardButton()));
+    warnings,
+    actions(button(`Deploy version ${reply.version}`, onReviewed(() => deployDraft(reply.warnings)), { class: "primary" }), discardButton()));
 }
 
 // storedFiles lists the files that steps can use. The node keeps them for a draft that still lists them.
@@ -135,11 +156,11 @@ function storedFiles() {
   return deployed.files ? [card("Files", element("p", { class: "dim" }, about), bullets(Object.keys(deployed.files), "settings"))] : [];
 }
 
-export async function reviewPage() {
-  if (!isEdited()) await discard(); // a form that was canceled may have stored secrets
+// reviewPage draws the page. deployedAs is the version as which the last draft was found deployed, if any.
+export async function reviewPage(deployedAs) {
   const { content } = await edit(draft);
-  const start = deployed.version > 0 ? `The draft is the same as version ${deployed.version}.` : "A flow needs a receive location and a send port.";
-  const summary = isEdited() ? await changes(content) : card("No changes", element("p", { class: "dim", tabindex: -1 }, start + " Edits are collected in this browser tab until you deploy them together."));
+  const start = deployed.version > 0 ? `The draft is the same as version ${deployed.version}.` : `Application ${application} does not exist yet. A flow needs a receive location and a send port.`;
+  const summary = isEdited() ? await changes(content) : card("No changes", element("p", { class: "dim", tabindex: -1 }, start + " Edits are collected in this browser until you deploy them together."));
   tools.replaceChildren(link("Edit as YAML", "/edit/file"), button(isEdited() ? "Download draft" : "Download", () => download(draft)));
   workspace.replaceChildren(
     ...notes().map((note) => element("p", { class: "banner warning" }, note)),
@@ -147,4 +168,5 @@ export async function reviewPage() {
     ...storedFiles(),
     element("div", { id: "tables" }, Object.entries(content.tables ?? {}).map(rowsOf)),
     element("div", { class: "columns" }, Object.entries(kinds).map((kind) => entries(kind, content))));
+  if (deployedAs) showDeployed(deployedAs, []);
 }

@@ -19,7 +19,7 @@ function filePage() {
     }
     const findings = force ? [] : await errorsIn(edited);
     if (findings.length > 0) return fail(findings, element("p", { class: "actions" }, button("Save with errors", task(() => submit(true)))));
-    save(edited);
+    await save(edited);
     leave("/edit");
   }
   tools.append(button("Download", () => download(file())));
@@ -28,17 +28,28 @@ function filePage() {
     element("div", { class: "actions submit" }, element("button", { class: "primary" }, "Save to draft"), link("Cancel", "/edit"))));
 }
 
-// A page from the back-forward cache would overwrite later edits with its own copy of the draft.
+function chooseApplication() {
+  const form = document.querySelector("#choose-application");
+  const input = form.elements.application;
+  const existing = [...input.list.options].map((option) => option.value);
+  form.hidden = false;
+  form.addEventListener("submit", (event) => {
+    const isKnown = existing.length === 0 || existing.includes(input.value);
+    if (!isKnown && !confirm(`There is no application ${input.value}. The cluster has ${existing.join(", ")}. Start a new one?`)) event.preventDefault();
+  });
+}
+
+// A page from the back-forward cache has an outdated draft, and has removed the secrets of its form.
 addEventListener("pageshow", (event) => event.persisted && location.reload());
 
 const { kind, name, schema } = document.querySelector("#editor").dataset;
 workspace.ariaBusy = "true";
 try {
-  await load();
+  const deployedAs = await load();
   const isChosen = application !== "default" || new URLSearchParams(location.search).has("application");
-  if (!isChosen && deployed.version === 0 && !isEdited()) document.querySelector("#choose-application").hidden = false;
+  if (!isChosen && deployed.version === 0 && !isEdited()) chooseApplication();
   else if (kind === "tables") await rowPage(name, new URLSearchParams(location.search).get("row") ?? "");
-  else await (kind === "" ? reviewPage() : kind === "file" ? filePage() : entryPage(kinds[kind], name, JSON.parse(schema)));
+  else await (kind === "" ? reviewPage(deployedAs) : kind === "file" ? filePage() : entryPage(kinds[kind], name, JSON.parse(schema)));
 } catch (failure) {
   if ([401, 403].includes(failure.problem?.status)) document.querySelector("#sign-in-first").hidden = false;
   else workspace.append(banner("critical", "The editor cannot load the deployment. ", failure.message));

@@ -12,6 +12,7 @@
 //   data-result    text to show in the form's output; {NAME} stands for the reply's field NAME
 //   data-download  the name under which to save the reply
 import { call, report } from "./api.js";
+import "./drafts.js";
 import { soon } from "./live.js";
 import "./zoom.js";
 

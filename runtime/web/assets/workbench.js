@@ -234,7 +234,7 @@ async function saveTest() {
 async function saveToDraft() {
   const all = changes();
   const [before, after] = await Promise.all([edit(draft), edit(draft, all)]);
-  save(after, all, before.content);
+  await save(after, all, before.content);
   saveFiles(editedFiles());
   leave("/edit" + (sample.message ? "?message=" + encodeURIComponent(sample.message) : ""));
 }
@@ -307,7 +307,7 @@ function listen() {
   find("#keep")?.addEventListener("click", task(saveToDraft));
   find("#write")?.addEventListener("click", task(saveToFiles));
   if (page.mode === "files") addEventListener("focus", refresh); // the user may have saved a file
-  // A page from the back-forward cache would overwrite later edits with its own copy of the draft.
+  // A page from the back-forward cache has an outdated draft.
   addEventListener("pageshow", (event) => event.persisted && location.reload());
 }
 
