@@ -3,12 +3,10 @@ package main
 import (
 	"context"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 func newClusterRotateCommand(c *cli) *cobra.Command {
@@ -45,15 +43,7 @@ func rotateKeys(ctx context.Context, n *api.Client) (rotation, error) {
 	if err != nil {
 		return r, err
 	}
-	for _, t := range tokens {
-		switch {
-		case t.Role == ledger.RoleNode, t.Expires != nil && t.Expires.Before(time.Now()):
-		case t.Role == api.RoleApplication:
-			r.QueueClients = append(r.QueueClients, t.Name)
-		default:
-			r.APIClients = append(r.APIClients, t.Name)
-		}
-	}
+	r.QueueClients, r.APIClients = api.CAClients(tokens)
 	return r, n.RotateCredentials(ctx)
 }
 

@@ -35,6 +35,7 @@ Passwords and webhook URLs are hidden. Change settings with 'fairlead cluster se
 
 func newClusterSetCommand(c *cli) *cobra.Command {
 	var file string
+	var change settingsChange
 	cmd := &cobra.Command{
 		Use:   "set [KEY=VALUE]...",
 		Short: "Change settings on every node, without a restart",
@@ -68,11 +69,14 @@ immediately; ledger and gossip change when a node restarts.`,
 			} else if len(args) == 0 {
 				return &usageError{errors.New("nothing to set: specify KEY=VALUE or --file")}
 			}
+			if profile == "" {
+				return change.run(c, cmd, edit)
+			}
+			if change.dry {
+				return &usageError{errors.New("--dry-run cannot preview a change of the profile")}
+			}
 			return callNode(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (*api.ClusterSettings, error) {
-				if profile != "" {
-					return n.SetCluster(ctx, api.ClusterChange{Profile: profile})
-				}
-				return n.EditSettings(ctx, edit)
+				return n.SetCluster(ctx, api.ClusterChange{Profile: profile})
 			}, showSettings)
 		},
 		PreRunE: func(_ *cobra.Command, args []string) error {
@@ -83,6 +87,7 @@ immediately; ledger and gossip change when a node restarts.`,
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "YAML file with node file sections that replace the cluster's; - for standard input")
+	change.flags(cmd)
 	must(cmd.MarkFlagFilename("file", "yaml", "yml"))
 	return cmd
 }
@@ -121,7 +126,8 @@ func completeSettings(*cobra.Command, []string, string) (words []string, _ cobra
 }
 
 func newClusterUnsetCommand(c *cli) *cobra.Command {
-	return &cobra.Command{
+	var change settingsChange
+	cmd := &cobra.Command{
 		Use:   "unset KEY...",
 		Short: "Remove cluster-wide settings, so that the node files apply again",
 		Long: `Remove settings that 'fairlead cluster set' stored. KEY may be a whole section, such as notify.
@@ -135,11 +141,11 @@ Each node then uses the value in its node file, or the default.`,
 			if slices.ContainsFunc(args, func(a string) bool { return strings.Contains(a, "=") }) {
 				return &usageError{errors.New("specify only the keys to unset, without values")}
 			}
-			return callNode(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (*api.ClusterSettings, error) {
-				return n.EditSettings(ctx, api.SettingsEdit{Unset: args})
-			}, showSettings)
+			return change.run(c, cmd, api.SettingsEdit{Unset: args})
 		},
 	}
+	change.flags(cmd)
+	return cmd
 }
 
 func settingRows(values []api.Setting) (rows [][]cell) {

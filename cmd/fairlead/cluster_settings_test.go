@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -53,6 +54,41 @@ func TestClusterSetProfile(t *testing.T) {
 	for what, want := range map[string]string{"profile=moon": "want local, lan or wan", "profile": "expected profile=local, profile=lan", "gossip=quick": "expected profile=local"} {
 		if r := fairlead(t, "--address", address, "cluster", "set", what); r.code != 2 || !strings.Contains(r.err, want) {
 			t.Errorf("set %s: %d %q, want 2 and %q", what, r.code, r.err, want)
+		}
+	}
+}
+
+// warningNode warns about every edit, and counts those that it applies.
+type warningNode struct {
+	*fakeNode
+	applied atomic.Int32
+}
+
+func (n *warningNode) EditSettings(_ context.Context, e api.SettingsEdit) (*api.ClusterSettings, error) {
+	if !e.DryRun {
+		n.applied.Add(1)
+	}
+	return &api.ClusterSettings{Warnings: []string{"This change turns off authentication"}}, nil
+}
+
+func TestSettingsWarningsAreConfirmedOnATerminal(t *testing.T) {
+	for _, command := range []string{"set listen.http_access=open", "unset listen.http_access"} {
+		for _, test := range []struct {
+			name, flag, answer string
+			terminal, applies  bool
+		}{
+			{name: "script", applies: true},
+			{name: "agreed", terminal: true, answer: "y\n", applies: true},
+			{name: "declined", terminal: true, answer: "\n"},
+			{name: "yes", terminal: true, flag: "--yes", applies: true},
+		} {
+			n := &warningNode{fakeNode: healthyNode()}
+			env := environment{in: strings.NewReader(test.answer), terminal: test.terminal, keyboard: test.terminal, getenv: func(string) string { return "" }}
+			r := fairleadContext(t.Context(), env, strings.Fields("--address "+serve(t, n)+" cluster "+command+" "+test.flag)...)
+			asked := strings.Contains(r.err, "turns off authentication") && strings.Contains(r.err, "[y/N]")
+			if (n.applied.Load() == 1) != test.applies || (r.code == exitOK) != test.applies || asked != (test.answer != "") {
+				t.Errorf("%s, %s: %d changes, result %+v", command, test.name, n.applied.Load(), r)
+			}
 		}
 	}
 }

@@ -207,6 +207,8 @@ var flagCases = []flagCase{
 	{command: "queue delete", args: "orders", effects: map[string]string{"--yes": "POST /v1/queues/orders/delete", "--dry-run": "would delete queue"}},
 	{command: "queue delete", args: "orders --yes", effects: map[string]string{"--reader=old": `"reader":"old"`}},
 	{command: "cluster set", effects: map[string]string{"--file=values.yaml": "from-values"}},
+	{command: "cluster set", args: "notify.to=a@example.com", effects: map[string]string{"--dry-run": `"dry_run":true`}},
+	{command: "cluster unset", args: "notify", effects: map[string]string{"--dry-run": `"dry_run":true`}},
 	{command: "cluster token", effects: map[string]string{"--valid-for=4711s": "4711"}},
 	{command: "cluster init", args: "edi --host=127.0.0.1", setup: withPort, effects: effects(placeEffects, map[string]string{"--profile=wan": "profile: wan"})},
 	{command: "cluster join", args: "${JOIN} --host=127.0.0.1", setup: withCluster, effects: effects(placeEffects, map[string]string{"--witness": "role: witness"})},

@@ -87,7 +87,7 @@ var sameCommand = map[string]string{"cluster token": "cluster token create"}
 
 // flagsTestedElsewhere are covered by TestRunFlagsTakeEffect, TestGeneratedPythonStep and the tests of prompts.
 // All commands share the --coverage of message export.
-var flagsTestedElsewhere = []string{"fairlead events --coverage", "fairlead message erase --coverage", "fairlead message list --coverage", "fairlead message resend --coverage", "fairlead message resume --yes", "fairlead step check --only", "fairlead run --config", "fairlead run --node.data-dir", "fairlead run --stop-timeout", "fairlead run --no-guardian"}
+var flagsTestedElsewhere = []string{"fairlead cluster set --yes", "fairlead cluster unset --yes", "fairlead events --coverage", "fairlead message erase --coverage", "fairlead message list --coverage", "fairlead message resend --coverage", "fairlead message resume --yes", "fairlead step check --only", "fairlead run --config", "fairlead run --node.data-dir", "fairlead run --stop-timeout", "fairlead run --no-guardian"}
 
 // flagsTestedWithAdapters are covered by integration/develop and integration/migrate.
 var flagsTestedWithAdapters = map[string][]string{

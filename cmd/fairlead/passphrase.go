@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
+
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 const passphraseEnv = "FAIRLEAD_PASSPHRASE"
@@ -32,6 +35,9 @@ func (c *cli) passphrase(f passphraseFlag, isNew bool) (string, error) {
 		text = strings.TrimRight(string(data), "\r\n")
 	}
 	if text != "" {
+		if isNew && isShort(text) { // refusing would stop a scheduled backup
+			c.warnf("warning: the passphrase is easy to guess; use at least %d characters", apitypes.MinPassphrase)
+		}
 		return text, nil
 	}
 	in, ok := c.env.in.(*os.File)
@@ -49,9 +55,16 @@ func (c *cli) passphrase(f passphraseFlag, isNew bool) (string, error) {
 		return "", &usageError{errors.Join(err, errors.New("the passphrase is empty"))}
 	}
 	if isNew {
+		if isShort(text) {
+			return "", &usageError{fmt.Errorf("the passphrase is easy to guess; use at least %d characters", apitypes.MinPassphrase)}
+		}
 		if again, err := ask("Repeat passphrase"); err != nil || again != text {
 			return "", &usageError{errors.Join(err, errors.New("the passphrases do not match"))}
 		}
 	}
 	return text, nil
+}
+
+func isShort(passphrase string) bool {
+	return utf8.RuneCountInString(passphrase) < apitypes.MinPassphrase
 }

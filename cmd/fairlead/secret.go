@@ -115,7 +115,11 @@ func renderSecrets(p *page, all []api.Secret) {
 		if s.Unset {
 			changed = "not set"
 		}
-		row := []cell{{text: s.Name}, {text: changed}, {text: strings.Join(s.UsedBy, ", ")}, {text: yesNo(s.Settable)}}
+		users := strings.Join(s.UsedBy, ", ")
+		if versions := s.NeededForRollback(); versions != "" {
+			users = "a rollback to " + versions
+		}
+		row := []cell{{text: s.Name}, {text: changed}, {text: users}, {text: yesNo(s.Settable)}}
 		rows = append(rows, row[:len(columns)])
 	}
 	p.section("SECRETS", columns, rows)

@@ -97,7 +97,7 @@ locally and never sent to a node.`,
 			}
 			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.NewToken, error) {
-					return n.MakeToken(ctx, args[0], request)
+					return c.makeToken(ctx, n, args[0], request)
 				},
 				func(p *page, t *api.NewToken) { p.linef(plain, "%s", t.Secret) })
 		},
@@ -115,6 +115,18 @@ locally and never sent to a node.`,
 	must(cmd.MarkFlagFilename("certificate", "pem"))
 	must(cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(api.Roles, cobra.ShellCompDirectiveNoFileComp)))
 	return cmd
+}
+
+// makeToken prints the warnings on standard error, because scripts read the token from standard output.
+func (c *cli) makeToken(ctx context.Context, n *api.Client, name string, request api.TokenRequest) (*api.NewToken, error) {
+	made, err := n.MakeToken(ctx, name, request)
+	if err != nil {
+		return nil, err
+	}
+	for _, warning := range made.Warnings {
+		c.warnf("warning: %s", sanitize(warning))
+	}
+	return made, nil
 }
 
 // certificateResult is the output of `token create --certificate`.
@@ -148,7 +160,7 @@ func (c *cli) createCertificate(cmd *cobra.Command, name, path string, request a
 	request.CertificateRequest = string(csr)
 	return callNode(c, cmd, changeTimeout,
 		func(ctx context.Context, n *api.Client) (*certificateResult, error) {
-			made, err := n.MakeToken(ctx, name, request)
+			made, err := c.makeToken(ctx, n, name, request)
 			if err != nil {
 				return nil, err
 			}

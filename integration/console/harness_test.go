@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -18,6 +19,9 @@ import (
 var screenshots = flag.String("screenshots", "", "write pictures of the editor, in both themes and at three widths, to this directory")
 
 var httpClient = &http.Client{Timeout: testcluster.Timeout}
+
+// tokenIn finds the token in the output of token create, which may also have warnings.
+var tokenIn = regexp.MustCompile(`fairlead_[A-Z2-7]+`)
 
 // node is a running node with the URL of its console.
 type node struct {
@@ -94,7 +98,7 @@ func (u user) signIn(n *node, role string) {
 // signInWith signs in with a new token. args are those of token create.
 func (u user) signInWith(n *node, args ...string) {
 	u.t.Helper()
-	token := strings.Fields(n.Run(append([]string{"token", "create"}, args...)...))[0]
+	token := tokenIn.FindString(n.Run(append([]string{"token", "create"}, args...)...))
 	u.Call("Page.navigate", map[string]any{"url": n.url + "/sign-in"}, nil)
 	u.fill("[name=token]", token)
 	u.Run("document.forms[0].submit()")

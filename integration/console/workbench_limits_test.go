@@ -87,7 +87,7 @@ func TestWorkbenchRightsAndLimits(t *testing.T) {
 	n.Run("grant", "add", "shop", "directory:"+shop, "secret:key", "secret:pin")
 	n.Run("deploy", "shop/app.yaml")
 	token := func(right string) string {
-		return strings.Fields(n.Run("token", "create", right, "--applications", "shop:"+right))[0]
+		return tokenIn.FindString(n.Run("token", "create", right, "--applications", "shop:"+right))
 	}
 	viewer, operator, deployer := token("view"), token("operate"), token("deploy")
 
@@ -129,7 +129,7 @@ func TestWorkbenchRunsOnlyOnGrantedNodes(t *testing.T) {
 	n := startNode(t, "node-a", "cluster", "init", "edi", "--profile", testcluster.LongLeaseProfile)
 	shop := n.folder("shop")
 	n.Run("grant", "add", "shop", "directory:"+shop, "node:node-b")
-	token := strings.Fields(n.Run("token", "create", "team", "--applications", "shop:deploy"))[0]
+	token := tokenIn.FindString(n.Run("token", "create", "team", "--applications", "shop:deploy"))
 	r := runAt("erp", "")
 	r.Draft.Source = shopApplication + "base_directory: " + shop + "\nhosts: {main: {clustered: true, possible_owners: [node-b]}}\n"
 	r.Draft.Files = apitypes.StepFiles{"erp.jq": []byte(".")}

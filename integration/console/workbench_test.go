@@ -390,7 +390,7 @@ func TestWorkbenchHandsOverEditsToAMergedDeployment(t *testing.T) {
 	n.Run("deploy", "shop/app.yaml", "--set", "counters.invoice.digits=5")
 	u.Open(n.url + "/workbench?application=shop&port=shop.erp")
 	u.click("Sign in")
-	u.fill("[name=token]", strings.Fields(n.Run("token", "create", "admin", "--role", "admin"))[0])
+	u.fill("[name=token]", tokenIn.FindString(n.Run("token", "create", "admin", "--role", "admin")))
 	u.Run("document.forms[0].submit()")
 	u.Await(`document.querySelector("#entry")?.value === "port erp"`)
 

@@ -26,7 +26,7 @@ var createBackup = newRoute(routes.Route{
 	Pattern: "POST /v1/backup", ID: "createBackup", Role: RoleAdmin, Access: routes.Cluster,
 	Summary: "Download a backup, encrypted with a passphrase. The trailer Fairlead-Backup reports whether it is incomplete.",
 	Body:    BackupRequest{},
-	Media:   []string{binaryType}, FixedTimeout: true,
+	Media:   []string{binaryType, "multipart/form-data"}, FixedTimeout: true,
 }, serveBackup)
 
 func serveSecretExport(s *Server) (http.Handler, bool) {

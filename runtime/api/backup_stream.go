@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"mime/multipart"
 	"net/http"
 	"strings"
 	"time"
@@ -44,10 +45,13 @@ func serveBackup(s *Server) (http.Handler, bool) {
 			return
 		}
 		_ = rc.SetReadDeadline(time.Now().Add(BackupTimeout))
-		body := &backupResponse{w: w}
+		body := &backupResponse{w: w, file: w}
+		if q.Multipart {
+			body.form = multipart.NewWriter(w)
+		}
 		switch report, err := backend.CreateBackup(r.Context(), q, body); {
 		case err == nil:
-			w.Header().Set(backupTrailer, report.trailer())
+			body.finish(report)
 		case !body.started:
 			s.fail(w, r, err)
 		default:
@@ -74,17 +78,44 @@ func (r BackupReport) trailer() string {
 // backupResponse sends the headers with the first write, so that an early error can be reported.
 type backupResponse struct {
 	w       http.ResponseWriter
+	form    *multipart.Writer // nil if the response is the file alone
+	file    io.Writer
 	started bool
 }
 
 func (b *backupResponse) Write(data []byte) (int, error) {
+	_ = http.NewResponseController(b.w).SetWriteDeadline(time.Now().Add(changeTimeout))
 	if !b.started {
-		b.started = true
+		if err := b.start(); err != nil {
+			return 0, err
+		}
+	}
+	return b.file.Write(data)
+}
+
+func (b *backupResponse) start() error {
+	b.started = true
+	if b.form == nil {
 		b.w.Header().Set("Content-Type", binaryType)
 		b.w.Header().Set("Trailer", backupTrailer)
+		return nil
 	}
-	_ = http.NewResponseController(b.w).SetWriteDeadline(time.Now().Add(changeTimeout))
-	return b.w.Write(data)
+	b.w.Header().Set("Content-Type", b.form.FormDataContentType())
+	part, err := b.form.CreateFormFile("backup", "backup.age")
+	if err == nil {
+		b.file = part
+	}
+	return err
+}
+
+// finish ignores errors, because the client notices a form without its end.
+func (b *backupResponse) finish(report BackupReport) {
+	if b.form == nil {
+		b.w.Header().Set(backupTrailer, report.trailer())
+		return
+	}
+	_ = b.form.WriteField("report", report.trailer())
+	_ = b.form.Close()
 }
 
 var _ BackupCreator = (*Client)(nil)

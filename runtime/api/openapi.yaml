@@ -3913,6 +3913,10 @@ paths:
               schema:
                 type: string
                 format: binary
+            multipart/form-data:
+              schema:
+                type: string
+                format: binary
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
@@ -4475,6 +4479,9 @@ components:
         no_journal:
           type: boolean
           description: '`no_journal` leaves the journal, with its receipts and events, out of a backup.'
+        multipart:
+          type: boolean
+          description: '`multipart` asks for a backup as multipart/form-data, for clients that cannot read a trailer. The part "backup" has the file, and the part "report" what the trailer would have.'
       additionalProperties: false
       type: object
       required: [passphrase]
@@ -4828,6 +4835,10 @@ components:
         pem:
           type: string
           description: '`pem` holds the client certificate, followed by the CA certificates for verifying the nodes.'
+        warnings:
+          items: {type: string}
+          type: array
+          description: '`warnings` name the applications in the token''s rights that are not deployed.'
       type: object
       required: [name, role, hosts, made, secret]
       description: NewToken is a token with its secret or certificate.
@@ -7199,6 +7210,12 @@ components:
           items: {type: string}
           type: array
           description: '`used_by` are the receive locations and send ports that refer to the secret.'
+        used_by_versions:
+          items:
+            type: integer
+            format: int64
+          type: array
+          description: '`used_by_versions` are the retained deployments that refer to the secret, if `used_by` is empty. A rollback to one needs it.'
         certificate_expires:
           type: string
           format: date-time
@@ -7269,6 +7286,9 @@ components:
           additionalProperties: {type: string}
           type: object
           description: '`set` has values by key. Lists are written a,b and maps a=b,c=d.'
+        dry_run:
+          type: boolean
+          description: '`dry_run` returns the resulting values and the warnings about this edit, and changes nothing.'
       additionalProperties: false
       type: object
       description: SettingsEdit is the body of POST /v1/cluster/settings/values. Its parts are applied in order.

@@ -17,7 +17,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
-	"github.com/fairlead-io/fairlead/runtime/node/settings"
 )
 
 const (
@@ -63,9 +62,9 @@ func (n *Node) setJournalRetention(values config.ClusterValues) {
 }
 
 // journalWarnings describes the consequences of new limits.
-func (n *Node) journalWarnings(ctx context.Context, before, after *settings.Effective) []string {
-	old, _ := n.journalRetention(before.Values) // the defaults, after an error
-	limits, err := n.journalRetention(after.Values)
+func (n *Node) journalWarnings(ctx context.Context, before, after config.ClusterValues) []string {
+	old, _ := n.journalRetention(before) // the defaults, after an error
+	limits, err := n.journalRetention(after)
 	if err != nil || limits == old {
 		return nil
 	}
@@ -79,7 +78,7 @@ func (n *Node) journalWarnings(ctx context.Context, before, after *settings.Effe
 	if raised := limits.MaxAge >= old.MaxAge && limits.MaxBytes >= old.MaxBytes; raised || bytes == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("In %.0f minutes, the nodes will delete the journal's receipts and events from %s to about %s (about %s of %s). To keep them, raise the limit again now",
+	return []string{fmt.Sprintf("%.0f minutes after this change, the nodes delete the journal's receipts and events from %s to about %s (about %s of %s). To keep them, raise the limit again before then",
 		journalGrace.Minutes(), largest.Spans.Since().Format(time.DateOnly), through.UTC().Format(time.DateOnly),
 		humanize.Bytes(float64(bytes)), humanize.Bytes(float64(largest.Bytes)))}
 }

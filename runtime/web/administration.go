@@ -17,7 +17,7 @@ func secretsPage(r *request) (string, any, error) {
 	all, err := required(r, api.SecretStore.Secrets)
 	var v secretsView
 	for _, s := range all {
-		if s.Settable {
+		if s.Settable && r.status.Cluster.Quorum && !r.may.Keyless {
 			v.Settable = append(v.Settable, s.Name)
 		}
 		if !s.Unset {
@@ -26,7 +26,11 @@ func secretsPage(r *request) (string, any, error) {
 	}
 	v.list = listOf(r, all, func(s *api.Secret) (out row[api.Secret]) {
 		if out.Of = s; r.may.Admin && len(s.UsedBy) == 0 {
-			out.Actions = []action{command("Delete", "removeSecret", s.Name).dangerous().asking("Delete secret %s? Its value cannot be recovered.", s.Name)}
+			need := "A draft that is not deployed yet may need it."
+			if versions := s.NeededForRollback(); versions != "" {
+				need = "You then cannot roll back to " + versions + "."
+			}
+			out.Actions = []action{command("Delete", "removeSecret", s.Name).dangerous().asking("Delete secret %s? %s Its value cannot be recovered.", s.Name, need)}
 		}
 		return out
 	}, func(s *api.Secret) []string { return append([]string{s.Name}, s.UsedBy...) })
@@ -43,24 +47,3 @@ func tokensPage(r *request) (string, any, error) {
 	}, func(t *api.Token) []string { return []string{t.Name, t.Role} }), err
 }
 
-type settingsView struct {
-	*api.ClusterSettings
-
-	Rows []row[api.Setting]
-}
-
-func settingsPage(r *request) (string, any, error) {
-	s, err := required(r, api.ClusterSetter.ClusterSettings)
-	if err != nil {
-		return "", nil, err
-	}
-	v := settingsView{ClusterSettings: s}
-	for i, value := range s.Values {
-		v.Rows = append(v.Rows, row[api.Setting]{Of: &s.Values[i]})
-		if r.may.Admin && value.Source == api.SourceCluster {
-			unset := command("Unset", "editSettings").with(api.SettingsEdit{Unset: []string{value.Key}})
-			v.Rows[i].Actions = []action{unset.asking("Unset %s? Each node then uses the value in its node file.", value.Key)}
-		}
-	}
-	return "Settings", v, nil
-}

@@ -296,11 +296,15 @@ func (e *estate) MakeToken(_ context.Context, name string, r api.TokenRequest) (
 
 func (*estate) ClusterSettings(context.Context) (*api.ClusterSettings, error) {
 	return &api.ClusterSettings{Profile: "lan", LeaseMS: 1500, Values: []api.Setting{
+		{Key: "notify.smtp", Value: "mail.example.com:587", Source: api.SourceCluster},
 		{Key: "notify.to", Value: "oncall@example.com", Source: api.SourceCluster}, {Key: "queue_server.enabled", Value: "true", Source: api.SourceNodeFile, Nodes: []string{"node-a"}},
 	}}, nil
 }
 
 func (e *estate) EditSettings(ctx context.Context, edit api.SettingsEdit) (*api.ClusterSettings, error) {
+	if edit.DryRun {
+		return &api.ClusterSettings{}, nil
+	}
 	e.note("set %v", edit.Set)
 	return e.ClusterSettings(ctx)
 }

@@ -112,7 +112,7 @@ func TestSignedInRolesInBrowser(t *testing.T) {
 		{"/secrets", `{name: "a.b", value: "ü\""}`, `secret a.b ü"`},
 		{"/secrets", `{name: "key", value: "one\r\ntwo\n"}`, "secret key one\ntwo"},
 		{"/queues/orders", `{data: "größe"}`, "put orders größe"},
-		{"/settings", `{key: "notify.to", value: "a\"{key}"}`, `set map[notify.to:a"{key}]`},
+		{"/settings", `{set: "notify.to = a\"{key}\n\nnotify.from=b=c"}`, `set map[notify.from:b=c notify.to:a"{key}]`},
 		{"/tokens", `{name: "ci", role: "operator", hosts: "a, b"}`, `token ci operator ["a" "b"] 2592000000`},
 	} {
 		b.Open(s.URL + step.page)

@@ -41,6 +41,8 @@ type SettingsEdit struct {
 	FileName string `json:"file_name,omitempty"`
 	// Set has values by key. Lists are written a,b and maps a=b,c=d.
 	Set map[string]string `json:"set,omitempty"`
+	// DryRun returns the resulting values and the warnings about this edit, and changes nothing.
+	DryRun bool `json:"dry_run,omitempty"`
 }
 
 // MaxSettingsFile is the maximum size of SettingsEdit.File, in bytes.

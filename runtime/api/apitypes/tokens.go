@@ -52,4 +52,6 @@ type NewToken struct {
 	Secret string `json:"secret"`
 	// PEM holds the client certificate, followed by the CA certificates for verifying the nodes.
 	PEM string `json:"pem,omitempty"`
+	// Warnings name the applications in the token's rights that are not deployed.
+	Warnings []string `json:"warnings,omitempty"`
 }

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -92,7 +93,7 @@ func (a *Admission) MakeToken(ctx context.Context, name string, r api.TokenReque
 	if r.ValidForMS > 0 {
 		t.ExpiresAtMs = t.MadeAtMs + r.ValidForMS
 	}
-	created := &api.NewToken{}
+	created := &api.NewToken{Warnings: a.unknownApplications(r.Applications)}
 	var hash [sha256.Size]byte
 	if r.CertificateRequest == "" {
 		created.Secret = tokenPrefix + rand.Text()
@@ -167,6 +168,20 @@ func (a *Admission) checkScope(r api.TokenRequest) error {
 		}
 	}
 	return nil
+}
+
+// unknownApplications returns a warning for each right in an application that is not deployed. The name
+// may be misspelled, but a team also needs its token for the first deployment.
+func (a *Admission) unknownApplications(rights []string) (warnings []string) {
+	a.cfg.Ledger.View(func(s *pb.State) {
+		for _, right := range rights {
+			name, _, _ := appname.ParseRight(right) // the API has validated it
+			if d := ledger.Current(s, name); d == nil || d.GetRemoved() {
+				warnings = append(warnings, "Application "+name+" is not deployed. If the name is misspelled, revoke this token and create another")
+			}
+		}
+	})
+	return warnings
 }
 
 // TokenOf implements api.TokenStore.

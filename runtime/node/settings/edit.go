@@ -27,13 +27,24 @@ func (s *Settings) EditSettings(ctx context.Context, e api.SettingsEdit) (*api.C
 		edit.File = []byte(e.File)
 	}
 	for range editAttempts {
-		before, was := s.stored(), s.Current()
+		before := s.stored()
 		after, err := before.values.Edit(edit)
 		if err != nil {
 			return nil, invalid(err)
 		}
 		if err := s.checkEdit(ctx, before, after); err != nil {
 			return nil, err
+		}
+		warnings := editWarnings(before, after)
+		if s.cfg.Warnings != nil {
+			warnings = append(warnings, s.cfg.Warnings(ctx, before.values, after)...)
+		}
+		if e.DryRun {
+			result, err := s.ClusterSettings(ctx)
+			if err == nil {
+				result.Values, result.Warnings = listValues(after, before.files), warnings
+			}
+			return result, err
 		}
 		err = s.peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_SetSettings{
 			SetSettings: &pb.SetSettings{Values: after, Shown: after.Display(), Revision: before.revision},
@@ -50,10 +61,7 @@ func (s *Settings) EditSettings(ctx context.Context, e api.SettingsEdit) (*api.C
 		}
 		result, err := s.ClusterSettings(ctx)
 		if err == nil {
-			result.Warnings = append(result.Warnings, editWarnings(before, after)...)
-		}
-		if err == nil && s.cfg.Warnings != nil {
-			result.Warnings = append(result.Warnings, s.cfg.Warnings(ctx, was, s.Current())...)
+			result.Warnings = append(result.Warnings, warnings...)
 		}
 		return result, err
 	}
@@ -114,29 +122,6 @@ func runsQueueServer(cluster config.ClusterValues, file map[string]string) bool 
 		return value == "true"
 	}
 	return file[config.KeyQueueEnabled] == "true"
-}
-
-// editWarnings reports the consequences of an edit that the operator may not expect.
-func editWarnings(before storedSettings, after config.ClusterValues) (warnings []string) {
-	opened := before.nodesWhere(func(file map[string]string) bool {
-		return !allowsAnonymous(before.values, file) && allowsAnonymous(after, file)
-	})
-	if len(opened) > 0 {
-		warnings = append(warnings, "The HTTP API of "+strings.Join(opened, ", ")+
-			" no longer requires authentication. To undo this, run `fairlead cluster set listen.http_access=token`")
-	}
-	for _, key := range config.CredentialKeys() {
-		if value := after[key]; value != "" && value != before.values[key] && !strings.Contains(value, "${") {
-			warnings = append(warnings, fmt.Sprintf("%s is stored unencrypted on every node. To encrypt it, run `fairlead secret set NAME` and set %s='${secret:NAME}'", key, key))
-		}
-	}
-	return warnings
-}
-
-func allowsAnonymous(cluster config.ClusterValues, file map[string]string) bool {
-	node := config.Node{Listen: config.ListenSection{HTTPAccess: file[config.KeyHTTPAccess]}}
-	effective, _ := node.WithCluster(cluster) // usable even with an error
-	return !effective.RequiresAuthentication()
 }
 
 // storedSettings is a copy of what the ledger knows about settings.

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
@@ -23,7 +24,9 @@ var _ api.SecretStore = (*Vault)(nil)
 func (v *Vault) Secrets(context.Context) ([]api.Secret, error) {
 	list := []api.Secret{}
 	var sealed [][]byte
+	var retained []*pb.Deployment // immutable once they are in the ledger
 	v.cfg.Deployed.View(func(s *pb.State) {
+		retained = slices.Clone(s.GetDeployments())
 		users := v.secretUsers(s)
 		for _, name := range slices.Sorted(maps.Keys(s.GetVault().GetSecrets())) {
 			if secrets.Own(name) {
@@ -35,6 +38,12 @@ func (v *Vault) Secrets(context.Context) ([]api.Secret, error) {
 		}
 	})
 	v.addExpiries(list, sealed)
+	versions := sync.OnceValue(func() map[string][]uint64 { return v.retained.versions(retained) })
+	for i, secret := range list {
+		if len(secret.UsedBy) == 0 {
+			list[i].UsedByVersions = versions()[secret.Name]
+		}
+	}
 	return list, nil
 }
 
@@ -51,10 +60,14 @@ func (v *Vault) SettingUsers(s *pb.State) map[string][]string {
 // secretUsers returns the settings and endpoints that refer to each secret.
 func (v *Vault) secretUsers(s *pb.State) map[string][]string {
 	users := v.SettingUsers(s)
-	d := v.cfg.Deployed.Of(s)
-	if d == nil {
-		return users
+	if d := v.cfg.Deployed.Of(s); d != nil {
+		addUsers(users, d, v.cfg.Deployed.Now(s).Applications())
 	}
+	return users
+}
+
+// addUsers adds the endpoints of d, and the notify sections of its applications.
+func addUsers(users map[string][]string, d *config.Deployment, applications []*config.Deployment) {
 	add := func(endpoint string, properties map[string]any, steps []config.Step) {
 		names := append(config.SecretsIn(properties), config.SecretsInSteps(steps)...)
 		slices.Sort(names)
@@ -68,10 +81,9 @@ func (v *Vault) secretUsers(s *pb.State) map[string][]string {
 	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		add(name, d.SendPorts[name].Endpoint, d.SendPorts[name].AllSteps())
 	}
-	for _, application := range v.cfg.Deployed.Now(s).Applications() {
+	for _, application := range applications {
 		add(appname.Qualify(application.ApplicationName(), "notify"), application.Notify.Credentials(), nil)
 	}
-	return users
 }
 
 // replicaLag is how long to wait for this replica to apply another node's commit.

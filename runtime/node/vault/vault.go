@@ -48,6 +48,8 @@ type Vault struct {
 	cfg   Config
 	loans *loans // only a witness has any
 
+	retained retainedSecrets
+
 	// storageMu keeps concurrent requests from each creating a storage key.
 	storageMu sync.Mutex
 

@@ -31,6 +31,7 @@ func (f *Filter) Secrets(ctx context.Context) ([]api.Secret, error) {
 		})
 		for i := range all {
 			all[i].UsedBy = only(all[i].UsedBy, own.Owns)
+			all[i].UsedByVersions = nil // they may be those of other applications
 		}
 	}
 	for _, name := range f.settableSecrets(ctx) {
