@@ -108,7 +108,7 @@ func (d *deploymentSource) deploy(ctx context.Context, n *api.Client, dry bool) 
 	}
 	reply, err := n.Deploy(ctx, api.DeployRequest{
 		Name: d.name, Source: string(d.source), DryRun: dry, Base: d.base, Files: api.StepFiles(files).OrNil(),
-		Application: d.application, Commit: d.commit, Note: d.note,
+		Application: d.application, Commit: d.commit, Note: d.note, AllowUnusedRoutes: d.merged.BypassesRoutes(),
 	})
 	if err == nil && d.merged != nil {
 		reply.Warnings = d.merged.PlaceTexts(reply.Warnings)

@@ -215,6 +215,7 @@ func (v *validator) validate(path string) (fileResult, error) {
 		if facts.Files = config.FilesBeside(name); v.parts != nil {
 			facts.Files = v.parts.files()
 		}
+		facts.RefuseUnusedRoutes = v.parts == nil || !v.parts.merged.BypassesRoutes()
 		var d *config.Deployment
 		v.c.startProgress(v.cmd.Context(), progressLabel(v.cmd), nil)
 		d, err = config.ParseDeployment(name, data, facts)

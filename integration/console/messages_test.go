@@ -177,6 +177,8 @@ func linksBatches(u user, n *node) {
 }
 
 func correctsInPlace(u user, n, owner *node) {
+	n.Run("cluster", "set", "console.read_only=true") // a correction is no deployment
+	defer n.Run("cluster", "unset", "console")
 	edit := func(from, to string) {
 		u.Await(`!document.querySelector("dialog fieldset").disabled`)
 		u.Run(fmt.Sprintf(`{ const e = document.querySelector("dialog textarea"); e.value = e.value.replace(%q, %q); document.querySelector("dialog button").click() }`, from, to))

@@ -33,6 +33,10 @@ func staysSignedInOnAnotherNode(u user, first, other *node) {
 	}
 	u.Open(other.url + "/")
 	u.sees("token roaming")
+	u.Open(other.url + "/tokens") // the browser has the cookie for this port too, but not the key
+	u.sees("You signed in at another address")
+	u.doesNotSee("Revoke", "Create a token")
+	u.inspect("other-address")
 	u.Run(`document.querySelector("form.who button").click()`)
 	await.Until(u.t, "the sign-out reaches both nodes", func() bool {
 		return status(first, key) == http.StatusUnauthorized && status(other, key) == http.StatusUnauthorized

@@ -78,3 +78,26 @@ func TestWorkbenchSavesToTheApplicationsFiles(t *testing.T) {
 	u.sees("count.jq has been changed elsewhere")
 	expect("count.jq", "length")
 }
+
+func TestWorkbenchMovesAStepWithItsComments(t *testing.T) {
+	u := user{chromium.Start(t), t}
+	m := testcluster.NewMachine(t)
+	const (
+		head   = "send_ports:\n  out: {adapter: discard}\nreceive_locations:\n  in:\n    adapter: file\n    endpoint: {directory: in}\n    to: [out]\n    steps:\n"
+		double = "      # Double it\n      - step: transform\n        with: {program: '. * 2'}\n"
+		add    = "      # Add the fee\n      - step: transform\n        with: {program: '. + 1'}\n"
+	)
+	writeFile(t, head+double+add, m.Dir, "app.yaml")
+	u.Open(startDev(t, m) + "/workbench")
+	u.fill("#inputs textarea", "1000")
+	u.sees("2001")
+	u.fill("[aria-label$='step 2']", "step: transform\nwith: {program: '. + 7'}\n")
+	u.Run(`[...document.querySelectorAll("button")].findLast((b) => b.textContent === "Move up" && b.checkVisibility()).click()`)
+	u.sees("2014")
+	u.click("Save to files")
+	u.sees("Saved app.yaml.")
+	want := head + strings.Replace(add, "+ 1", "+ 7", 1) + double
+	if got, err := os.ReadFile(filepath.Join(m.Dir, "app.yaml")); string(got) != want {
+		t.Errorf("the file is\n%s\n%v", got, err)
+	}
+}

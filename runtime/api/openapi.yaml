@@ -4998,6 +4998,9 @@ components:
         note:
           type: string
           description: '`note` is the reason for the change, for the history. At most 1,000 bytes.'
+        allow_unused_routes:
+          type: boolean
+          description: '`allow_unused_routes` accepts routes that can never apply, with a warning. The command line sets it if only --set or --values has made them unused.'
       additionalProperties: false
       type: object
       required: [source]
@@ -5117,9 +5120,12 @@ components:
         yaml:
           type: string
           description: '`yaml` is a mapping that is inserted with its comments.'
+        move_up:
+          type: boolean
+          description: '`move_up` exchanges a list''s item with the one before it, and their comments with them.'
       additionalProperties: false
       type: object
-      description: DraftChange sets the value at a path, or removes it if neither `value` nor `yaml` is set.
+      description: DraftChange sets the value at a path, or removes it if it has only a path.
     DraftRequest:
       properties:
         name:

@@ -140,6 +140,7 @@ func (c *deploymentCheck) rules() {
 	// A misspelled name would make its target look unused.
 	if !c.failed() {
 		c.unused()
+		c.unusedRoutes()
 	}
 }
 

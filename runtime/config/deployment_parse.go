@@ -41,6 +41,9 @@ type Facts struct {
 	Secrets []string
 	// NoNotifications means that the notify section will not be used, so its secrets need not exist.
 	NoNotifications bool
+	// RefuseUnusedRoutes makes a route that can never apply an error instead of a warning. Set it for
+	// files that a user has just written, and not for stored ones; see also [Merged.BypassesRoutes].
+	RefuseUnusedRoutes bool
 	// Files provides the files that steps list. nil: they are not read, and Deployment.Files is empty.
 	Files FileSource
 }

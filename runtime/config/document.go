@@ -32,6 +32,8 @@ type document struct {
 	// wide caches the character counts of long lines, by line number.
 	wide       map[int]int
 	tableNames []string
+	// rowsMayBeRouted is true if a repeated location can have rows without to.
+	rowsMayBeRouted bool
 }
 
 // keyPath is the path to a value, as map keys and list indexes.

@@ -120,7 +120,9 @@ func (e *endpointCheck) references(v any, p keyPath) []keyPath {
 func (e *endpointCheck) missingSecrets(refs []reference, p keyPath) {
 	for _, r := range refs {
 		if r.kind == "secret" && e.facts.Secrets != nil && !slices.Contains(e.facts.Secrets, r.argument) {
-			e.errorf(p, "create it with: fairlead secret set "+r.argument, "the cluster has no secret %s", quoted(r.argument))
+			f := e.newFinding(Error, p, false, "the cluster has no secret "+quoted(r.argument), "create it with: fairlead secret set "+r.argument)
+			f.secret = r.argument
+			e.found(f)
 		}
 	}
 }

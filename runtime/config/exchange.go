@@ -31,6 +31,22 @@ const (
 	KeepCluster   = "cluster"
 )
 
+// RouteNumbers returns the position of each route in its application's file, counted from 1. The rows
+// of a table share one entry, and therefore one number.
+func (d *Deployment) RouteNumbers() []int {
+	numbers := make([]int, len(d.Routes))
+	counts, lastPatterns := map[string]int{}, map[string]string{}
+	for i, r := range d.Routes {
+		application := r.Application()
+		if r.NamePattern == "" || r.NamePattern != lastPatterns[application] {
+			counts[application]++
+		}
+		lastPatterns[application] = r.NamePattern
+		numbers[i] = counts[application]
+	}
+	return numbers
+}
+
 // RouteTable returns the compiled routes of a validated deployment.
 func (d *Deployment) RouteTable() (*route.Table, error) {
 	rules := map[string][]route.Rule{}

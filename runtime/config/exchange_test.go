@@ -167,3 +167,11 @@ func TestInvalidRoutesSchedulesAndOrdering(t *testing.T) {
 		})
 	}
 }
+
+func TestRoutesAreNumberedAsInTheirFile(t *testing.T) {
+	repeated := Route{To: []string{"hr.out"}, Repetition: Repetition{NamePattern: "route-1-*"}}
+	d := Deployment{Routes: []Route{{To: []string{"out"}}, repeated, repeated, {To: []string{"hr.out"}}}}
+	if got, want := d.RouteNumbers(), []int{1, 1, 1, 2}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

@@ -40,6 +40,8 @@ type Finding struct {
 
 	// row cites the table's row that the finding is about, until listed moves it into Problem.
 	row string
+	// secret names the missing secrets that the finding is about, until listed has combined such findings.
+	secret string
 }
 
 // String returns "file:line:column: path: problem; remedy".
@@ -97,7 +99,7 @@ func (fs Findings) Errors() (n int) {
 
 // listed returns the findings to report: sorted, and truncated to maxListed.
 func (fs Findings) listed() Findings {
-	fs = fs.withRows().sorted()
+	fs = fs.withSecretsOfRows().withRows().sorted().withSecretsOnce()
 	if len(fs) <= maxListed {
 		return fs
 	}

@@ -29,6 +29,9 @@ type Merged struct {
 	// origins maps the path of each value, as it appears in findings, to its position.
 	origins map[string]Finding
 	parts   []string
+	// written has the parts that are no overlays. overridden is true if anything was applied to them.
+	written    []Part
+	overridden bool
 }
 
 // Merge combines several deployment files. Mappings are merged and routes are joined, while an
@@ -70,7 +73,9 @@ func Merge(parts []Part, set []string) (*Merged, error) {
 	if ext := strings.ToLower(filepath.Ext(name)); ext == ".json" || ext == ".toml" {
 		name += " (in YAML)" // the extension selects the format
 	}
-	return &Merged{Name: name, Data: data, origins: m.origins, parts: names}, nil
+	written := slices.DeleteFunc(slices.Clone(parts), func(p Part) bool { return p.Overlay })
+	overridden := len(set) > 0 || len(written) < len(parts)
+	return &Merged{Name: name, Data: data, origins: m.origins, parts: names, written: written, overridden: overridden}, nil
 }
 
 // onlyComments matches a file without values.

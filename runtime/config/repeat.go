@@ -112,6 +112,7 @@ func (d *document) expandTables() {
 	if !d.failed() {
 		r.checkUnused()
 	}
+	d.rowsMayBeRouted = mayRouteRows(d.root.child("receive_locations"))
 	d.root = expanded
 	d.value, _ = d.root.plain().(map[string]any)
 	d.tableNames = r.declared.keys

@@ -46,4 +46,3 @@ func tokensPage(r *request) (string, any, error) {
 		return out
 	}, func(t *api.Token) []string { return []string{t.Name, t.Role} }), err
 }
-

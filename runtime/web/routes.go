@@ -27,8 +27,9 @@ type routesView struct {
 type numberedRoute struct {
 	config.Route
 
-	Index int
-	// Edit links to the editor, which counts routes within their application.
+	// Index counts the routes of all applications. Number is the one that the editor shows.
+	Index, Number int
+	// Edit links to the editor.
 	Edit string
 }
 
@@ -40,14 +41,11 @@ type routeTester interface {
 func routesPage(r *request) (string, any, error) {
 	v := routesView{Find: strings.TrimSpace(r.query.Get("find")), Location: r.query.Get("location"), Properties: r.query.Get("properties")}
 	only := r.query.Get("only")
-	counts, lastPatterns := map[string]int{}, map[string]string{}
-	for i, route := range r.deployment().Routes {
+	d := r.deployment()
+	numbers := d.RouteNumbers()
+	for i, route := range d.Routes {
 		application := route.Application()
-		if route.NamePattern == "" || route.NamePattern != lastPatterns[application] { // the rows of a table share an entry
-			counts[application]++
-		}
-		lastPatterns[application] = route.NamePattern
-		edit := "/edit/routes/" + strconv.Itoa(counts[application]-1)
+		edit := "/edit/routes/" + strconv.Itoa(numbers[i]-1)
 		if r.application() != "" && r.application() != application {
 			continue
 		}
@@ -55,7 +53,7 @@ func routesPage(r *request) (string, any, error) {
 			edit = inApplication(edit, application)
 		}
 		if (only == "" || only == strconv.Itoa(i)) && contains(v.Find, route.Name, route.NamePattern, route.When, strings.Join(route.To, "\n")) {
-			v.Routes = append(v.Routes, numberedRoute{route, i, edit})
+			v.Routes = append(v.Routes, numberedRoute{route, i, numbers[i], edit})
 		}
 	}
 	v.Routes, v.Pager = paginate(r, v.Routes, shownRows)

@@ -139,6 +139,7 @@ func (r *reloader) deploy(ctx context.Context) error {
 			return err
 		}
 	}
+	request.AllowUnusedRoutes = m.BypassesRoutes()
 	var reply *api.DeployReply
 	if err := retry(ctx, func() error { reply, err = r.Client.Deploy(ctx, request.DeployRequest); return err }); err != nil {
 		if p, ok := errors.AsType[*api.Problem](err); ok {

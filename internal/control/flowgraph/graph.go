@@ -211,9 +211,10 @@ func (b *builder) routedLocations() (names []string) {
 // pair both show the pair's rate.
 func (b *builder) addRoutes() {
 	open := map[string][]int{} // by application, the routes that any of its locations can match
+	numbers := b.Deployment.RouteNumbers()
 	for i, r := range b.Deployment.Routes {
 		only := r.OnlyLocation()
-		n := b.add(&Node{Kind: Route, Name: strconv.Itoa(i), Title: cmp.Or(r.Name, fmt.Sprintf("route %d", i+1)), Detail: cmp.Or(r.When, "every message")})
+		n := b.add(&Node{Kind: Route, Name: strconv.Itoa(i), Title: cmp.Or(r.Name, fmt.Sprintf("route %d", numbers[i])), Detail: cmp.Or(r.When, "every message")})
 		n.pattern, n.application = r.NamePattern, r.Application()
 		for _, port := range r.To {
 			b.connect(n, b.node(Port, port), Edge{PerMinute: b.rate(only, port), Waiting: b.waiting(port)})

@@ -81,6 +81,9 @@ type DeployRequest struct {
 	Commit string `json:"commit,omitempty"`
 	// Note is the reason for the change, for the history. At most 1,000 bytes.
 	Note string `json:"note,omitempty"`
+	// AllowUnusedRoutes accepts routes that can never apply, with a warning. The command line sets it if
+	// only --set or --values has made them unused.
+	AllowUnusedRoutes bool `json:"allow_unused_routes,omitempty"`
 }
 
 // DeployReply describes an accepted deployment.

@@ -17,13 +17,15 @@ type DraftRequest struct {
 // MaxDraftChanges is the maximum number of changes in a DraftRequest.
 const MaxDraftChanges = 200
 
-// DraftChange sets the value at a path, or removes it if neither Value nor YAML is set.
+// DraftChange sets the value at a path, or removes it if it has only a path.
 type DraftChange struct {
 	// Path has keys and list indexes. The index after a list's last item appends.
 	Path  []string        `json:"path"`
 	Value json.RawMessage `json:"value,omitempty"`
 	// YAML is a mapping that is inserted with its comments.
 	YAML *string `json:"yaml,omitempty"`
+	// MoveUp exchanges a list's item with the one before it, and their comments with them.
+	MoveUp bool `json:"move_up,omitempty"`
 }
 
 // Draft is an edited deployment file. It has not been validated.

@@ -247,17 +247,23 @@ type body struct {
 	prefix string
 }
 
-// body locates the block mapping at a path.
-func (f *file) body(path []string) (body, bool) {
+// blockAt locates the entry at a path, if it and the entries around it are blocks.
+func (f *file) blockAt(path []string) (entry, bool) {
 	e := entry{value: f.root, end: len(f.lines)}
 	for _, segment := range path {
 		i := indexOf(e.value, segment)
 		if i < 0 || !isBlock(e.value) {
-			return body{}, false
+			return entry{}, false
 		}
 		e = f.entry(e.value, i, e.end)
 	}
-	if !isBlock(e.value) || e.value.Kind != yaml.MappingNode {
+	return e, isBlock(e.value)
+}
+
+// body locates the block mapping at a path.
+func (f *file) body(path []string) (body, bool) {
+	e, ok := f.blockAt(path)
+	if !ok || e.value.Kind != yaml.MappingNode {
 		return body{}, false
 	}
 	line, column := f.start(e.value, 1)

@@ -169,6 +169,9 @@ func (dp *Deployer) admit(ctx context.Context, r api.DeployRequest, from origin)
 		from.files = dp.filesOf(application, r)
 	}
 	dp.prepareAdapters(ctx, config.PinsIn(r.Name, []byte(r.Source)))
+	if from.rollbackTo != 0 || from.schemasOnly || dp.runsUnusedRoutes(application) {
+		r.AllowUnusedRoutes = true
+	}
 	d, err := dp.parse(ctx, r, from)
 	if err != nil {
 		return nil, err
@@ -177,6 +180,13 @@ func (dp *Deployer) admit(ctx context.Context, r api.DeployRequest, from origin)
 		return nil, api.Invalid(fmt.Sprintf("application: the file is for %s, but the request is for %s; set application: %[2]s in the file", d.ApplicationName(), application))
 	}
 	return d, dp.authorize(ctx, application, d)
+}
+
+// runsUnusedRoutes reports whether an application already has routes that never apply. An override or an
+// earlier release has allowed them, so they must not block its next change.
+func (dp *Deployer) runsUnusedRoutes(application string) bool {
+	current, _ := dp.current(application)
+	return current != nil && config.HasUnusedRoutes(current.GetName(), current.GetSource())
 }
 
 func (dp *Deployer) authorize(ctx context.Context, application string, d *config.Deployment) error {
@@ -213,6 +223,7 @@ func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, from origin)
 		}
 	}
 	f.NoNotifications = dp.cfg.NoNotifications
+	f.RefuseUnusedRoutes = !r.AllowUnusedRoutes
 	f.AddressRefusals = dp.addressRefusals()
 	f.Secrets, f.Files = dp.cfg.Secrets.Names(), from.files
 	if from.schemasOnly {

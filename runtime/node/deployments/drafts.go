@@ -68,6 +68,8 @@ func applyChange(source string, c api.DraftChange) (changed string, err error) {
 				return "", invalid(found)
 			}
 		}
+	case c.MoveUp:
+		changed, err = yamledit.MoveUp(source, c.Path)
 	case c.Value != nil:
 		changed, err = yamledit.Set(source, c.Path, c.Value)
 	default:

@@ -57,7 +57,7 @@ func (dp *Deployer) TestRoute(ctx context.Context, r api.RouteRequest) (*api.Rou
 // deploymentOf returns the deployment in the request or, without one, the running deployment.
 func (dp *Deployer) deploymentOf(ctx context.Context, r api.RouteRequest) (d *config.Deployment, err error) {
 	if r.Source != "" {
-		return dp.parse(ctx, api.DeployRequest{Name: r.Name, Source: r.Source}, origin{})
+		return dp.parse(ctx, api.DeployRequest{Name: r.Name, Source: r.Source, AllowUnusedRoutes: true}, origin{})
 	}
 	dp.cfg.Deployed.View(func(s *pb.State) { d = dp.cfg.Deployed.Of(s) })
 	if d == nil {

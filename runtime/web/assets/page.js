@@ -126,8 +126,11 @@ async function send(source, button) {
     if (output) output.value = ""; // an earlier result must not pass for this command's
     const reply = source.dataset.download ? await download(path, body, source.dataset.download) : await (await call(path, body)).json();
     source.reset?.();
-    if (output) output.value = fill(source.dataset.result, reply);
-    if (output) output.dataset.name = reply.name;
+    if (output) {
+      output.value = fill(source.dataset.result, reply);
+      output.dataset.name = reply.name;
+      output.scrollIntoView({ block: "center" });
+    }
     chosen().forEach((box) => (box.checked = false));
     reportResult(reply, source.dataset.done);
   } catch (failure) {

@@ -91,19 +91,32 @@ function stepRow(yaml, files, earlier, controls) {
   return { node: element("div", { class: "pair" }, editors, output.node), title, area, output, files: own };
 }
 
-// changesOf returns the changes that turn the steps before into the steps after.
-function changesOf(path, before, after) {
+// changesOf returns the changes that turn the steps before into the steps after. origins has the index that
+// each step had before, if any. Steps are removed and moved, not rewritten, so that their comments follow them.
+function changesOf(path, before, after, origins) {
+  if (after.length === before.length && after.every((yaml, i) => yaml === before[i])) return [];
+  if (after.length === 0) return [{ path }];
   const at = (i) => [...path, String(i)];
   const changes = [];
-  // Removing the step itself, instead of rewriting those after it, leaves their comments in place.
-  const removed = before.findIndex((yaml) => !after.includes(yaml));
-  if (removed >= 0 && after.length > 0 && after.length < before.length) return [{ path: at(removed) }, ...changesOf(path, before.toSpliced(removed, 1), after)];
-  after.forEach((yaml, i) => {
+  const order = [...before.keys()]; // the steps that the file has after the changes so far
+  const wanted = origins.map((origin) => {
+    if (origin < before.length) return origin;
     const empty = { step: "" };
-    if (i >= before.length) changes.push(i === 0 ? { path, value: [empty] } : { path: at(i), value: empty });
-    if (yaml !== before[i]) changes.push({ path: at(i), yaml });
+    changes.push(order.length === 0 ? { path, value: [empty] } : { path: at(order.length), value: empty });
+    return order.push(order.length) - 1;
   });
-  for (let i = before.length - 1; i >= after.length; i--) changes.push({ path: i === 0 ? path : at(i) });
+  for (let i = before.length - 1; i >= 0; i--) {
+    if (wanted.includes(i)) continue;
+    changes.push({ path: at(i) });
+    order.splice(i, 1);
+  }
+  wanted.forEach((step, i) => {
+    for (let from = order.indexOf(step); from > i; from--) {
+      changes.push({ path: at(from), move_up: true });
+      order.splice(from - 1, 2, step, order[from - 1]);
+    }
+    if (after[i] !== before[step]) changes.push({ path: at(i), yaml: after[i] });
+  });
   return changes;
 }
 
@@ -133,7 +146,7 @@ export function stageView(path, { steps = [], files = {}, note }, carried = {}) 
     edited(list);
   }
 
-  function add(yaml) {
+  function add(yaml, origin) {
     const quiet = (label, action) => button(label, action, { class: "quiet" });
     const row = stepRow(yaml, files, carried.files ?? {}, [quiet("Move up", moveUp), quiet("Remove", remove)]);
     function moveUp({ target }) {
@@ -145,15 +158,18 @@ export function stageView(path, { steps = [], files = {}, note }, carried = {}) 
       rows.splice(rows.indexOf(row), 1);
       changed(addButton);
     }
+    row.origin = origin;
     rows.push(row);
     return row;
   }
 
   const before = steps.map((yaml) => codeArea("Step", yaml).value);
   const texts = () => rows.map((row) => row.area.value);
-  const changes = () => changesOf(path, before, texts());
+  const origins = () => rows.map((row) => row.origin);
+  const changes = () => changesOf(path, before, texts(), origins());
   const changedFiles = () => rows.flatMap((row) => row.files).filter((file) => file.isEdited());
-  for (const [i, yaml] of (carried.steps ?? steps).entries()) add(unlessSaved(yaml, before[i]));
+  const keepsOrigins = carried.steps && JSON.stringify(carried.original) === JSON.stringify(steps);
+  for (const [i, yaml] of (carried.steps ?? steps).entries()) add(unlessSaved(yaml, before[i]), keepsOrigins ? carried.origins[i] : i);
   const original = changes().length > 0 ? carried.original : steps;
   draw();
   const last = element("div", { class: "heading row" }, element("h3", {}, isSend(path) ? "Result" : "Routing"), addButton);
@@ -164,7 +180,7 @@ export function stageView(path, { steps = [], files = {}, note }, carried = {}) 
     extras,
     changes,
     editedFiles: () => changedFiles().map((file) => [file.name, file.read()]),
-    edits: () => ({ path, original, steps: changes().length > 0 ? texts() : null, files: Object.fromEntries(changedFiles().map((file) => [file.name, file])) }),
+    edits: () => ({ path, original, origins: origins(), steps: changes().length > 0 ? texts() : null, files: Object.fromEntries(changedFiles().map((file) => [file.name, file])) }),
     show(stage) {
       if (stage) title.textContent = titleOf(stage.path); // it names the row whose results are shown
       rows.forEach((row, i) => row.output.show(stage?.steps?.[i]));
