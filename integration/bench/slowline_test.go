@@ -44,6 +44,7 @@ func TestSlowLine(t *testing.T) {
 		{"to-postgres-shared", 8 << 20, lineToSharingPostgres},
 		{"to-kafka", brokerLimit, lineToKafka},
 		{"to-jetstream", brokerLimit, lineToJetStream},
+		{"from-sftp", 8 << 20, lineFromSFTP},
 		{"from-imap", 8 << 20, lineFromMailbox("imap", 2)},
 		{"from-pop3", 8 << 20, lineFromMailbox("pop3", 0)},
 		{"from-kafka", brokerLimit, lineFromKafka},
@@ -142,6 +143,15 @@ func lineToPostgres(t *testing.T, message func(int) []byte) (flow, *delayproxy.P
 func lineToSharingPostgres(t *testing.T, message func(int) []byte) (flow, *delayproxy.Proxy) {
 	f, line := lineToPostgres(t, message)
 	f.send = strings.Replace(f.send, "driver:", "share_transactions: true, driver:", 1)
+	return f, line
+}
+
+func lineFromSFTP(t *testing.T, message func(int) []byte) (flow, *delayproxy.Proxy) {
+	s, properties := testserver.StartSFTP(t)
+	writeMessages(t, s.Folder(t, "in"), "", message)
+	line := delayproxy.Start(t, delayproxy.Config{Target: s.Address(0)})
+	f := intoFolder(t, t.TempDir())
+	f.receive = fmt.Sprintf("adapter: sftp, endpoint: {%s, directory: in, %s}", strings.Replace(properties, s.Address(0), line.Address, 1), completeFiles)
 	return f, line
 }
 

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/invopop/jsonschema"
+
+	"github.com/fairlead-io/fairlead/internal/contract/inflight"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
@@ -48,6 +51,11 @@ type receiveProperties struct {
 
 // Reads declares which files a location reads.
 func (receiveProperties) Reads() sdk.Reads { return files.Reads() }
+
+// JSONSchemaExtend declares the default of max_in_flight.
+func (receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
+	inflight.Rule{Messages: 128}.Declare(s)
+}
 
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
