@@ -26,7 +26,7 @@ type Properties struct {
 	MaxRowSize int64             `json:"max_row_size" jsonschema:"minimum=1024,maximum=1073741824,default=16777216" jsonschema_description:"Maximum size in bytes of one element of rows, or of a body that parameters use."`
 	IfNoRows   string            `json:"if_no_rows,omitempty" jsonschema:"enum=ignore,enum=fail" jsonschema_description:"What to do if the statement matches no row: ignore (the message counts as delivered) or fail (the whole message is rolled back and suspended). Default: fail for an UPDATE or a plain INSERT ... SELECT with parameters and for an empty lookup, otherwise ignore."`
 
-	ShareTransactions bool `json:"share_transactions,omitempty" jsonschema_description:"Write concurrent messages in one transaction, which is much faster. If it fails, each is written in its own. Triggers, now() and locks then cover the whole group."`
+	ShareTransactions bool `json:"share_transactions,omitempty" jsonschema_description:"Write concurrent messages in one transaction, which is much faster. Only for PostgreSQL and SQLite. If it fails, each is written in its own. Triggers, now() and locks then cover the whole group."`
 
 	IDTable string          `json:"id_table" jsonschema:"minLength=1,default=fairlead_sent" jsonschema_description:"Table that records message IDs, so that each message is written exactly once. It may include a schema. With none, a message in doubt can be written twice."`
 	Format  database.Format `json:"format" jsonschema:"enum=json,enum=xml,enum=csv,enum=sets,default=json" jsonschema_description:"Format of the statement's result when it is used as a response."`
@@ -107,8 +107,8 @@ func (p Properties) compile() (*plan, error) {
 	case !p.ShareTransactions:
 	case p.IDTable == noIDTable:
 		errs = append(errs, sdk.PropertyErrorf("share_transactions", "needs the ID table, or an unconfirmed commit could repeat a whole group; remove id_table: none"))
-	case mayEndTransaction(p.Driver, statement):
-		errs = append(errs, sdk.PropertyErrorf("share_transactions", "is not available on SQL Server or for a MySQL procedure, which can commit part of a group; remove it"))
+	case p.Driver != database.Postgres && p.Driver != database.SQLite:
+		errs = append(errs, sdk.PropertyErrorf("share_transactions", "is available only for PostgreSQL and SQLite; remove it"))
 	case statement.Words[0] == "CALL":
 		errs = append(errs, sdk.PropertyErrorf("share_transactions", "is not available for a procedure, whose temporary tables would mix the rows of a group; remove it"))
 	}

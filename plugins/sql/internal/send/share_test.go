@@ -80,7 +80,7 @@ func TestConcurrentMessagesShareATransactionButNoFailure(t *testing.T) {
 		}
 		wantPayments(t, db, "1", "2", "3", "4", "5", "6")
 		p.probes(first, sdk.Arrived)
-	}, database.Postgres, database.MySQL, database.SQLite)
+	}, database.Postgres, database.SQLite)
 }
 
 func TestAnUnconfirmedCommitLeavesItsWholeGroupInDoubt(t *testing.T) {
@@ -102,7 +102,7 @@ func TestAnUnconfirmedCommitLeavesItsWholeGroupInDoubt(t *testing.T) {
 func TestSharingIsRefusedWhereItCouldChangeTheResult(t *testing.T) {
 	for _, p := range []Properties{
 		{Connection: database.Connection{Driver: database.Postgres}, Statement: insertPayment, IDTable: noIDTable},
-		{Connection: database.Connection{Driver: database.MySQL}, Statement: "CALL pay(:id)", IDTable: "sent"},
+		{Connection: database.Connection{Driver: database.MySQL}, Statement: insertPayment, IDTable: "sent"},
 		{Connection: database.Connection{Driver: database.Postgres}, Statement: "CALL pay(:id)", IDTable: "sent"},
 		{Connection: database.Connection{Driver: database.SQLServer}, Statement: insertPayment, IDTable: "sent"},
 	} {
