@@ -42,6 +42,24 @@ func textMapping(name, program, expression string) chain {
 	return one(longText, 5000, stage{name: "transform " + name, with: fmt.Sprintf("program: %q", program), tool: tool})
 }
 
+// registryChains encode and decode orders, and map them for comparison: as messages, and as one Kafka batch.
+func registryChains(name, file, message string) []chain {
+	const order = `{"id":"VALUE","customer":NUMBER,"amount":59.70,"placed_at":"2027-01-05T08:00:00.000Z","note":"Leave it at the gate"}`
+	stages := func(scope, format, program string) []stage {
+		schemas := fmt.Sprintf("schemas: [{id: 1, subject: orders, file: %s}], %s", file, format)
+		return []stage{
+			{name: "registry " + scope + " to " + name, with: "action: encode, subject: orders, " + message + schemas, file: file, opaque: true},
+			{name: "registry " + scope + " from " + name, with: "action: decode, " + schemas, file: file},
+			{name: "transform " + scope + " from " + name, with: fmt.Sprintf("program: %q", program)},
+		}
+	}
+	split := stage{name: "split lines for " + name, with: "format: lines"}
+	return []chain{
+		{repeated("in.jsonl", "orders", "", order+"\n", "", 0), 500, append([]stage{split}, stages("each message", "", "{id, amount}")...)},
+		{repeated("in.jsonl", "orders", "", `{"key":"NUMBER","value":`+order+"}\n", "", 0), 10_000, stages("records", "format: records", "{key, value: (.value | {id, amount})}")},
+	}
+}
+
 func python(statements string) string {
 	return `python3 -c 'import csv, json, re, sys, xml.etree.ElementTree as xml; f = open(sys.argv[1]); ` + statements + `' "$@"`
 }
@@ -138,6 +156,8 @@ func stepChains() []chain {
 			{name: "pgp encrypt", with: "action: encrypt, " + pgpKeys, tool: `gpg -se -r bench -o - "$@"`, opaque: true},
 			{name: "pgp decrypt", with: "action: decrypt, " + pgpKeys, tool: `gpg -d "$@"`}}},
 	}
+	all = append(all, registryChains("avro", "order.avsc", "")...)
+	all = append(all, registryChains("protobuf", "order.proto", "message: Order, ")...)
 	for _, shape := range []struct {
 		of    func(syntax) input
 		large int

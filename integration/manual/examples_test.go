@@ -120,6 +120,9 @@ func (b block) configuration(mustBeComplete bool) (string, error) {
 func TestExampleDeploymentsValidate(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
+	if err := os.CopyFS(filepath.Join(dir, "schemas"), os.DirFS("../../docs/recipes/schemas")); err != nil {
+		t.Fatal(err)
+	}
 	var files []string
 	strict := map[string]bool{}
 	for _, p := range allPages(t) {

@@ -40,9 +40,15 @@ var flows = []flow{
 	{name: "acknowledge-x12", samples: []sample{{mark: `\*(5)[*~]`}}}, // each sample has a bad part
 	{name: "api-to-folder", api: &shopAPI},
 	{name: "as2-850-997", samples: []sample{{mark: `\*(5)[*~]`}}},
+	{name: "avro-to-postgres", spoil: truncate, samples: []sample{
+		{mark: `(A-000042)`, rows: []output{{"table", "A-000042 7 59.70 1799136000"}}},
+	}, rowQueries: map[string]string{
+		"table": `SELECT id, concat_ws(' ', id, customer, amount, extract(epoch FROM placed_at)::bigint, note), loaded_at FROM orders`,
+	}},
 	{name: "biztalk-map", samples: []sample{{mark: `"(17)"`}}, spoil: truncate},
 	{name: "blob-to-folder"},
 	{name: "broker-bridge", spoil: oversize},
+	{name: "csv-to-avro", samples: []sample{{mark: `(A-000042)`}}, spoil: truncate},
 	{name: "daily-file", samples: []sample{{mark: `(17)`}}, spoil: truncate},
 	{name: "e-invoice", samples: []sample{{mark: `INV-(0042)`}}, spoil: truncate},
 	{name: "enrich-from-api", samples: []sample{{mark: `(7)`, outputs: "erp/*"}}, spoil: unknownToServer},

@@ -45,24 +45,29 @@ func (s sample) fill(t *testing.T, dir string, it *item) {
 		it.content = s.stamp(readFile(t, inputs[0]), it.tag())
 	}
 	for _, file := range outputs {
+		port := filepath.Base(filepath.Dir(file))
+		if slices.ContainsFunc(s.rows, func(row output) bool { return row.port == port }) {
+			continue // the file is what the port gets, not what it writes
+		}
 		content := normalize(s.stamp(readFile(t, file), it.tag()))
 		if !strings.Contains(content, it.tag()) {
 			t.Fatalf("the mark %s does not match %s", s.mark, file)
 		}
-		it.outputs = append(it.outputs, output{port: filepath.Base(filepath.Dir(file)), content: content})
+		it.outputs = append(it.outputs, output{port: port, content: content})
 	}
 	for _, row := range s.rows {
 		it.outputs = append(it.outputs, output{row.port, s.stamp(row.content, it.tag())})
 	}
 }
 
-// embeddedPDF matches a PDF file in base64.
-var embeddedPDF = regexp.MustCompile(`JVBERi[A-Za-z0-9+/=\n]+`)
+// embeddedBinary matches base64 that starts like a PDF file, or like a record of schema 1. A tag
+// must be as long as the text that it replaces in such a record.
+var embeddedBinary = regexp.MustCompile(`(JVBERi|AAAAAAE)[A-Za-z0-9+/=\n]+`)
 
 func (s sample) stamp(text, tag string) string {
-	text = embeddedPDF.ReplaceAllStringFunc(text, func(encoded string) string {
-		pdf, _ := base64.StdEncoding.DecodeString(encoded) // the recipe's own test decodes it
-		return base64.StdEncoding.EncodeToString([]byte(s.stamp(string(pdf), tag)))
+	text = embeddedBinary.ReplaceAllStringFunc(text, func(encoded string) string {
+		raw, _ := base64.StdEncoding.DecodeString(encoded) // the recipe's own test decodes it
+		return base64.StdEncoding.EncodeToString([]byte(s.stamp(string(raw), tag)))
 	})
 	for _, match := range slices.Backward(regexp.MustCompile(s.mark).FindAllStringSubmatchIndex(text, -1)) {
 		text = text[:match[2]] + tag + text[match[3]:]

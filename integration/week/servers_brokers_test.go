@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -143,10 +144,12 @@ func connectKafka(t *testing.T, e *endpoint) {
 	)
 	must(t, err)
 	t.Cleanup(client.Close)
-	e.put = func(it *item) error { // the sample is a line of a batch
-		var line struct{ Key, Value string }
-		if err := json.Unmarshal([]byte(it.content), &line); err != nil {
-			return err
+	e.put = func(it *item) error {
+		line := struct{ Key, Value string }{it.tag(), it.content}
+		if e.Properties["batch"] != nil { // the sample is a line of a batch
+			if err := json.Unmarshal([]byte(it.content), &line); err != nil {
+				return err
+			}
 		}
 		return client.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte(line.Key), Value: []byte(line.Value)}).FirstErr()
 	}
@@ -173,7 +176,11 @@ func joinRecords(records []*kgo.Record) (messages []arrival) {
 		if len(messages) == 0 || slices.ContainsFunc(r.Headers, isFirst) {
 			messages = append(messages, arrival{at: time.Now()})
 		}
-		messages[len(messages)-1].content += fmt.Sprintf(`{"key":%q,"headers":{},"value":%s}`+"\n", r.Key, r.Value)
+		line := fmt.Sprintf(`{"key":%q,"headers":{},"value":%s}`, r.Key, r.Value)
+		if !json.Valid(r.Value) {
+			line = fmt.Sprintf(`{"key":%q,"value":{"$base64":%q}}`, r.Key, base64.StdEncoding.EncodeToString(r.Value))
+		}
+		messages[len(messages)-1].content += line + "\n"
 	}
 	return messages
 }

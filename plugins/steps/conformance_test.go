@@ -72,6 +72,10 @@ func conformanceCases(t *testing.T) map[string][]steptest.Case {
 			newCase(with{"action": "decode"}, "MIME-Version: 1.0\r\n\r\ntext", csvSample),
 		},
 		"pgp": pgpCases(t),
+		"registry": {
+			withSchema(newCase(with{"action": "decode"}, "\x00\x00\x00\x00\x07\x08bolt", "\x00\x00\x00\x00\x07\x08bo", csvSample)),
+			withSchema(newCase(with{"action": "encode", "subject": "items"}, `"bolt"`, jsonSample)),
+		},
 		"set": {newCase(with{"properties": with{"stem": `filename.split(".")[0]`}, "filename": `"new-" + filename`}, csvSample)},
 		"soap": {
 			newCase(with{"action": "wrap", "version": "1.2"}, xmlSample, "<a>"),
@@ -100,6 +104,12 @@ func conformanceCases(t *testing.T) map[string][]steptest.Case {
 		"xsd":  engineCases(t, "xmllint", with{"schemas": []string{"a"}}, `<schema xmlns="http://www.w3.org/2001/XMLSchema" targetNamespace="urn:acme"><element name="orders"/></schema>`),
 		"xslt": append(engineCases(t, "xsltproc", with{"stylesheet": "a"}, textOnly), engineCases(t, "mcs", with{"stylesheet": "a", "engine": "dotnet"}, textOnly)...),
 	}
+}
+
+func withSchema(c steptest.Case) steptest.Case {
+	c.Config.With["schemas"] = []with{{"id": 7, "file": "item.avsc", "subject": "items"}}
+	c.Config.Files = map[string][]byte{"item.avsc": []byte(`"string"`)}
+	return c
 }
 
 func withTypes(c steptest.Case) steptest.Case {

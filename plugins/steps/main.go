@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/filter"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/mimestep"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/pgp"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/registry"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/set"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/soap"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/split"
@@ -43,6 +44,7 @@ func adapter() sdk.Adapter {
 			filter.Step(),
 			mimestep.Step(),
 			pgp.Step(),
+			registry.Step(),
 			set.Step(),
 			soap.Step(),
 			split.Step(),

@@ -241,6 +241,7 @@ func (c *deploymentCheck) location(name string) {
 	c.expectations(p)
 	c.claims(p.with("claims"), name)
 	c.locationSteps(name)
+	c.registryAtLocation(name)
 	c.failedTo("receive_locations", name)
 	c.replyFrom(name)
 	if every, ok := c.lookup(p.with("schedule", "every")).(string); ok {

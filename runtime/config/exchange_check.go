@@ -259,6 +259,7 @@ func (c *deploymentCheck) port(name string) {
 	c.backupAfter(p.with("backup_after"), name)
 	c.claimCheck(p.with("claim_check"), name)
 	c.portSteps(name)
+	c.registryAtPort(name)
 	c.failedTo("send_ports", name)
 	c.responses(name)
 	c.fedInOrder(p.with("ordered"), name)

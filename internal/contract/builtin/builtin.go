@@ -16,7 +16,7 @@ const StepsPlugin = "steps"
 var (
 	// packaging/preinstall has the same list.
 	addedAdapters = []string{"as2", "azureblob", "http-poll", "s3"}
-	addedSteps    = []string{"assemble", "disassemble", "mime", "soap", "transform", "xlsx", "xsd", "xslt"}
+	addedSteps    = []string{"assemble", "disassemble", "mime", "registry", "soap", "transform", "xlsx", "xsd", "xslt"}
 )
 
 // StepYields reports whether a plugin's step is ignored if another plugin has one of that name.

@@ -69,6 +69,7 @@ type stepList struct {
 // NewRunner returns a runner for cfg.Deployment. Call Close when done.
 func NewRunner(cfg steptrial.Config) *Runner {
 	cfg.Sequences = steptrial.Sequences{}
+	cfg.Offline = true
 	return &Runner{cfg: cfg, trials: map[stepList]*steptrial.Trial{}}
 }
 

@@ -38,6 +38,7 @@ type TraceOptions struct {
 func Trace(ctx context.Context, cfg steptrial.Config, dir string, options TraceOptions) *apitypes.WorkbenchRun {
 	r := NewRunner(cfg)
 	defer r.Close()
+	r.cfg.Offline = false // a real message has the schema IDs of the real registry
 	run := &apitypes.WorkbenchRun{}
 	r.trace = &trace{run: run, runPrograms: options.RunPrograms, deployment: cfg.Deployment, stages: map[stepList]*apitypes.WorkbenchStage{}}
 	_, got, err := r.play(ctx, dir)

@@ -28,6 +28,8 @@ type Env struct {
 	Location, Adapter string
 	// AdapterOf returns a receive location's adapter. It may be nil.
 	AdapterOf func(location string) string
+	// Offline makes steps use what they have for tests instead of other systems.
+	Offline bool
 }
 
 // Build returns the steps for [pipeline.Runner.Chain]. References are resolved whenever a step is
@@ -51,6 +53,9 @@ func convertsFromCSV(s config.Step) bool {
 }
 
 func (env Env) build(s config.Step) (pipeline.Step, error) {
+	if env.Offline {
+		s.With = offlineSettings(s)
+	}
 	step := pipeline.Step{
 		Name: s.Step, Timeout: time.Duration(s.Timeout), Files: make(map[string][]byte, len(s.Files)),
 		Properties: func(ctx context.Context) ([]byte, error) { return env.Resolver.Resolve(ctx, s.With) },

@@ -46,6 +46,8 @@ type Config struct {
 	// Resolver resolves references in the steps' settings. Steps run programs from its CommandDir.
 	Resolver config.Resolver
 	Log      *slog.Logger
+	// Offline makes a registry step use its test_schemas.
+	Offline bool
 	// Sequences, if not nil, lets several runs or trials continue the same counters.
 	Sequences Sequences
 	// Observe, if not nil, gets the outputs of each step, with Step set. Their content is valid only
@@ -89,7 +91,7 @@ func Open(ctx context.Context, cfg Config) (*Trial, error) {
 		steps = d.SendPorts[cfg.Port].ResponseSteps
 	}
 	adapterOf := func(location string) string { return d.ReceiveLocations[appname.Local(location)].Adapter }
-	built, err := stepconfig.Build(steps, stepconfig.Env{Files: d.Files, Resolver: cfg.Resolver, Location: cfg.Location, AdapterOf: adapterOf})
+	built, err := stepconfig.Build(steps, stepconfig.Env{Files: d.Files, Resolver: cfg.Resolver, Location: cfg.Location, AdapterOf: adapterOf, Offline: cfg.Offline})
 	if err != nil {
 		return nil, err
 	}

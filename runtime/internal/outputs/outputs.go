@@ -26,10 +26,10 @@ import (
 
 var (
 	reference = regexp.MustCompile(`\$\{(secret|env|file|command):[^}]+\}`)
-	// keySteps use their secrets as keys, and never write them.
-	keySteps = []string{"pgp", "mime"}
+	// keySteps use their secrets as keys or logins, and never write them.
+	keySteps = []string{"pgp", "mime", "registry"}
 	// encodingSteps can turn a credential into bytes that masking does not recognize.
-	encodingSteps = []string{"assemble", "charset", "command", "compress", "mime", "pgp", "xlsx"}
+	encodingSteps = []string{"assemble", "charset", "command", "compress", "mime", "pgp", "registry", "xlsx"}
 )
 
 // Route is the way of a message to one port.

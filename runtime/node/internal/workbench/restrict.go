@@ -14,8 +14,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
-// keySteps use their secrets as keys, and never write them.
-var keySteps = []string{"pgp", "mime"}
+// keySteps use their secrets as keys or logins, and never write them.
+var keySteps = []string{"pgp", "mime", "registry"}
 
 // stepsOf returns an application's lists of steps, by their paths in its file.
 func stepsOf(d *config.Deployment) map[[3]string][]config.Step {
