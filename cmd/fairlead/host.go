@@ -134,8 +134,8 @@ func renderHost(p *page, h *hostDetail) {
 	p.linef(bold, "host %s (group %s): %s", h.Name, h.Group, kind)
 	p.linef(stateStyle(h.State), "%s%s", h.State, withReason(alerts.HostReason(&h.HostStatus)))
 	if h.Clustered {
-		p.linef(plain, "previous owner: %s; standby: %s; %s counted toward the limit",
-			orNone(h.LastOwner), orNone(h.Standby), plural(h.Failures, "failover"))
+		p.linef(plain, "previous owner: %s; standby: %s; %s in 24 hours, %d counted toward the limit",
+			orNone(h.LastOwner), orNone(h.Standby), plural(h.Failovers, "failover"), h.Failures)
 	}
 	for _, a := range h.Addresses {
 		p.linef(stateStyle(a.State), "address %s: %s%s", strings.TrimSpace(a.Address+" "+a.Interface), a.State, withReason(a.Reason))

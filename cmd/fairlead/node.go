@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -95,6 +96,11 @@ func (c *cli) drain(cmd *cobra.Command, name string) error {
 	defer client.Close()
 	ctx, cancel := c.withTimeout(cmd, changeTimeout)
 	defer cancel()
+	if s, err := client.Status(ctx); err == nil && s.Cluster.Quorum { // the drain request reports any error
+		if why := alerts.DrainObstacle(s, name); why != "" {
+			c.warnf("warning: %s; see `fairlead node show %s`", why, name)
+		}
+	}
 	c.startProgress(ctx, "Draining "+name, func(ctx context.Context) string {
 		left, err := groupsOf(ctx, client, name)
 		if err != nil || len(left) == 0 {

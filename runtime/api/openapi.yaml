@@ -433,7 +433,7 @@ paths:
             format: date-time
         - name: kind
           in: query
-          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `content-erased`, `endpoint-tested`, `position-set`, `batch-closed`, `signed-in`, `signed-out`, `sign-in-refused`, `exported`, `journal-read`, `messages-retried`, `notification-tested`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`, or several separated by commas.'
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `content-erased`, `endpoint-tested`, `position-set`, `batch-closed`, `signed-in`, `signed-out`, `sign-in-refused`, `exported`, `journal-read`, `messages-retried`, `notification-tested`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`, `quorum-restored`, or several separated by commas.'
           schema: {type: string}
         - name: group
           in: query
@@ -481,7 +481,7 @@ paths:
             format: date-time
         - name: kind
           in: query
-          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `content-erased`, `endpoint-tested`, `position-set`, `batch-closed`, `signed-in`, `signed-out`, `sign-in-refused`, `exported`, `journal-read`, `messages-retried`, `notification-tested`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`, or several separated by commas.'
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `content-erased`, `endpoint-tested`, `position-set`, `batch-closed`, `signed-in`, `signed-out`, `sign-in-refused`, `exported`, `journal-read`, `messages-retried`, `notification-tested`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`, `quorum-restored`, or several separated by commas.'
           schema: {type: string}
         - name: group
           in: query
@@ -4624,6 +4624,10 @@ components:
         quorum_text:
           type: string
           description: '`quorum_text` explains why there is no quorum. It is empty while `quorum` is true.'
+        last_lease:
+          type: string
+          format: date-time
+          description: '`last_lease` is the latest time at which this node knows of a quorum. It is set only while `quorum` is false.'
         refused:
           type: boolean
           description: '`refused` is true if this node has no quorum because the other nodes reject its certificate, or it rejects theirs.'
@@ -5334,7 +5338,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `content-erased`, `endpoint-tested`, `position-set`, `batch-closed`, `signed-in`, `signed-out`, `sign-in-refused`, `exported`, `journal-read`, `messages-retried`, `notification-tested`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `content-erased`, `endpoint-tested`, `position-set`, `batch-closed`, `signed-in`, `signed-out`, `sign-in-refused`, `exported`, `journal-read`, `messages-retried`, `notification-tested`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`, `quorum-restored`.'
         node: {type: string}
         group: {type: string}
         host: {type: string}
@@ -5359,7 +5363,7 @@ components:
         gap_ms:
           type: integer
           format: int64
-          description: '`gap_ms` is how long the group had no acting owner, in milliseconds: from the previous owner''s last lease grant or its release until the new assignment. It is absent if there was no previous owner or the event is not a takeover.'
+          description: '`gap_ms` is how long the group had no acting owner, in milliseconds: from the previous owner''s last lease grant or its release until the new assignment. It is absent if there was no previous owner or the event is not a takeover. In a quorum-restored event, it is how long no lease was granted.'
         text: {type: string}
         by:
           type: string
@@ -5536,14 +5540,21 @@ components:
           description: '`pinned` is the node that an operator moved the group to. The group stays there until the host is resumed. If empty, the group is placed automatically.'
         failures:
           type: integer
-          description: '`failures` is the number of failovers within the failover policy''s time window.'
+          description: '`failures` is the number of failovers that count toward the failover policy''s limit. Those after a node''s failure do not.'
+        failovers:
+          type: integer
+          description: '`failovers` is the number of unplanned moves to another node in the last 24 hours, among the ledger''s latest 1000 events.'
+        move_targets:
+          items: {type: string}
+          type: array
+          description: '`move_targets` are the other nodes that the group can be moved to now.'
         failed_until:
           type: string
           format: date-time
           description: '`failed_until` is when a failed host is retried; absent if it has not failed.'
         standby:
           type: string
-          description: '`standby` is the node that would take over, followed by "(warm)" if its handlers are already started. It is empty if no node could take over or the host is not clustered.'
+          description: '`standby` is the node that would take over if the owner failed, followed by "(warm)" if its handlers are already started. It is empty if no node could take over or the host is not clustered.'
         since:
           type: string
           format: date-time

@@ -161,6 +161,7 @@ func (c *Coordinator) lead(ctx context.Context) (again bool) {
 	defer stop()
 	l := &leadership{Coordinator: c, observed: map[string]observedGrant{}, since: c.cfg.Now()}
 	c.cfg.Log.View(l.updateTTL)
+	l.noteOutage(ctx)
 	tick := time.NewTimer(l.checkInterval())
 	defer tick.Stop()
 	for {
@@ -181,6 +182,15 @@ func (c *Coordinator) lead(ctx context.Context) (again bool) {
 			l.place(ctx)
 			tick.Reset(l.checkInterval())
 		}
+	}
+}
+
+// noteOutage records a lost quorum, which was impossible while it lasted. It must precede the first grant.
+func (l *leadership) noteOutage(ctx context.Context) {
+	var note *pb.Note
+	l.cfg.Log.View(func(s *pb.State) { note = ledger.OutageNote(s, time.Now()) })
+	if note != nil {
+		_ = l.propose(ctx, "note", &pb.Command{Kind: &pb.Command_Note{Note: note}}) // propose logs the error
 	}
 }
 

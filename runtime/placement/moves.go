@@ -140,7 +140,7 @@ func (b *assignment) eviction(g int) departure {
 	n := b.at[g]
 	node := b.nodes[n]
 	if node.Draining {
-		return departure{CauseDrain, node.Name + ": is draining", ""}
+		return departure{CauseDrain, node.Name + " was drained", ""} // the group keeps this reason after the drain
 	}
 	if !b.candidates(b.groups[g]).has(n) {
 		return departure{CausePolicy, node.Name + ": " + ineligible(*node, *b.groups[g]), ""}

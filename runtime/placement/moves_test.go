@@ -18,9 +18,9 @@ func TestMoves(t *testing.T) {
 	}{
 		{"well placed groups stay", cluster(nodes(a, b), append(owned("a", "g1", "g2", "g3", "g4"), Group{Name: "p", Owner: "a", Preferred: []string{"b"}})...), nil},
 		{"a draining owner hands over its groups", cluster(nodes(drainedA, b, c), append(owned("a", "g1", "g2"), owned("b", "o")...)...), []Decision{
-			to("g1", "c", CauseDrain, "a: is draining; fewest groups (0)"), to("g2", "b", CauseDrain, "a: is draining; fewest groups (1)")}},
+			to("g1", "c", CauseDrain, "a was drained; fewest groups (0)"), to("g2", "b", CauseDrain, "a was drained; fewest groups (1)")}},
 		{"a draining owner hands over a pinned group", cluster(nodes(drainedA, b), Group{Name: "g", Owner: "a", Pinned: "a"}), []Decision{
-			to("g", "b", CauseDrain, "a: is draining; the only eligible node")}},
+			to("g", "b", CauseDrain, "a was drained; the only eligible node")}},
 		{"a draining owner keeps a group that no other node can take", cluster(nodes(drainedA, b.with(paused)), owned("a", "g")...), nil},
 		{"a paused or flapping owner keeps its groups", cluster(nodes(a.with(paused), b.with(flapping), c), append(owned("a", "g"), owned("b", "h")...)...), nil},
 		{"an owner that is not possible any more", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Possible: []string{"b"}}), []Decision{
@@ -61,7 +61,7 @@ func TestMoves(t *testing.T) {
 		{"failback to a node that has settled", cluster(nodes(a, b.with(func(n *Node) { n.Up = noon.Add(-Settled) })), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: immediately}), []Decision{
 			to("g", "b", CauseFailback, "failback is immediate; preferred owner")}},
 		{"a drain does not wait for a node to settle", cluster(nodes(drainedA, b.with(func(n *Node) { n.Up = noon })), owned("a", "g")...), []Decision{
-			to("g", "b", CauseDrain, "a: is draining; the only eligible node")}},
+			to("g", "b", CauseDrain, "a was drained; the only eligible node")}},
 		{"no failback to a node that takes nothing", cluster(nodes(a, b.with(flapping)), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: immediately}), nil},
 		{"no failback against a soft anti-affinity", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: immediately, AntiAffinity: soft("h")}, Group{Name: "h", Owner: "b"}), nil},
 		{"load is balanced with failback only", cluster(nodes(a, b), append(owned("a", "g1", "g2", "g3"), Group{Name: "m1", Owner: "a", Failback: immediately}, Group{Name: "m2", Owner: "a", Failback: immediately}, Group{Name: "m3", Owner: "a", Failback: immediately})...), []Decision{

@@ -27,9 +27,9 @@ func TestPlace(t *testing.T) {
 		{"adapters decide", cluster(nodes(node("a", "file"), node("b", "file", "ftp")), Group{Name: "g", Adapters: needs("file", "ftp")}), "b", "the only eligible node"},
 		{"all refusals are listed, sorted by node", cluster(nodes(node("c", "ftp"), node("w").with(witness), node("a", "file"), node("d", "ftp").with(draining)),
 			Group{Name: "g", Possible: []string{"a", "w", "d"}, Adapters: needs("ftp")}),
-			"", "no node can own it: a: adapter ftp is missing; c: is not a possible owner; d: is draining; w: is a witness"},
+			"", "no node can own it: a: adapter ftp is missing; c: is not a possible owner; d: is drained; w: is a witness"},
 		{"draining and paused nodes take nothing", cluster(nodes(node("a").with(draining), node("b").with(paused)), Group{Name: "g"}),
-			"", "no node can own it: a: is draining; b: is paused"},
+			"", "no node can own it: a: is drained; b: is paused"},
 		{"a flapping node takes nothing while another can", cluster(nodes(node("a").with(flapping), b), append(owned("b", "o"), Group{Name: "g", Preferred: []string{"a"}})...),
 			"b", "the only eligible node"},
 		{"a flapping node rather than none", cluster(nodes(node("a").with(draining), node("c").with(flapping)), Group{Name: "g"}),
@@ -114,8 +114,17 @@ func TestStandbys(t *testing.T) {
 	c := cluster(nodes(node("a"), node("b"), node("c")),
 		Group{Name: "g", Owner: "a", Preferred: []string{"a", "c"}}, Group{Name: "free"}, Group{Name: "bound", Owner: "b", Possible: []string{"b"}}, Group{Name: "other", Owner: "a"})
 	got := Standbys(c)
-	if len(got) != 2 || got["g"].Node != "c" || got["other"].Node != "c" {
-		t.Errorf("got %v, want c for g and for other", got)
+	if len(got) != 2 || got["g"].Node != "c" || got["other"].Node == "" {
+		t.Errorf("got %v, want c for g, and a node for other", got)
+	}
+}
+
+func TestStandbysShareTheGroupsOfAFailedNode(t *testing.T) {
+	got := Standbys(cluster(nodes(node("a"), node("b"), node("c")), Group{Name: "g1", Owner: "a"}, Group{Name: "g2", Owner: "a"}))
+	for _, d := range Place(cluster(nodes(node("b"), node("c")), Group{Name: "g1"}, Group{Name: "g2"})) {
+		if got[d.Group].Node != d.Node {
+			t.Errorf("the standby of %s is %s, but %s takes it over", d.Group, got[d.Group].Node, d.Node)
+		}
 	}
 }
 
@@ -133,7 +142,7 @@ func TestRefusalReportsFirstObstacle(t *testing.T) {
 		{"able", node("a", "file", "ftp"), Group{Possible: []string{"b", "a"}, Adapters: needs("ftp")}, ""},
 		{"no demands", node("a"), Group{}, ""},
 		{"witness", node("a").with(witness), Group{Possible: []string{"b"}}, "is a witness"},
-		{"draining", node("a").with(draining), Group{}, "is draining"},
+		{"draining", node("a").with(draining), Group{}, "is drained"},
 		{"paused", node("a").with(paused), Group{}, "is paused"},
 		{"quarantined", node("a").with(flapping), Group{}, "is quarantined: expired 4 times in an hour"},
 		{"not possible", node("a"), Group{Possible: []string{"b"}, Adapters: needs("ftp")}, "is not a possible owner"},

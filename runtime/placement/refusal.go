@@ -9,7 +9,7 @@ import (
 )
 
 // Refusal returns why the node cannot get the group, or "". The text continues a sentence
-// that begins with the node's name: "is draining", "adapter ftp is missing". Refusal ignores
+// that begins with the node's name: "is drained", "adapter ftp is missing". Refusal ignores
 // the other groups on the node.
 func Refusal(n Node, g Group) string {
 	if why := unavailable(n); why != "" {
@@ -24,7 +24,7 @@ func unavailable(n Node) string {
 	case n.Witness:
 		return "is a witness"
 	case n.Draining:
-		return "is draining"
+		return "is drained"
 	case n.Paused:
 		return "is paused"
 	case n.Leaving:

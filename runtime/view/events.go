@@ -42,6 +42,10 @@ func eventOf(e *pb.Event) api.Event {
 	if e.GetKind() == ledger.NoteQueuePurged && e.GetSubject().GetKind() == "location" {
 		out.Kind = "content-erased" // released ledgers reject a new kind of note
 	}
+	if outage := s.GetOutageMs(); outage > 0 {
+		out.Kind = apitypes.EventQuorumRestored
+		out.GapMS = &outage
+	}
 	if e.GetKind() == "attention-over" {
 		out.Text = recoveryText(s, e.GetText())
 	}

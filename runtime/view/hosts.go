@@ -32,6 +32,8 @@ func (v *View) Host(ctx context.Context, name string) (*api.HostStatus, error) {
 
 func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, reports map[string]Report) []api.HostStatus {
 	next := placement.Standbys(c)
+	failovers := countFailovers(state.GetEvents(), time.Now())
+	targets := moveTargets(c)
 	list := []api.HostStatus{}
 	for _, name := range slices.Sorted(maps.Keys(d.Hosts)) {
 		h := d.Hosts[name]
@@ -42,6 +44,8 @@ func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, re
 			fillOwnership(&st, g)
 			st.Planned = isPlanned(state, d, g, time.Now())
 			st.Standby = next[st.Group].Node
+			st.Failovers = failovers[st.Group]
+			st.MoveTargets = targets[st.Group]
 			if drill := state.GetDrills()[name]; drill != nil {
 				st.LastDrill = &api.LastDrill{At: time.UnixMilli(drill.GetAtMs()).UTC(), Passed: drill.GetPassed(), Summary: drill.GetSummary()}
 			}
@@ -71,6 +75,39 @@ func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, re
 		list = append(list, st)
 	}
 	return list
+}
+
+// failoverWindow is the period of HostStatus.Failovers.
+const failoverWindow = 24 * time.Hour
+
+// countFailovers returns the recent unplanned moves to another node, by group.
+func countFailovers(events []*pb.Event, now time.Time) map[string]int {
+	counts := map[string]int{}
+	for _, e := range events {
+		moved := e.GetKind() == "group-owned" && e.GetFrom() != "" && e.GetFrom() != e.GetTo()
+		if !moved || now.Sub(time.UnixMilli(e.GetAtMs())) > failoverWindow {
+			continue
+		}
+		dependencyFailed := e.GetCause() == placement.CausePolicy && e.GetSubject().GetDependencyFailed()
+		if dependencyFailed || slices.Contains([]string{"death", "lease", "failure"}, e.GetCause()) {
+			counts[e.GetGroup()]++
+		}
+	}
+	return counts
+}
+
+// moveTargets returns the nodes that a move command accepts, by group.
+func moveTargets(c placement.Cluster) map[string][]string {
+	targets := map[string][]string{}
+	for _, g := range c.Groups {
+		for _, n := range c.Nodes {
+			if g.Owner != "" && g.Owner != n.Name && placement.Refusal(n, g) == "" {
+				targets[g.Name] = append(targets[g.Name], n.Name)
+			}
+		}
+		slices.Sort(targets[g.Name])
+	}
+	return targets
 }
 
 // addressStatuses returns the addresses as the owner reports them, or else the host's own.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
@@ -95,6 +96,9 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 	v.cfg.Deployed.View(func(state *pb.State) {
 		since, cluster = alertStartTimes(state), v.cfg.Placement(state)
 		s.Cluster.ID = state.GetClusterId()
+		if last := ledger.LastGrant(state); last != nil && !s.Cluster.Quorum {
+			s.Cluster.LastLease = api.Time(time.UnixMilli(last.GetGrantedAtMs()))
+		}
 		if ds := state.GetDeployments(); len(ds) > 0 {
 			s.Cluster.Deployment = ds[len(ds)-1].GetVersion()
 			s.Cluster.Findings = v.cfg.Findings(s.Cluster.Deployment)
@@ -125,6 +129,7 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 	facts.Transitions = transitions(s.Nodes, reports)
 	if s.Cluster.Quorum {
 		v.addReadiness(s, cluster, reports)
+		explainBlockedDrains(s)
 		if v.cfg.MissingAdapters != nil {
 			s.MissingAdapters = v.cfg.MissingAdapters()
 		}
@@ -174,6 +179,15 @@ func withoutQuorum(s *api.Status) {
 	for i := range s.Hosts {
 		if h := &s.Hosts[i]; h.Clustered && h.State != "running" {
 			h.State, h.Reason = "unowned", "no quorum: this node cannot tell whether another one runs it"
+		}
+	}
+}
+
+// explainBlockedDrains adds to a draining node's reason the hosts that cannot leave it.
+func explainBlockedDrains(s *api.Status) {
+	for i := range s.Nodes {
+		if n := &s.Nodes[i]; n.State == "draining" {
+			n.Reason = strings.TrimPrefix(alerts.DrainObstacle(s, n.Name)+"; "+n.Reason, "; ")
 		}
 	}
 }

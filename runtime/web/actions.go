@@ -7,6 +7,7 @@ import (
 	"net/url"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
@@ -133,7 +134,7 @@ func (r *request) hostActions(h *api.HostStatus) (all []action) {
 		return nil
 	}
 	if h.Standby != "" {
-		all = append(all, command("Move", "moveHost", h.Name).asking("Move host %s to another node?", h.Name))
+		all = append(all, command("Move", "moveHost", h.Name).asking("Move %s to another node?", r.withGroup(h)))
 	}
 	if h.Pinned != "" {
 		all = append(all, command("Unpin", "resumeHost", h.Name))
@@ -149,6 +150,9 @@ func (r *request) hostActions(h *api.HostStatus) (all []action) {
 
 func (r *request) nodeActions(n *api.NodeStatus) []action {
 	drain := command("Drain", "drainNode", n.Name).asking("Drain node %s? Its hosts move to other nodes.", n.Name)
+	if why := alerts.DrainObstacle(r.status, n.Name); why != "" {
+		drain = drain.asking("Drain node %s? %s.", n.Name, capitalize(why))
+	}
 	uncordon := command("Uncordon", "resumeNode", n.Name)
 	switch gone := n.State == "dead" || n.State == "left"; {
 	case !r.may.OperateAll, gone && !r.may.Admin:

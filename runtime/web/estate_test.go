@@ -89,6 +89,7 @@ func (e *estate) addHost(name string) {
 		e.deployment.Hosts[name] = config.Host{Clustered: true, Standby: "cold", Failback: config.Failback{Mode: config.FailbackNever}}
 		e.status.Hosts = append(e.status.Hosts, api.HostStatus{
 			Name: name, Group: name, Clustered: true, State: "running", Owner: nodes[i%3], Standby: nodes[(i+1)%3], Epoch: 3, Since: before(3 * time.Hour),
+			MoveTargets: []string{nodes[(i+1)%3], nodes[(i+2)%3]},
 		})
 	}
 }

@@ -27,6 +27,7 @@ var functions = template.FuncMap{
 	"bytes":    exactSize,
 	"apiPath":  apiPath,
 	"inAndOut": inAndOut,
+	"isPlaced": isPlaced,
 	"isPast":   func(at *time.Time) bool { return at.Before(time.Now()) },
 	"next":     func(i int) int { return i + 1 },
 	"last":     func(all []period) period { return all[len(all)-1] }, // never empty

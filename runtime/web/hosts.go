@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -27,6 +28,8 @@ type hostView struct {
 	Settings  []setting
 	// Targets are the nodes that the user may move the host to.
 	Targets []string
+	// Moving names what a move takes along.
+	Moving string
 }
 
 // explainer is the part of [api.Operator] that a host's page uses.
@@ -47,11 +50,25 @@ func hostPage(r *request) (string, any, error) {
 	v.Placement = extra(r, func(b explainer, ctx context.Context) ([]string, error) { return b.Explain(ctx, h.Name) })
 	if r.mayOperate(h.Name, "") {
 		v.Actions = append(v.Actions, command("Run drill", "drillHost", h.Name))
-		for _, n := range r.status.Nodes {
-			if n.State == "alive" && n.Role != "witness" && n.Name != h.Owner {
-				v.Targets = append(v.Targets, n.Name)
-			}
-		}
+		v.Targets = h.MoveTargets
+		v.Moving = r.withGroup(h)
 	}
 	return h.Name, v, nil
 }
+
+// withGroup names a host and the other hosts of its group, which move with it.
+func (r *request) withGroup(h *api.HostStatus) string {
+	var others []string
+	for i := range r.status.Hosts {
+		if other := &r.status.Hosts[i]; other.Group == h.Group && other.Name != h.Name {
+			others = append(others, other.Name)
+		}
+	}
+	if len(others) == 0 {
+		return "host " + h.Name
+	}
+	return "host " + h.Name + " and the rest of its group (" + strings.Join(others, ", ") + ")"
+}
+
+// isPlaced reports whether a host's reason explains its last takeover, and not its state.
+func isPlaced(h *api.HostStatus) bool { return h.Clustered && h.State == "running" }

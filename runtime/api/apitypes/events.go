@@ -25,7 +25,8 @@ type Event struct {
 	Cause string `json:"cause,omitempty"`
 	// GapMS is how long the group had no acting owner, in milliseconds: from the previous
 	// owner's last lease grant or its release until the new assignment. It is nil if there was
-	// no previous owner or the event is not a takeover.
+	// no previous owner or the event is not a takeover. In a quorum-restored event, it is how long
+	// no lease was granted.
 	GapMS *int64 `json:"gap_ms,omitempty"`
 	Text  string `json:"text"`
 	// By identifies who issued the command and from where, such as "root on node-a" or "token
@@ -46,6 +47,9 @@ type EventSubject struct {
 	// Alert is the key of the alert that was raised or resolved. Old events may lack it.
 	Alert string `json:"alert,omitempty"`
 }
+
+// EventQuorumRestored is the kind of the event that follows a loss of quorum.
+const EventQuorumRestored = "quorum-restored"
 
 // EventKinds lists the kinds of events. Later versions add kinds, so scripts should ignore
 // unknown ones.
@@ -74,5 +78,5 @@ var EventKinds = []string{
 	// An alert was raised or resolved.
 	"attention-needed", "attention-over", "grants-changed", "content-read",
 	"adapter-uploaded", "adapter-pushed", "adapter-stored", "adapter-refused",
-	"cluster-founded", "cluster-recovered", "upgraded",
+	"cluster-founded", "cluster-recovered", "upgraded", EventQuorumRestored,
 }

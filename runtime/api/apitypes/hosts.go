@@ -17,11 +17,17 @@ type HostStatus struct {
 	// Pinned is the node that an operator moved the group to. The group stays there until the
 	// host is resumed. If empty, the group is placed automatically.
 	Pinned string `json:"pinned"`
-	// Failures is the number of failovers within the failover policy's time window.
+	// Failures is the number of failovers that count toward the failover policy's limit. Those after a
+	// node's failure do not.
 	Failures int `json:"failures"`
+	// Failovers is the number of unplanned moves to another node in the last 24 hours, among the
+	// ledger's latest 1000 events.
+	Failovers int `json:"failovers,omitempty"`
+	// MoveTargets are the other nodes that the group can be moved to now.
+	MoveTargets []string `json:"move_targets,omitempty"`
 	// FailedUntil is when a failed host is retried; nil if it has not failed.
 	FailedUntil *time.Time `json:"failed_until,omitempty"`
-	// Standby is the node that would take over, followed by "(warm)" if its handlers are already
+	// Standby is the node that would take over if the owner failed, followed by "(warm)" if its handlers are already
 	// started. It is empty if no node could take over or the host is not clustered.
 	Standby string `json:"standby"`
 	// Since is when the host got its current owner or became unowned.

@@ -77,6 +77,8 @@ type ClusterStatus struct {
 	ID string `json:"id"`
 	// QuorumText explains why there is no quorum. It is empty while Quorum is true.
 	QuorumText string `json:"quorum_text"`
+	// LastLease is the latest time at which this node knows of a quorum. It is set only while Quorum is false.
+	LastLease *time.Time `json:"last_lease,omitempty"`
 	// Refused is true if this node has no quorum because the other nodes reject its certificate,
 	// or it rejects theirs.
 	Refused bool `json:"refused,omitempty"`

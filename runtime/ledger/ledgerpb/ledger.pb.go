@@ -8925,8 +8925,10 @@ type Subject struct {
 	AlertType string `protobuf:"bytes,6,opt,name=alert_type,json=alertType,proto3" json:"alert_type,omitempty"`
 	// In a change of owner: a dependency had failed on the previous owner.
 	DependencyFailed bool `protobuf:"varint,7,opt,name=dependency_failed,json=dependencyFailed,proto3" json:"dependency_failed,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// In the note of a restored quorum: the time since the last lease was granted.
+	OutageMs      int64 `protobuf:"varint,8,opt,name=outage_ms,json=outageMs,proto3" json:"outage_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Subject) Reset() {
@@ -9006,6 +9008,13 @@ func (x *Subject) GetDependencyFailed() bool {
 		return x.DependencyFailed
 	}
 	return false
+}
+
+func (x *Subject) GetOutageMs() int64 {
+	if x != nil {
+		return x.OutageMs
+	}
+	return 0
 }
 
 type Session struct {
@@ -12313,7 +12322,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x02by\x18\x1e \x01(\tR\x02by\x12!\n" +
 	"\vapplication\x18\xa0\x01 \x01(\tR\vapplication\x12#\n" +
 	"\fapplications\x18\xa1\x01 \x03(\tR\fapplications\x126\n" +
-	"\asubject\x18\xfc\x06 \x01(\v2\x1b.fairlead.ledger.v1.SubjectR\asubject\"\xc8\x01\n" +
+	"\asubject\x18\xfc\x06 \x01(\v2\x1b.fairlead.ledger.v1.SubjectR\asubject\"\xe5\x01\n" +
 	"\aSubject\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -12322,7 +12331,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\talert_key\x18\x05 \x01(\tR\balertKey\x12\x1d\n" +
 	"\n" +
 	"alert_type\x18\x06 \x01(\tR\talertType\x12+\n" +
-	"\x11dependency_failed\x18\a \x01(\bR\x10dependencyFailed\"\x94\t\n" +
+	"\x11dependency_failed\x18\a \x01(\bR\x10dependencyFailed\x12\x1b\n" +
+	"\toutage_ms\x18\b \x01(\x03R\boutageMs\"\x94\t\n" +
 	"\aSession\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +

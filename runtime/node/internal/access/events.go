@@ -40,6 +40,8 @@ func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
 		return ownPart(own, e.Applications) != nil
 	}
 	switch e.Kind {
+	case apitypes.EventQuorumRestored:
+		return true
 	case "deployed", "grants-changed":
 		return own.Has(cmp.Or(e.Application, appname.Default))
 	case "alerts-muted", "alerts-unmuted":

@@ -20,7 +20,7 @@ func (f *Filter) Status(ctx context.Context) (*api.Status, error) {
 	out := &api.Status{
 		Cluster: api.ClusterStatus{
 			Name: c.Name, ID: c.ID, Leader: c.Leader, Quorum: c.Quorum, QuorumText: c.QuorumText, Refused: c.Refused, Voters: c.Voters, Deployment: c.Deployment,
-			Rehearsal: c.Rehearsal,
+			Rehearsal: c.Rehearsal, LastLease: c.LastLease,
 		},
 		Hosts:            only(s.Hosts, func(h api.HostStatus) bool { return own.Owns(h.Name) }),
 		ReceiveLocations: only(s.ReceiveLocations, func(l api.LocationStatus) bool { return own.Owns(l.Name) }),
