@@ -31,6 +31,7 @@ func newMessageCommand(c *cli) *cobra.Command {
 	groupOnly(cmd)
 	cmd.AddCommand(
 		newMessageListCommand(c),
+		newMessageCausesCommand(c),
 		newMessageFindCommand(c),
 		newMessageContentCommand(c),
 		newMessageSaveTestCommand(c),
@@ -111,6 +112,7 @@ since, pending, delivered and context.`,
 	c.filterFlags(cmd, &f)
 	coverage.addFlag(cmd)
 	outcomeFlag(cmd, &f)
+	causeFlag(cmd, &f)
 	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV, with all matches unless --limit is set")
 	cmd.Flags().StringVar(&f.State, "state", "", "only messages in this state: "+strings.Join(api.MessageStates, ", "))
 	cmd.Flags().StringVar(&f.Notice, "notice", "", "only messages with this notice, including settled ones: "+strings.Join(api.NoticeKinds, ", "))

@@ -81,13 +81,14 @@ func (o *messageAction) command(short, long string) *cobra.Command {
 			return o.c.completeWith(cmd, messageIDs)
 		},
 		RunE: func(cmd *cobra.Command, ids []string) error {
-			if err := errors.Join(o.check(ids), rejectEmptyFilters(cmd, "find", "search", "application")); err != nil {
+			if err := errors.Join(o.check(ids), rejectEmptyFilters(cmd, "find", "search", "application", "cause")); err != nil {
 				return &usageError{err}
 			}
 			return o.run(cmd, ids)
 		},
 	}
 	o.c.filterFlags(cmd, &o.filter)
+	causeFlag(cmd, &o.filter)
 	cmd.Flags().BoolVar(&o.all, "all", false, "select all suspended messages that match the filters")
 	cmd.Flags().BoolVar(&o.dry, "dry-run", false, "only list the selected messages")
 	return cmd
@@ -115,7 +116,7 @@ func (o *messageAction) check(ids []string) error {
 	case len(ids) == 0 && !o.all && narrowed:
 		return fmt.Errorf("add --all to %s every suspended message that matches the filters; use --dry-run to list them first", o.verb)
 	case len(ids) == 0 && !o.all:
-		return errors.New("specify message IDs, or --all with optional filters (--find, --search, --application, --location, --port, --since, --until, --where)")
+		return errors.New("specify message IDs, or --all with optional filters (--find, --search, --cause, --application, --location, --port, --since, --until, --where)")
 	case o.irreversible && !o.yes && !o.dry && !o.c.canPrompt():
 		return fmt.Errorf("%s messages cannot be recovered: add --yes to confirm, or --dry-run to list them", o.done)
 	}

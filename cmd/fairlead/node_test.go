@@ -47,6 +47,7 @@ func TestDrainShowsProgressOnlyOnTerminal(t *testing.T) {
 	for _, terminal := range []bool{true, false} {
 		node := healthyNode()
 		node.status.Nodes[0].Owns = []string{"edi", "mail\x1b[2J"}
+		node.status.Hosts[0].Standby = "node-b"
 		drained := make(chan struct{})
 		node.drained = drained
 		shown, out := &lines{}, &lines{}
@@ -75,6 +76,15 @@ func TestDrainShowsProgressOnlyOnTerminal(t *testing.T) {
 			t.Errorf("terminal %v: got %q", terminal, got)
 		}
 	}
+}
+
+func TestDrainWarnsFirstIfAHostCannotMove(t *testing.T) {
+	shown := &lines{}
+	env := environment{in: strings.NewReader(""), out: &lines{}, err: shown, getenv: func(string) string { return "" }}
+	if err := run(t.Context(), []string{"node", "drain", "node-a", "--address", serve(t, healthyNode())}, env); err != nil {
+		t.Fatal(err)
+	}
+	shown.awaitText(t, "the drain cannot finish until another node can own intake")
 }
 
 func TestInterruptedDrainReportsThatItContinues(t *testing.T) {

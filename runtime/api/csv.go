@@ -207,3 +207,18 @@ func (c *Client) export(ctx context.Context, target string) (*Export, error) {
 	}
 	return e, nil
 }
+
+// exportName returns a file name without its extension, such as deliveries_erp_2026-03-01_2026-03-31.
+// Both days are included.
+func exportName(kind string, f MessageFilter) string {
+	parts := []string{kind, f.Application, f.Location, f.Port, f.State}
+	if !f.Since.IsZero() {
+		parts = append(parts, f.Since.Format(time.DateOnly))
+	} else if !f.Until.IsZero() {
+		parts = append(parts, "until")
+	}
+	if !f.Until.IsZero() {
+		parts = append(parts, f.Until.Add(-time.Nanosecond).Format(time.DateOnly))
+	}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "_")
+}

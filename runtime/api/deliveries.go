@@ -55,7 +55,7 @@ func (s *Server) exportDeliveries(w http.ResponseWriter, r *http.Request) {
 	if reporter, ok := s.backend.(DeliveryCoverageReporter); ok {
 		coverage = func(ctx context.Context) (*apitypes.Coverage, error) { return reporter.DeliveryCoverage(ctx, f) }
 	}
-	s.streamCSV(w, r, csvExport{name: "deliveries", columns: deliveryColumns, coverage: coverage, rows: rows})
+	s.streamCSV(w, r, csvExport{name: exportName("deliveries", f.Messages()), columns: deliveryColumns, coverage: coverage, rows: rows})
 }
 
 func deliveryFilterOf(q url.Values) (apitypes.DeliveryFilter, error) {

@@ -79,7 +79,7 @@ func (s *Server) exportEvents(w http.ResponseWriter, r *http.Request, b eventSea
 		return
 	}
 	s.streamCSV(w, r, csvExport{
-		name: "events", columns: eventColumns,
+		name: exportName("events", MessageFilter{Since: f.Since, Until: f.Until}), columns: eventColumns,
 		coverage: func(ctx context.Context) (*apitypes.Coverage, error) { return b.EventCoverage(ctx, f), nil },
 		rows: func(ctx context.Context, write func([]string) error) error {
 			return b.ExportEvents(ctx, f, func(e Event) error { return write(eventRow(&e)) })

@@ -63,7 +63,7 @@ func (s *Server) exportMessages(w http.ResponseWriter, r *http.Request) {
 		}
 		return err
 	}
-	s.streamCSV(w, r, csvExport{name: "messages", columns: csvColumns, coverage: s.historyCoverage(matcher.Filter), rows: rows})
+	s.streamCSV(w, r, csvExport{name: exportName("messages", matcher.Filter), columns: csvColumns, coverage: s.historyCoverage(matcher.Filter), rows: rows})
 }
 
 var csvColumns = []string{

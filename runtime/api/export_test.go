@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 )
@@ -63,5 +64,12 @@ func TestExportIsCompleteOrFails(t *testing.T) {
 	}
 	if _, err := export(1000, 0, errors.New("disk error")); err == nil {
 		t.Error("a truncated export looks complete")
+	}
+}
+
+func TestExportIsNamedAfterItsEndpointAndPeriod(t *testing.T) {
+	f, err := filterOf(url.Values{"port": {"erp"}, "since": {"2026-03-01T00:00:00+01:00"}, "until": {"2026-04-01T00:00:00+02:00"}})
+	if got := exportName("deliveries", f); err != nil || got != "deliveries_erp_2026-03-01_2026-03-31" {
+		t.Errorf("got %s, %v", got, err)
 	}
 }

@@ -18,7 +18,7 @@ const (
 // queryOf encodes the filter as URL query parameters.
 func queryOf(f MessageFilter) url.Values {
 	q := url.Values{}
-	for name, v := range map[string]string{"text": f.Text, "search": f.Search, "state": f.State, "outcome": f.Outcome, "application": f.Application, "location": f.Location, "port": f.Port, "notice": f.Notice, "id": f.ID, "where": f.Where, "sha256": f.SHA256} {
+	for name, v := range map[string]string{"text": f.Text, "search": f.Search, "state": f.State, "outcome": f.Outcome, "application": f.Application, "location": f.Location, "port": f.Port, "notice": f.Notice, "id": f.ID, "where": f.Where, "sha256": f.SHA256, "cause": f.Cause} {
 		if v != "" {
 			q.Set(name, v)
 		}
@@ -61,6 +61,8 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 			f.Port = v
 		case "notice":
 			f.Notice = v
+		case "cause":
+			f.Cause = v
 		case "id":
 			f.ID = v
 		case "where":
@@ -78,7 +80,7 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 				err = BadRequest("invalid history=%q: must be 1 or 0", v)
 			}
 		default:
-			err = BadRequest("unknown parameter %q; use one of text, state, location, port, notice, id, where, since, until, limit, history, application, search, outcome, sha256", name)
+			err = BadRequest("unknown parameter %q; use one of text, state, location, port, notice, id, where, since, until, limit, history, application, search, outcome, sha256, cause", name)
 		}
 		if err != nil {
 			return f, err

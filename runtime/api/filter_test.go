@@ -141,7 +141,7 @@ func TestExpensiveConditionIsAnError(t *testing.T) {
 
 func TestFilterQueryRoundTrip(t *testing.T) {
 	f := MessageFilter{
-		Search: "a* b", SHA256: "c0ffee", Text: "größe & co", State: MessageHeld, Outcome: "partly delivered", Application: "billing,hr", Location: "a&b", Port: "erp=1", Notice: NoticeFileReplaced, ID: "0199a0b0", Where: `context["x"] == "+ %"`,
+		Cause: "no-route:from-*", Search: "a* b", SHA256: "c0ffee", Text: "größe & co", State: MessageHeld, Outcome: "partly delivered", Application: "billing,hr", Location: "a&b", Port: "erp=1", Notice: NoticeFileReplaced, ID: "0199a0b0", Where: `context["x"] == "+ %"`,
 		Since: time.Date(2026, 3, 29, 1, 30, 0, 5, time.UTC), Until: time.Date(2026, 10, 25, 1, 30, 0, 0, time.UTC), Limit: 7, History: true,
 	}
 	// This catches a new field that is missing from this test.

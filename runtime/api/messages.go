@@ -17,7 +17,7 @@ const (
 )
 
 var messageRoutes = []*route{
-	listMessages, exportMessages, getMessage, getMessageContent, resumeMessages, resendMessage, discardMessages,
+	listMessages, listCauses, exportMessages, getMessage, getMessageContent, resumeMessages, resendMessage, discardMessages,
 	exportDeliveries, previewResend, replaceMessage, previewErase, eraseMessages, testRoute,
 }
 

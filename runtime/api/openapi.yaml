@@ -2129,6 +2129,10 @@ paths:
           in: query
           description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, and implies `history`. Together with `port`, the notice must be about that port.'
           schema: {type: string}
+        - name: cause
+          in: query
+          description: '`cause` selects the suspended messages with this `Message.cause`.'
+          schema: {type: string}
         - name: id
           in: query
           description: '`id` matches the messages whose IDs start with it.'
@@ -2165,6 +2169,99 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MessageList'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/messages/causes:
+    get:
+      operationId: listCauses
+      tags: [Messages]
+      summary: Group suspended messages by their cause.
+      description: 'The filter is that of a command: its limit is ignored, and it cannot select other states or history.'
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: text
+          in: query
+          description: '`text` selects the messages whose name, sender, subject, properties, written names or destinations'' answers contain it, ignoring case. An `id` matches from its start, with at least 8 characters. Keys, times, checksums and other generated values match only as a whole. It implies `history`, and is limited to 1024 bytes.'
+          schema: {type: string}
+        - name: search
+          in: query
+          description: '`search` selects the messages that contain each of its words in the fields of `text` or in an error. In a word, * stands for any text and ? for one character. A phrase in double quotes is literal. It implies `history`, and is limited to 1024 bytes.'
+          schema: {type: string}
+        - name: sha256
+          in: query
+          description: '`sha256`, in hexadecimal, selects the messages that had a body or an attachment with this checksum, as they were received or as a port sent them. It implies `history`.'
+          schema: {type: string}
+        - name: state
+          in: query
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `not-sent`, `unknown`. `settled`, `not-sent` and `unknown` imply `history`.'
+          schema: {type: string}
+        - name: outcome
+          in: query
+          description: '`outcome` is one of `delivered`, `partly delivered`, `discarded`, `filtered out`, `replaced`, `unknown`, and implies `history`. Together with `port`, it is the outcome at that port.'
+          schema: {type: string}
+        - name: application
+          in: query
+          description: '`application` is the name of an application, or several names separated by commas.'
+          schema: {type: string}
+        - name: location
+          in: query
+          description: '`location` is the receive location''s current name.'
+          schema: {type: string}
+        - name: port
+          in: query
+          description: '`port` is a send port that the message is routed to, was delivered to, or was attempted at.'
+          schema: {type: string}
+        - name: notice
+          in: query
+          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, and implies `history`. Together with `port`, the notice must be about that port.'
+          schema: {type: string}
+        - name: cause
+          in: query
+          description: '`cause` selects the suspended messages with this `Message.cause`.'
+          schema: {type: string}
+        - name: id
+          in: query
+          description: '`id` matches the messages whose IDs start with it.'
+          schema: {type: string}
+        - name: since
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. By default there is no limit.'
+          schema:
+            type: string
+            format: date-time
+        - name: until
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. By default there is no limit.'
+          schema:
+            type: string
+            format: date-time
+        - name: where
+          in: query
+          description: '`where` is a CEL condition (https://cel.dev) of at most 4096 bytes. Its variables mirror Message: id, location, key, name, state, reason and node (strings), size and attempts (integers), since (a timestamp), pending and delivered (lists of strings) and context (a map of strings). A message does not match if the condition cannot be evaluated for it, for example because a property is missing or its size is unknown.'
+          schema: {type: string}
+        - name: limit
+          in: query
+          description: '`limit` is the maximum number of messages to return: 1000 by default, and at most 10000.'
+          schema: {type: integer}
+        - name: history
+          in: query
+          description: '`history` includes settled messages, for as long as their history is retained.'
+          schema: {type: boolean}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CauseList'}
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
@@ -2217,6 +2314,10 @@ paths:
         - name: notice
           in: query
           description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, and implies `history`. Together with `port`, the notice must be about that port.'
+          schema: {type: string}
+        - name: cause
+          in: query
+          description: '`cause` selects the suspended messages with this `Message.cause`.'
           schema: {type: string}
         - name: id
           in: query
@@ -4550,6 +4651,56 @@ components:
       type: object
       required: [count]
       description: BrokerBacklog is a broker's count of the messages that a location has yet to settle.
+    Cause:
+      properties:
+        id:
+          type: string
+          description: '`id` selects the messages, as `MessageFilter.cause`.'
+        code:
+          type: string
+          description: '`code` and `subject` are the messages'' ReasonCode and ReasonSubject.'
+        subject:
+          type: string
+          description: '`code` and `subject` are the messages'' ReasonCode and ReasonSubject.'
+        messages: {type: integer}
+        resumable:
+          type: integer
+          description: '`resumable` omits the messages whose location is no longer deployed.'
+        overtaken:
+          type: integer
+          description: '`overtaken` is the number of messages that may overwrite a newer version of their record.'
+        locations:
+          items: {type: string}
+          type: array
+        reason:
+          type: string
+          description: '`reason` is that of the latest message. `reasons_differ` is true if another message has another text.'
+        reasons_differ:
+          type: boolean
+          description: '`reason` is that of the latest message. `reasons_differ` is true if another message has another text.'
+        first:
+          type: string
+          format: date-time
+          description: '`first` and `last` are the times of the oldest and the latest suspension.'
+        last:
+          type: string
+          format: date-time
+          description: '`first` and `last` are the times of the oldest and the latest suspension.'
+      type: object
+      required: [id, code, messages, resumable, locations, reason, first, last]
+      description: Cause describes the suspended messages that have the same `Message.cause`.
+    CauseList:
+      properties:
+        causes:
+          items: {$ref: '#/components/schemas/Cause'}
+          type: array
+          description: '`causes` has the cause with the most messages first.'
+        truncated:
+          type: boolean
+          description: '`truncated` is true if more than 10000 messages match. The oldest 10000 are then counted.'
+      type: object
+      required: [causes, truncated]
+      description: CauseList groups suspended messages by their cause.
     Checksum:
       properties:
         size:
@@ -5987,6 +6138,9 @@ components:
         reason_subject:
           type: string
           description: '`reason_code` identifies why the message is suspended, and `reason_subject` names the port, step or node that it refers to, if any.'
+        cause:
+          type: string
+          description: '`cause` is equal for messages that are suspended with the same code at the same port or node, or else at the same step and location. Locations that are repeated for a table count as one.'
         gone:
           type: boolean
           description: '`gone` is true if a suspended message''s item has left its source.'
@@ -6101,6 +6255,9 @@ components:
         notice:
           type: string
           description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, and implies `history`. Together with `port`, the notice must be about that port.'
+        cause:
+          type: string
+          description: '`cause` selects the suspended messages with this `Message.cause`.'
         id:
           type: string
           description: '`id` matches the messages whose IDs start with it.'
@@ -6135,7 +6292,7 @@ components:
         warnings:
           items: {type: string}
           type: array
-          description: '`warnings` say if the search has stopped early. For an empty list, they also give the names in the filter that are not deployed, and the items that it does not cover.'
+          description: '`warnings` say if the search has stopped early, or items wait at their sources. For an empty list, they also give the names in the filter that are not deployed, and the items that it does not cover.'
         coverage:
           $ref: '#/components/schemas/Coverage'
           description: '`coverage` is set if the filter includes the history.'

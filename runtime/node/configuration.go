@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -64,5 +65,11 @@ func (n *Node) withoutSecrets(now *deployed.Version) *config.Deployment {
 	out.ReceiveLocations = redacted.ReceiveLocations
 	out.SendPorts = redacted.SendPorts
 	out.Files = nil
+	out.Tables = map[string]config.Table{}
+	for _, d := range now.Applications() {
+		for name := range d.Tables {
+			out.Tables[appname.Qualify(d.Application, name)] = config.Table{}
+		}
+	}
 	return &out
 }

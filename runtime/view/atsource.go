@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/lib/humanize"
+	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -43,21 +43,24 @@ func describeUnread(locations []api.LocationStatus, selects func(location string
 }
 
 func describeWaiting(locations []api.LocationStatus, selects func(location string) bool) []string {
-	var names, counts []string
-	total := 0
-	for i := range locations {
-		l := &locations[i]
-		isListener := l.Pushed && l.Broker == nil // its backlog is stored, and has been searched
-		if n := notPickedUp(l); n > 0 && !isListener && selects(l.Name) {
-			names, counts, total = append(names, l.Name), append(counts, fmt.Sprintf("%d at %s", n, l.Name)), total+n
-		}
-	}
-	if total == 0 {
+	counts, first := health.AtSources(locations, func(l *api.LocationStatus) bool { return selects(l.Name) })
+	if counts == "" {
 		return nil
 	}
-	if more := len(counts) - maxNamedSources; more > 0 {
-		counts = append(counts[:maxNamedSources], "more at "+humanize.Plural(more, "other location"))
+	return []string{fmt.Sprintf("items that are waiting at their source have no properties to search yet: %s; see `fairlead location show %s`", counts, first)}
+}
+
+// explainOmitted mentions the items that a list of unfinished messages lacks.
+func (v *View) explainOmitted(ctx context.Context, f *api.MessageFilter) []string {
+	if f.History || !health.ListsBacklog(f) {
+		return nil
 	}
-	return []string{fmt.Sprintf("items that are waiting at their source have no properties to search yet: %s; see `fairlead location show %s`",
-		strings.Join(counts, ", "), names[0])}
+	s, err := v.Status(ctx)
+	if err != nil {
+		return nil // the list itself has succeeded
+	}
+	if text := health.OmittedFromList(s.ReceiveLocations, f, func(location string) bool { return selectsVisible(ctx, f, location) }); text != "" {
+		return []string{text}
+	}
+	return nil
 }

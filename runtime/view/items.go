@@ -189,6 +189,7 @@ func (x *items) message(i ledger.Item) api.Message {
 		)
 		why := f.Suspension()
 		setReason(&m, why)
+		m.Cause = causeOf(why, cmp.Or(r.location.NamePattern, r.name))
 		if m.Gone {
 			m.Where = whereGone
 		}

@@ -59,6 +59,9 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 	if len(s.found)+len(atSources) == 0 {
 		list.Warnings = slices.Concat(s.warnings, v.explainNames(ctx, filter), explainUnlisted(ctx, filter, unlisted), v.explainWaiting(ctx, filter))
 	}
+	if len(s.found) > 0 {
+		list.Warnings = append(list.Warnings, v.explainOmitted(ctx, filter)...)
+	}
 	return list, nil
 }
 

@@ -55,6 +55,10 @@ func (r *request) mayOperate(host, location string) bool {
 	return r.status.Cluster.Quorum && r.isOperatorOf(host, location)
 }
 
+func (r *request) mayOperateLocation(name string) bool {
+	return r.mayOperate(r.health.HostOf("location", name), name)
+}
+
 func (r *request) isOperatorOf(host, location string) bool {
 	return r.may.Operate && api.Authorize(r.Context(), api.Target{Host: host, Group: r.health.Group(host), Location: location}) == nil
 }
@@ -108,7 +112,7 @@ func (r *request) locationActions(l *api.LocationStatus) []action {
 		return []action{command("Start", "startLocation", l.Name)}
 	}
 	stop := command("Stop", "stopLocation", l.Name).asking("Stop location %s? It receives nothing until you start it again.", l.Name)
-	paused := l.State == "stopped" || l.State == "outside-window"
+	paused := l.State == "stopped" || l.State == "outside-window" || l.Node == ""
 	if paused || l.Pushed {
 		return []action{stop}
 	}

@@ -25,8 +25,11 @@ func (r *request) exportFormOf(kind, name string) exportForm {
 func deliveriesPage(r *request) (string, any, error) {
 	first, firstErr := time.ParseInLocation(time.DateOnly, r.query.Get("first"), r.zone)
 	last, lastErr := time.ParseInLocation(time.DateOnly, r.query.Get("last"), r.zone)
-	if firstErr != nil || lastErr != nil || last.Before(first) {
-		return "", nil, api.BadRequest("Choose a first day, and a last day that is not before it.")
+	if firstErr != nil || lastErr != nil {
+		return "", nil, api.BadRequest("Choose a first day and a last day.")
+	}
+	if last.Before(first) {
+		first, last = last, first
 	}
 	f := apitypes.DeliveryFilter{Port: r.query.Get("port"), Location: r.query.Get("location"), Since: first, Until: last.AddDate(0, 0, 1)}
 	return "", redirect(api.DeliveryExportURL(f)), nil

@@ -35,7 +35,8 @@ func TestMessageOffersOnlyWhatCanWork(t *testing.T) {
 		{api.Message{State: "settled"}, api.StoredCopy{ResendRefusal: "not kept"}, ""},
 		{api.Message{State: "suspended", Location: "folder"}, api.StoredCopy{}, "Resume Redirect Discard read"},
 		{api.Message{State: "suspended", Location: "broker"}, api.StoredCopy{}, "Resume Redirect Discard"},
-		{api.Message{State: "in-flight", Location: "folder"}, api.StoredCopy{}, "Redirect Discard"},
+		{api.Message{State: "in-flight", Location: "folder", Node: "a"}, api.StoredCopy{}, "Redirect Discard"},
+		{api.Message{State: "in-doubt", Location: "folder"}, api.StoredCopy{}, ""}, // no node runs its location
 		{api.Message{State: "suspended", Former: true}, api.StoredCopy{}, "Discard"},
 	} {
 		e := newEstate(0)

@@ -71,7 +71,7 @@ func flowPage(r *request) (string, any, error) {
 
 func (r *request) totals() totals {
 	s := r.status
-	t := totals{Nodes: len(s.Nodes), Endpoints: len(s.ReceiveLocations) + len(s.SendPorts)}
+	t := totals{Suspended: r.countSuspended(), Nodes: len(s.Nodes), Endpoints: len(s.ReceiveLocations) + len(s.SendPorts)}
 	count := func(h health.Health) {
 		if h.IsHealthy() {
 			t.Healthy++
@@ -81,11 +81,7 @@ func (r *request) totals() totals {
 		t.PerMinute += r.traffic().Locations[l.Name].PerMinute
 		t.Waiting += l.Undelivered
 		t.BacklogUnknown = t.BacklogUnknown || l.BacklogUnknown && !l.Disabled
-		t.Suspended += l.Suspended
 		count(r.health.Location(&s.ReceiveLocations[i]))
-	}
-	for _, former := range s.FormerSources { // the list of suspended messages has them
-		t.Suspended += former.Suspended
 	}
 	for i := range s.SendPorts {
 		count(r.health.Port(&s.SendPorts[i]))
@@ -96,6 +92,16 @@ func (r *request) totals() totals {
 		}
 	}
 	return t
+}
+
+func (r *request) countSuspended() (count int) {
+	for i := range r.status.ReceiveLocations {
+		count += r.status.ReceiveLocations[i].Suspended
+	}
+	for _, former := range r.status.FormerSources { // the list of suspended messages has them
+		count += former.Suspended
+	}
+	return count
 }
 
 func (r *request) graph() *flowgraph.Graph {

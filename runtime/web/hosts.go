@@ -49,7 +49,9 @@ func hostPage(r *request) (string, any, error) {
 	}
 	v.Placement = extra(r, func(b explainer, ctx context.Context) ([]string, error) { return b.Explain(ctx, h.Name) })
 	if r.mayOperate(h.Name, "") {
-		v.Actions = append(v.Actions, command("Run drill", "drillHost", h.Name))
+		if members := only(r.status.Nodes, func(n api.NodeStatus) bool { return n.Role != "witness" }); len(members) > 1 {
+			v.Actions = append(v.Actions, command("Run drill", "drillHost", h.Name))
+		}
 		v.Targets = h.MoveTargets
 		v.Moving = r.withGroup(h)
 	}

@@ -85,7 +85,7 @@ func (r *request) offerCommands(v *messageView) {
 	v.CanRead = stored.Found
 	switch v.State {
 	case api.MessageSuspended, api.MessageInFlight, api.MessageInDoubt:
-		v.CanDiscard = r.status.Cluster.Quorum
+		v.CanDiscard = r.status.Cluster.Quorum && takesCommands(*v.Message)
 		canSend := v.CanDiscard && !v.Former
 		suspended := v.State == api.MessageSuspended
 		v.CanRedirect = canSend && !v.isGone()

@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/internal/lib/timetext"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -20,9 +22,11 @@ import (
 // shownMessages is the maximum number of messages per page.
 const shownMessages = 200
 
+var errReversedPeriod = errors.New("the start of the period must be before its end")
+
 // search holds the inputs and results of the message search form.
 type search struct {
-	Text, Sender, State, Outcome, Location, Port, Notice, Since, Until string
+	Text, Sender, State, Outcome, Location, Port, Notice, Cause, Since, Until string
 	// History includes finished messages. If the request does not say, the other inputs decide.
 	History, historyGiven bool
 
@@ -32,6 +36,10 @@ type search struct {
 
 	application string
 
+	// Problem says what is wrong with the inputs. There are no results then.
+	Problem string
+
+	Causes   causesView
 	Messages []api.Message
 	States   []string
 	Outcomes []string
@@ -67,12 +75,15 @@ func timeIn(text string, zone *time.Location) (time.Time, error) {
 
 // filter builds a filter from the form. Its inputs are literal text, not CEL.
 func (s *search) filter(zone *time.Location) (f api.MessageFilter, err error) {
-	f = api.MessageFilter{Application: s.application, Search: strings.TrimSpace(s.Text), State: s.State, Outcome: s.Outcome, Location: s.Location, Port: s.Port, Notice: s.Notice, History: s.History}
+	f = api.MessageFilter{Application: s.application, Search: strings.TrimSpace(s.Text), State: s.State, Outcome: s.Outcome, Location: s.Location, Port: s.Port, Notice: s.Notice, Cause: s.Cause, History: s.History}
 	if f.Since, err = timeIn(s.Since, zone); err != nil {
 		return f, err
 	}
 	if f.Until, err = timeIn(s.Until, zone); err != nil {
 		return f, err
+	}
+	if !f.Until.IsZero() && !f.Since.Before(f.Until) {
+		return f, errReversedPeriod
 	}
 	if s.Period != "" {
 		if f.Since, f.Until, err = boundsOf(s.Period, time.Now().In(zone)); err != nil {
@@ -130,6 +141,7 @@ func messagesPage(r *request) (string, any, error) {
 		application: r.application(), Periods: periods, Outcome: q.Get("outcome"), Outcomes: apitypes.Outcomes,
 		History: slices.ContainsFunc(q["history"], func(v string) bool { return v != "" }), historyGiven: q.Has("history"),
 		WithHistory: r.link("history", "1", "page", ""), States: api.MessageStates, Notice: q.Get("notice"), Notices: api.NoticeKinds,
+		Cause: q.Get("cause"),
 	}
 	showsNewest := !hasFilter(q)
 	s.History = s.History || showsNewest
@@ -138,10 +150,20 @@ func messagesPage(r *request) (string, any, error) {
 		s.History = s.History || s.Period != "" && !s.historyGiven
 	}
 	f, err := s.filter(r.zone)
+	if errors.Is(err, errReversedPeriod) {
+		s.Problem = err.Error()
+		return "Messages", s, nil
+	}
 	if err != nil {
 		return "", nil, err
 	}
 	f.Limit = 0
+	onlySuspended := f.State == api.MessageSuspended && f.Outcome == "" && f.Notice == ""
+	if onlySuspended || showsNewest && r.countSuspended() > 0 {
+		if s.Causes, err = r.causes(f); err != nil {
+			return "", nil, err
+		}
+	}
 	s.Export = api.MessageExportURL(f)
 	if f.History && !showsNewest {
 		data, _ := json.Marshal(f) // cannot fail for parsed times
@@ -159,22 +181,26 @@ func messagesPage(r *request) (string, any, error) {
 	}
 	s.Truncated = list.Truncated
 	s.Warnings = list.Warnings
+	inFilter := func(location string) bool { return f.Location == "" || f.Location == location }
+	if omitted := health.OmittedFromList(r.status.ReceiveLocations, &f, inFilter); omitted != "" && f.History { // otherwise the API warns
+		s.Warnings = append(s.Warnings, omitted)
+	}
 	if !showsNewest { // only a search claims to be complete
 		s.Coverage = list.Coverage
 	}
 	s.Messages, s.Pager = paginate(r, list.Messages, shownMessages)
-	mayOperate := func(m api.Message) bool { return r.mayOperate(r.health.HostOf("location", m.Location), m.Location) }
+	mayOperate := func(m api.Message) bool { return r.mayOperateLocation(m.Location) }
 	finished := only(only(list.Messages, isFinished), mayOperate)
 	if len(finished) == 0 {
 		s.Resend = ""
 	}
 	s.ResendPorts = r.portsFor(finished...)
-	suspended := only(s.Messages, func(m api.Message) bool { return m.State == api.MessageSuspended && mayOperate(m) })
+	selectable := only(only(s.Messages, takesCommands), mayOperate)
 	s.Selectable = map[string]bool{}
-	for i := range suspended {
-		s.Selectable[suspended[i].ID] = true
+	for i := range selectable {
+		s.Selectable[selectable[i].ID] = true
 	}
-	s.RedirectPorts = r.portsFor(suspended...)
+	s.RedirectPorts = r.portsFor(selectable...)
 	return "Messages", s, nil
 }
 
@@ -192,4 +218,11 @@ func (r *request) portsFor(messages ...api.Message) []api.PortStatus {
 
 func isFinished(m api.Message) bool {
 	return m.State == api.MessageSettled || m.State == api.MessageDelivered || m.State == api.MessageDiscarded
+}
+
+// takesCommands reports whether a message can be discarded now. A part's commands go to its item, and
+// those of a message in flight to its owner.
+func takesCommands(m api.Message) bool {
+	started := m.State == api.MessageInFlight && m.ReasonCode != reasons.Turn || m.State == api.MessageInDoubt
+	return !m.OpenPart && (m.State == api.MessageSuspended || started && (m.Node != "" || m.Former))
 }

@@ -27,7 +27,9 @@ func (f fixedMessages) Messages(context.Context, api.MessageFilter) (*api.Messag
 // renderForTeam renders a page for a user who may deploy hr and view sales.
 func renderForTeam(t *testing.T, route string, messages ...api.Message) string {
 	t.Helper()
-	pages, err := New(fixedMessages{replaceChecker{estate: newEstate(0)}, messages}, testlog.New(t), nil)
+	e := newEstate(0)
+	e.addPort("hr.out", "hr.main", "file")
+	pages, err := New(fixedMessages{replaceChecker{estate: e}, messages}, testlog.New(t), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

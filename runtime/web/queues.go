@@ -61,12 +61,12 @@ func queuePage(r *request) (string, any, error) {
 			return b.PeekQueue(ctx, name, 0, shownQueueMessages)
 		})
 	}
-	if r.may.OperateAll {
+	if r.may.OperateAll && q.Messages > 0 {
 		v.Actions = []action{command("Delete all messages", "purgeQueue", name).with(api.QueuePurge{LastSequence: q.LastSequence}).dangerous().
 			asking("Delete the %d waiting messages of queue %s? They cannot be recovered. Messages in flight (now %d) may still be delivered unless you discard them.", q.Waiting, name, q.InFlight)}
 	}
 	remove := command("Delete", "deleteQueue", name).dangerous()
-	if r.may.Admin {
+	if used := len(q.Ports)+len(q.Locations)+len(q.Tokens) > 0; r.may.Admin && !used {
 		v.Actions = append(v.Actions, remove.with(api.QueueDelete{LastSequence: q.LastSequence}).asking("Delete queue %s with its %d waiting messages?", name, q.Waiting))
 	}
 	for i, reader := range q.Readers {

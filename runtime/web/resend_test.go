@@ -62,7 +62,7 @@ func TestBulkCommandsNeedTheRightToOperateAMatch(t *testing.T) {
 				t.Errorf("with %s, port %s of another application is offered", right, port)
 			}
 		}
-		for _, button := range []string{"Resend matches", "Select all suspended", "hr.payroll"} {
+		for _, button := range []string{"Resend matches", "Select all on this page", "hr.payroll"} {
 			if got := strings.Contains(w.Body.String(), button); got != want {
 				t.Errorf("with %s, %q is offered: %t, want %t", right, button, got, want)
 			}

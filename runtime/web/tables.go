@@ -3,6 +3,7 @@ package web
 import (
 	"fmt"
 	"html/template"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,6 +28,9 @@ type tableView struct {
 	Selected *selectedRow
 	// Editor is the address of the form for a new row, if the user may edit.
 	Editor string
+	// Routes counts the routes that are repeated for the table.
+	Routes      int
+	Application string
 }
 
 type tableLine struct {
@@ -54,14 +58,26 @@ func (l tableLine) Sparkline() template.HTML {
 // ExpiresSoon reports whether the row's certificate needs a successor.
 func (l tableLine) ExpiresSoon() bool { return time.Until(*l.CertificateExpires) < soonExpiring }
 
-// hasTables reports whether any endpoint is repeated.
 func (r *request) hasTables() bool {
 	return slices.ContainsFunc(r.status.ReceiveLocations, func(l api.LocationStatus) bool { return l.Table != "" }) ||
-		slices.ContainsFunc(r.status.SendPorts, func(p api.PortStatus) bool { return p.Table != "" })
+		slices.ContainsFunc(r.status.SendPorts, func(p api.PortStatus) bool { return p.Table != "" }) ||
+		slices.ContainsFunc(slices.Collect(maps.Keys(r.deployment().Tables)), r.shows)
+}
+
+// tables returns all tables by name. A table for which no endpoint is repeated has no rows.
+func (r *request) tables(secrets []api.Secret) []tablerows.Table {
+	tables := tablerows.Of(r.status, r.traffic(), secrets)
+	for name := range r.deployment().Tables {
+		i, found := slices.BinarySearchFunc(tables, name, func(t tablerows.Table, name string) int { return strings.Compare(t.Name, name) })
+		if !found && r.shows(name) {
+			tables = slices.Insert(tables, i, tablerows.Table{Name: name})
+		}
+	}
+	return tables
 }
 
 func tablesPage(r *request) (string, any, error) {
-	tables := tablerows.Of(r.status, r.traffic(), nil)
+	tables := r.tables(nil)
 	if len(tables) == 1 {
 		return "", redirect(pathOf("table", tables[0].Name)), nil
 	}
@@ -70,13 +86,19 @@ func tablesPage(r *request) (string, any, error) {
 
 func tablePage(r *request) (string, any, error) {
 	secrets := extra(r, api.SecretStore.Secrets)
-	t, err := named(r, "table", tablerows.Of(r.status, r.traffic(), secrets), func(t *tablerows.Table) string { return t.Name })
+	t, err := named(r, "table", r.tables(secrets), func(t *tablerows.Table) string { return t.Name })
 	if err != nil {
 		return "", nil, err
 	}
 	v := tableView{Table: *t, Find: strings.TrimSpace(r.query.Get("find"))}
 	if r.mayDeploy(appname.Of(t.Name)) {
 		v.Editor = "/edit" + pathOf("table", t.Name)
+	}
+	v.Application = appname.Of(t.Name)
+	for _, route := range r.deployment().Routes {
+		if route.ForEach == appname.Local(t.Name) && route.Application() == v.Application {
+			v.Routes++
+		}
 	}
 	for _, row := range t.Rows {
 		if contains(v.Find, row.Key, row.State) {

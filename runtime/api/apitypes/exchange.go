@@ -85,7 +85,7 @@ type MessageList struct {
 	Messages []Message `json:"messages"`
 	// Truncated is true if more messages match than the filter's limit allows.
 	Truncated bool `json:"truncated"`
-	// Warnings say if the search has stopped early. For an empty list, they also give the names in the
+	// Warnings say if the search has stopped early, or items wait at their sources. For an empty list, they also give the names in the
 	// filter that are not deployed, and the items that it does not cover.
 	Warnings []string `json:"warnings,omitempty"`
 	// Coverage is set if the filter includes the history.

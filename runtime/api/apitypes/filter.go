@@ -88,6 +88,8 @@ type MessageFilter struct {
 	// Notice is one of NoticeKinds, and implies History. Together with Port, the notice must be
 	// about that port.
 	Notice string `json:"notice,omitempty"`
+	// Cause selects the suspended messages with this Message.Cause.
+	Cause string `json:"cause,omitempty"`
 	// ID matches the messages whose IDs start with it.
 	ID string `json:"id,omitempty"`
 	// Since (inclusive) and Until (exclusive) limit the time at which the message was received.
@@ -203,7 +205,8 @@ func (m *MessageMatcher) matchesState(msg *Message) bool {
 	inState := f.State == "" || f.State == msg.State
 	hasNotice := f.Notice == "" || msg.hasNotice(f.Notice, f.Port)
 	hasOutcome := f.Outcome == "" || f.Outcome == msg.OutcomeAt(f.Port)
-	return inState && hasNotice && hasOutcome
+	hasCause := f.Cause == "" || f.Cause == msg.Cause
+	return inState && hasNotice && hasOutcome && hasCause
 }
 
 func (m *MessageMatcher) matchesEndpoints(msg *Message) bool {

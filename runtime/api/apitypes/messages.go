@@ -55,6 +55,9 @@ type Message struct {
 	// that it refers to, if any.
 	ReasonCode    string `json:"reason_code,omitempty"`
 	ReasonSubject string `json:"reason_subject,omitempty"`
+	// Cause is equal for messages that are suspended with the same code at the same port or node, or
+	// else at the same step and location. Locations that are repeated for a table count as one.
+	Cause string `json:"cause,omitempty"`
 	// Gone is true if a suspended message's item has left its source.
 	Gone bool `json:"gone,omitempty"`
 	// Split is true if the message's parts were sent in its place. They have the receipts.

@@ -47,6 +47,7 @@ func (f *Filter) Configuration(ctx context.Context) (*api.Configuration, error) 
 	}
 	shown := config.Deployment{
 		Hosts: owned(d.Hosts, own), ReceiveLocations: owned(d.ReceiveLocations, own), SendPorts: owned(d.SendPorts, own),
+		Tables: owned(d.Tables, own),
 		Routes: only(d.Routes, func(r config.Route) bool { return own.Has(r.Application()) }),
 	}
 	out.Deployment, err = shown.Encode()

@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -48,6 +49,7 @@ func (rn *Runner) messages(ctx context.Context, command api.MessageCommand, kind
 	if err != nil {
 		return nil, err
 	}
+	atLimit := len(chosen) >= api.MaxMessages
 	chosen = rn.authorizedMessages(ctx, chosen, &skipped)
 	if kind == pb.OrderItems_RESUME {
 		chosen = slices.DeleteFunc(chosen, func(m api.Message) bool {
@@ -67,6 +69,9 @@ func (rn *Runner) messages(ctx context.Context, command api.MessageCommand, kind
 	}
 	if kind == pb.OrderItems_RESUME {
 		reply.Warnings = append(reply.Warnings, overtakenWarnings(chosen)...)
+	}
+	if atLimit {
+		reply.Warnings = append(reply.Warnings, fmt.Sprintf("a command selects at most %d messages; run it again for the rest", api.MaxMessages))
 	}
 	total := reply.Done + len(chosen)
 	for batch := range slices.Chunk(chosen, itemsPerEntry) {
