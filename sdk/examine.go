@@ -28,6 +28,9 @@ import (
 // Other nodes may be using the same endpoint concurrently. Examine must not change anything on
 // the server unless [Examination.WriteTest] allows it. If Examine returns an error, the report
 // ends with that error and still includes the earlier findings.
+//
+// A wrong credential must not pass unnoticed. If Examine cannot verify the credentials, it records
+// the step "credentials" with a detail that starts with "not checked".
 type Examiner interface {
 	Examine(ctx context.Context, x *Examination) error
 }

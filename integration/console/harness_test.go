@@ -98,8 +98,12 @@ func (u user) signIn(n *node, role string) {
 // signInWith signs in with a new token. args are those of token create.
 func (u user) signInWith(n *node, args ...string) {
 	u.t.Helper()
-	token := tokenIn.FindString(n.Run(append([]string{"token", "create"}, args...)...))
-	u.Call("Page.navigate", map[string]any{"url": n.url + "/sign-in"}, nil)
+	u.signInAt(n.url, tokenIn.FindString(n.Run(append([]string{"token", "create"}, args...)...)))
+}
+
+func (u user) signInAt(url, token string) {
+	u.t.Helper()
+	u.Call("Page.navigate", map[string]any{"url": url + "/sign-in"}, nil)
 	u.fill("[name=token]", token)
 	u.Run("document.forms[0].submit()")
 	u.Await("location.pathname === '/' && document.documentElement?.classList.contains('scripted')")

@@ -101,7 +101,7 @@ func showsEachRow(u user, n *node) {
 
 	u.click("zeta")
 	u.click("Test connections")
-	u.sees("the credentials are first checked by a real message")
+	u.sees("credentials: not checked")
 	u.inspect("row")
 	u.fill("#secret", "token-zeta")
 	u.fill("[name=value]", "second-value")

@@ -187,6 +187,7 @@ func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 		return err
 	}
 	x.Step("message", "not sent; only a real message shows whether the partner has the same names and certificates")
+	x.Step("credentials", "not checked; only a real message shows whether the server accepts them")
 	return nil
 }
 

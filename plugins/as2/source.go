@@ -154,6 +154,9 @@ func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 		if p.poster != nil {
 			errs = append(errs, p.poster.client.Examine(ctx, x))
 		}
+		if p.MDNUser != "" {
+			x.Step("credentials", "not checked; only a real receipt shows whether partner "+p.ID+" accepts mdn_user and mdn_password")
+		}
 	}
 	return errors.Join(errs...)
 }

@@ -26,7 +26,8 @@ func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 		}
 		x.Step("check health_path", fmt.Sprintf("status %d", status))
 	}
-	x.Step("request", "not sent; the path and the credentials are first checked by a real message")
+	x.Step("request", "not sent; the path is first checked by a real message")
+	x.Step("credentials", "not checked; only a real message shows whether the server accepts them") // health_path may need none
 	return nil
 }
 
