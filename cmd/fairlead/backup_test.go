@@ -69,3 +69,16 @@ func TestBackupThatKillsItsNodeMentionsMemory(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestAShortPassphraseDoesNotStopAScheduledBackup(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write(t, "pass", "x")
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/octet-stream")
+		fmt.Fprint(w, "sealed")
+	}))
+	defer node.Close()
+	if got := fairlead(t, "backup", "-", "--passphrase-file", "pass", "--address", node.URL); got.out != "sealed" || !strings.Contains(got.err, "at least 12 characters") {
+		t.Errorf("got %+v", got)
+	}
+}

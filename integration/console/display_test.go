@@ -86,6 +86,11 @@ func showsLineDiffs(u user, n *node) {
 
 func asksForTheApplication(u user, n *node) {
 	u.Open(n.url + "/edit/ports")
+	u.answer(false)
+	u.fill("[name=application]", "biling")
+	u.click("Continue")
+	u.wasAsked("There is no application biling")
+	u.answer(true)
 	u.fill("[name=application]", "returns")
 	u.activate("#choose-application button")
 	u.fill("[name=name]", "archive")

@@ -101,3 +101,24 @@ func TestWorkbenchMovesAStepWithItsComments(t *testing.T) {
 		t.Errorf("the file is\n%s\n%v", got, err)
 	}
 }
+
+func TestAMessageIsCorrectedUnderDev(t *testing.T) {
+	u := user{chromium.Start(t), t}
+	m := testcluster.NewMachine(t)
+	writeFile(t, `send_ports: {out: {adapter: discard}}
+receive_locations:
+  in: {adapter: file, endpoint: {directory: in, stable_for: 0s}, to: [out], steps: [{step: transform, with: {program: .}}]}
+`, m.Dir, "app.yaml")
+	writeFile(t, "{broken", m.Dir, "in", "order.json")
+	n := &node{m, t, startDev(t, m)}
+	u.Open(n.url + "/")
+	const suspended = `fetch("/v1/messages?state=suspended").then((r) => r.json()).then((list) => list.messages[0]?.id ?? "")`
+	u.Await(suspended + `.then(Boolean)`)
+	u.Open(n.url + "/messages/" + u.Run(suspended).(string))
+	u.click("Correct content")
+	u.Await(`!document.querySelector("dialog fieldset").disabled`)
+	u.Run(`document.querySelector("dialog textarea").value = "{}"; document.querySelector("dialog button").click()`)
+	u.sees("would be sent to out")
+	u.Run(`document.querySelector("dialog .primary").click()`)
+	u.sees("Replaces")
+}

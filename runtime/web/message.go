@@ -69,6 +69,9 @@ func messagePage(r *request) (string, any, error) {
 	if v.Parent == "" && isOperator {
 		r.offerCommands(v)
 	}
+	if !isOperator {
+		v.Unavailable = "To read the content or run a command on this message, you need the right to operate its location"
+	}
 	v.Erasure = r.erasureOf(m)
 	v.Inputs = inputsOf(m, v.CanRead)
 	mayHaveOutputs := v.hasCopy || r.deployment().ReceiveLocations[m.Location].Track == config.TrackContent

@@ -62,7 +62,7 @@ func TestReplaceIsOfferedOnlyIfItCanWork(t *testing.T) {
 	for _, c := range []struct {
 		right, refusal string
 		want           bool
-	}{{"hr:deploy", "", true}, {"hr:operate", "", false}, {"hr:deploy", "a port may have it", false}} {
+	}{{"hr:deploy", "", true}, {"hr:view", "", false}, {"hr:operate", "", false}, {"hr:deploy", "a port may have it", false}} {
 		pages, err := New(replaceChecker{estate: newEstate(0), refusal: c.refusal}, testlog.New(t), nil)
 		if err != nil {
 			t.Fatal(err)
@@ -73,6 +73,9 @@ func TestReplaceIsOfferedOnlyIfItCanWork(t *testing.T) {
 		page := w.Body.String()
 		if got := strings.Contains(page, `id="replace"`); got != c.want || !strings.Contains(page, c.refusal) {
 			t.Errorf("%+v: offered is %t on the page %s", c, got, page)
+		}
+		if missing := map[string]string{"hr:view": "right to operate", "hr:operate": "right to deploy application hr"}[c.right]; !strings.Contains(page, missing) {
+			t.Errorf("%+v: the page does not name the %s", c, missing)
 		}
 	}
 }
