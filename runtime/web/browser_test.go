@@ -153,10 +153,10 @@ func (c *cluster) Compare(context.Context, uint64, uint64) ([]string, error) {
 
 func (c *cluster) Restore(_ context.Context, version uint64, dryRun bool) (*api.DeployReply, error) {
 	if dryRun {
-		return &api.DeployReply{Version: 3, Differences: []string{"send port erp: removed"}}, nil
+		return &api.DeployReply{Changed: true, Version: 3, Differences: []string{"send port erp: removed"}}, nil
 	}
 	c.note("restore %d", version)
-	return &api.DeployReply{Version: 3}, nil
+	return &api.DeployReply{Changed: true, Version: 3}, nil
 }
 
 func (c *cluster) Content(context.Context, string, int) (*api.Content, error) {
