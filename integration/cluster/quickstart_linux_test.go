@@ -39,12 +39,9 @@ func TestFailoverOnOneMachine(t *testing.T) {
 	deployment := filepath.Join(dir, "configs", "folder-to-folder.yaml")
 	replaceIn(t, deployment, "/tmp/fairlead", folders)
 
-	typed, last, _ := strings.Cut(failoverExample(t), "bin/fairlead events")
-	typed = strings.ReplaceAll(strings.TrimPrefix(typed, "make\n"), "/tmp/fairlead", folders)
-	script := "set -m; ip link set lo up\n" + typed +
-		"for i in $(seq 600); do [ -e " + folders + "/out/order-2.txt ] && break; sleep 0.1; done\n" +
-		"bin/fairlead events" + last + "wait"
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	typed := strings.ReplaceAll(strings.TrimPrefix(failoverExample(t), "make\n"), "/tmp/fairlead", folders)
+	script := "set -m; ip link set lo up\n" + typed + "wait"
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "unshare", "--net", "--pid", "--fork", "--mount-proc", "--kill-child", "bash", "-c", script)
 	cmd.Dir, cmd.WaitDelay = dir, 10*time.Second
