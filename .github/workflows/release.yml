@@ -1,4 +1,4 @@
-# Publishes the packages and the container image of a tag. See docs/contributing/releases.md.
+# Publishes the packages, the container image and the manual of a tag. See docs/contributing/releases.md.
 name: Release
 
 on:
@@ -40,3 +40,18 @@ jobs:
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           make publish
+      - run: bin/fairlead help --site bin/site
+      - uses: actions/upload-pages-artifact@v4
+        with:
+          path: bin/site
+
+  manual:
+    needs: release
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      pages: write
+      id-token: write # proves to Pages that the site comes from this workflow
+    environment: github-pages
+    steps:
+      - uses: actions/deploy-pages@v4

@@ -170,6 +170,7 @@ func addCommands(root *cobra.Command, c *cli) {
 	group("operate", "Operate:", newNodeCommand(c), newHostCommand(c), newLocationCommand(c), newPortCommand(c), newMessageCommand(c), newCounterCommand(c), newQueueCommand(c))
 	group("administer", "Administer:", newSecretCommand(c), newCertificateCommand(c), newTokenCommand(c), newGrantCommand(c), newBackupCommand(c), newRestoreCommand(c), newUpgradeCommand(c))
 	group(otherGroup, "Other:", newContextCommand(c), newVersionCommand(c), newManCommand())
+	root.SetHelpCommand(newHelpCommand(c))
 	root.SetHelpCommandGroupID(otherGroup)
 }
 

@@ -42,7 +42,7 @@ const (
 		"This page lists every key of node files and deployment files. Both can be written in YAML, TOML or JSON.\n" +
 		"Check a file with `fairlead validate FILE`, or point your editor to the schemas in [configs/schema](../../configs/schema).\n" +
 		"[node-a.yaml](../../configs/node-a.yaml) and [ftp-to-queue.yaml](../../configs/ftp-to-queue.yaml) are annotated samples.\n" +
-		"The keys under `endpoint` are listed in the [adapter reference](adapters), and those under a step's `with` in the [step reference](adapters/steps.md).\n"
+		"The keys under `endpoint` are listed in the [adapter reference](../adapters.md), and those under a step's `with` in the [step reference](adapters/steps.md).\n"
 )
 
 // reference returns the configuration reference page.

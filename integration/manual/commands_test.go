@@ -52,7 +52,7 @@ func (c *commandTree) flag(command []string, name string) (known, takesValue boo
 // check returns an error if args name a command or flag that does not exist.
 func (c *commandTree) check(args []string) error {
 	if len(args) > 0 && args[0] == "help" {
-		args = args[1:]
+		return nil // it searches the manual for any other words
 	}
 	var command []string
 	for i := 0; i < len(args); i++ {

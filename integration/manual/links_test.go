@@ -94,8 +94,8 @@ func TestDocsPathsInSourceExist(t *testing.T) {
 	}
 }
 
-// The README must link to every page under docs: directly, through its directory, or through a
-// README.md in docs that it links to.
+// The README must link to every page under docs: directly, or through a README.md in docs that it
+// links to. An adapter's reference is part of its guide.
 func TestIndexListsEveryPage(t *testing.T) {
 	t.Parallel()
 	listed := map[string]bool{}
@@ -108,7 +108,7 @@ func TestIndexListsEveryPage(t *testing.T) {
 		}
 	}
 	for _, p := range allPages(t) {
-		if strings.HasPrefix(p.path, "docs/") && !listed[p.path] && !listed[path.Dir(p.path)] {
+		if strings.HasPrefix(p.path, "docs/") && !listed[p.path] && path.Dir(p.path) != "docs/reference/adapters" {
 			t.Errorf("the README's index does not list %s", p.path)
 		}
 	}

@@ -50,5 +50,6 @@ func navigation(r *request, section string) []navigationGroup {
 		{"Monitor", []navigationEntry{entry("Flow", "/"), alerts, entry("Messages", "/messages"), entry("Events", "/events")}},
 		{"Application", application},
 		{"Cluster", cluster},
+		{"Help", []navigationEntry{entry("Manual", manualPath)}},
 	}
 }

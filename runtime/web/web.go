@@ -126,6 +126,7 @@ func New(b Backend, log *slog.Logger, provider *signin.Provider) (map[string]htt
 		all[page.pattern] = func(w http.ResponseWriter, r *http.Request) { p.serve(w, r, page) }
 	}
 	all[routes.ErrorPage] = p.showFailure
+	all["GET "+manualPath+"{file...}"] = p.serveManual
 	if provider != nil {
 		maps.Copy(all, provider.Pages())
 	}

@@ -8,3 +8,9 @@ import "embed"
 //
 //go:embed docs/recipes configs/recipes
 var Recipes embed.FS
+
+// Manual has every page and picture of the manual, under its path in the repository.
+//
+//go:embed *.md docs plugins/*/README.md plugins/steps/docs sdk/python/README.md
+//go:embed configs/recipes/README.md configs/recipes/*/README.md
+var Manual embed.FS
