@@ -42,6 +42,7 @@ var cannedAnswers = map[string]string{
 	"GET /v1/deployments/7":                        `{"version": 7, "source": "hosts: {}", "files": {"maps/a.xsl": "PGEvPg=="}}`,
 	"GET /v1/deployments/newest/differences":       `["host edi: added"]`,
 	"GET /v1/applications/billing/deployments":     `[{"version": 7}, {"version": 6}]`,
+	"GET /v1/messages/causes":                      `{}`,
 	"GET /v1/traffic/overview":                     `{}`,
 	"GET /v1/traffic":                              `{}`,
 	"GET /v1/secrets":                              `[{"name": "bank"}]`,

@@ -115,7 +115,7 @@ func TestNoOutputHasAPlantedCredential(t *testing.T) {
 	cli.AwaitOutput("echoed", "port", "show", "down")
 	collect := func(phase string, paths ...string) {
 		for _, path := range append(paths, strings.Fields(`alerts deployments events hosts/h locations/web locations/queued messages ports ports/down
-			ports/refusing routes settings metrics v1/status v1/events v1/configuration v1/deployments v1/messages v1/ports v1/cluster/settings`)...) {
+			ports/refusing routes settings metrics v1/status v1/events v1/configuration v1/deployments v1/messages v1/messages/causes v1/ports v1/cluster/settings`)...) {
 			_, body, err := requestWithKey(t.Context(), http.MethodGet, n.Console()+path)
 			must(err)
 			outputs.Store(phase+" /"+path, body)

@@ -28,6 +28,18 @@ func (b *backend) Messages(ctx context.Context, f api.MessageFilter) (*api.Messa
 	return list, nil
 }
 
+// Causes implements api.CauseLister.
+func (b *backend) Causes(ctx context.Context, f api.MessageFilter) (*apitypes.CauseList, error) {
+	list, err := b.View.Causes(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	for i := range list.Causes {
+		list.Causes[i].Reason = credential.Declared().Text(mask.Data(list.Causes[i].Reason))
+	}
+	return list, nil
+}
+
 // Message implements api.Exchange.
 func (b *backend) Message(ctx context.Context, id string) (*api.Message, error) {
 	m, err := b.View.Message(ctx, id)

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
@@ -29,11 +30,11 @@ type causeRow struct {
 	Actions []action
 }
 
-func (r *request) causes(f api.MessageFilter) (v causesView, err error) {
+func (r *request) causes(f api.MessageFilter) (v causesView) {
 	f.History = false
-	list, err := api.Causes(r.Context(), r.backend.Messages, f)
-	if err != nil {
-		return v, err
+	list := extra(r, func(b api.CauseLister, ctx context.Context) (*apitypes.CauseList, error) { return b.Causes(ctx, f) })
+	if list == nil {
+		return v
 	}
 	v.Truncated = list.Truncated
 	v.More = max(0, len(list.Causes)-shownCauses)
@@ -49,7 +50,7 @@ func (r *request) causes(f api.MessageFilter) (v causesView, err error) {
 	if len(list.Causes) > 1 {
 		v.Actions = r.resumeActions("Resume all ", f, list.Causes...)
 	}
-	return v, nil
+	return v
 }
 
 // resumeActions returns the button that resumes the causes' messages, if the user may resume all of them.

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"fmt"
 	"html"
 	"strings"
@@ -8,7 +9,12 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
+
+func (e *estate) Causes(context.Context, api.MessageFilter) (*apitypes.CauseList, error) {
+	return apitypes.CausesOf(&api.MessageList{Messages: e.messages}), nil
+}
 
 func TestCauseIsShownOnceAndResumedBeyondThePage(t *testing.T) {
 	e := newEstate(0)

@@ -160,9 +160,7 @@ func messagesPage(r *request) (string, any, error) {
 	f.Limit = 0
 	onlySuspended := f.State == api.MessageSuspended && f.Outcome == "" && f.Notice == ""
 	if onlySuspended || showsNewest && r.countSuspended() > 0 {
-		if s.Causes, err = r.causes(f); err != nil {
-			return "", nil, err
-		}
+		s.Causes = r.causes(f)
 	}
 	s.Export = api.MessageExportURL(f)
 	if f.History && !showsNewest {

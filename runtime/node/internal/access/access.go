@@ -19,6 +19,7 @@ type Source interface {
 	api.AdapterVersionLister
 	api.ApplicationStore
 	api.BatchManager
+	api.CauseLister
 	api.ConfigurationReader
 	api.ConsoleRestricter
 	api.ContentStore

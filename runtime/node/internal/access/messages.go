@@ -41,6 +41,14 @@ func (f *Filter) Messages(ctx context.Context, filter api.MessageFilter) (*api.M
 	return list, nil
 }
 
+// Causes implements api.CauseLister.
+func (f *Filter) Causes(ctx context.Context, filter api.MessageFilter) (*apitypes.CauseList, error) {
+	if err := narrow(ctx, appname.View, &filter); err != nil {
+		return nil, err
+	}
+	return f.source.Causes(ctx, filter)
+}
+
 // hideForeignPorts removes the state, errors and receipts of other applications' ports. A message may still
 // be pending at one after its location has moved between applications.
 func hideForeignPorts(own api.ApplicationSet, m *api.Message) {
