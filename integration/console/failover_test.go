@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
@@ -232,9 +233,10 @@ func showsALostQuorum(u user, h *hub) {
 	for _, n := range others {
 		must(u.t, n.Kill())
 	}
-	await.Until(u.t, "the lease has expired", func() bool {
+	await.Until(u.t, "every lease has expired", func() bool {
+		const lease = 12 * time.Second // with a margin for a grant that is committed later
 		s, err := h.watcher.Status(u.t.Context())
-		return err == nil && !s.Cluster.Quorum && !slices.ContainsFunc(s.Nodes, func(n api.NodeStatus) bool { return n.LeaseMS > 0 })
+		return err == nil && s.Cluster.LastLease != nil && time.Since(*s.Cluster.LastLease) > lease
 	})
 	u.Open(h.url("/events"))
 	u.Await(`document.querySelector(".lines span").textContent.startsWith("no quorum")`)

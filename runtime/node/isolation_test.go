@@ -41,7 +41,8 @@ receive_locations:
   %[2]s-in: {host: %[2]s-host, adapter: desk, source: %[2]s-source, endpoint: {}, track: content, schedule: {every: %[3]s}}
 send_ports:
   %[2]s-out: {host: %[2]s-host, adapter: desk, endpoint: {}, counters: [%[2]s-counter]}
-routes: [{name: %[2]s-route, to: [%[2]s-out]}]
+tables: {%[2]s-table: {rows: {a: {}}}}
+routes: [{name: %[2]s-route, for_each: %[2]s-table, to: [%[2]s-out]}]
 counters: {%[2]s-counter: {}}
 `, a.application, a.mark, every)
 }
@@ -156,7 +157,7 @@ func (c *teams) request(pattern string, a *team) (request, body string, aimed bo
 	request = strings.NewReplacer("/hosts/{name}", "/hosts/"+a.name("host"), "/locations/{name}", "/locations/"+a.name("in"),
 		"/ports/{name}", "/ports/"+a.name("out"), "/counters/{name}", "/counters/"+a.name("counter"), "/applications/{name}", "/applications/"+a.application,
 		"/queues/{name}", "/queues/"+a.mark+"-queue", "/secrets/{name}", "/secrets/"+a.mark+"-secret", "/tokens/{name}", "/tokens/"+foreign,
-		"/messages/{id}", "/messages/"+a.message, "{version}", fmt.Sprint(a.version)).Replace(general)
+		"/tables/{name}", "/tables/"+a.name("table"), "/messages/{id}", "/messages/"+a.message, "{version}", fmt.Sprint(a.version)).Replace(general)
 	if strings.Contains(request, "{") {
 		c.t.Fatalf("%s has a new wildcard: add an object for it to teams.request", pattern)
 	}

@@ -12,7 +12,7 @@ import (
 var (
 	firstWord = regexp.MustCompile(`^[a-z][a-z-]*[,:;]?( |$)`)
 	// sinceUTC matches the times that nodes write. Other times in an error may be the message's data.
-	sinceUTC = regexp.MustCompile(`(since|by an operator at) (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)`)
+	sinceUTC = regexp.MustCompile(`(since|by an operator at|lease expired at|no quorum for \S+ from) (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)`)
 	// quotedCommand also matches a setting. It leaves other backticks alone, such as those in an SQL error.
 	quotedCommand = regexp.MustCompile("`(fairlead [^`]+|[a-z_.]+: [^`]+)`")
 )

@@ -134,14 +134,21 @@ func follow(periods []period, next period) []period {
 
 // withGap ends the previous owner's period when it stopped working, which is before its takeover.
 func withGap(periods []period, takeover api.Event) []period {
+	start := gapStart(takeover)
+	for len(periods) > 0 && periods[len(periods)-1].Owner == "" && periods[len(periods)-1].From.After(start) {
+		periods = periods[:len(periods)-1] // the owner was declared lost later than it stopped
+	}
 	if len(periods) == 0 {
 		return nil
 	}
 	last := periods[len(periods)-1]
-	if last.Owner == "" || gapStart(takeover).Before(last.From) {
+	if last.Owner == "" {
 		return periods
 	}
-	return follow(periods, period{Cause: takeover.Cause, From: gapStart(takeover)})
+	if start.Before(last.From) {
+		start = last.From
+	}
+	return follow(periods, period{Cause: takeover.Cause, From: start})
 }
 
 // interrupt cuts an outage out of the periods that it overlaps.

@@ -14,6 +14,7 @@ func TestOwnershipShowsEveryInterruption(t *testing.T) {
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
 	events := []api.Event{
 		{Kind: "group-owned", Group: "edi", To: "a", At: at(0)},
+		{Kind: "group-unowned", Group: "edi", From: "a", At: at(103)},
 		{Kind: "group-owned", Group: "edi", From: "a", To: "b", At: at(105), GapMS: new(int64(5000))},
 		{Kind: apitypes.EventQuorumRestored, At: at(270), GapMS: new(int64(70_000))},
 	}
@@ -40,5 +41,13 @@ func TestMoveAndDrainNameTheirEffects(t *testing.T) {
 	}
 	if page := browse(t, h, "anna", "/nodes/node-a").Body.String(); !strings.Contains(page, "The drain cannot finish until another node can own edi.") {
 		t.Errorf("the drain does not name the host that cannot move:\n%s", page)
+	}
+}
+
+func TestTimesOfOutagesAreInTheUsersZone(t *testing.T) {
+	for _, text := range []string{"lease expired at ", "the cluster had no quorum for 1m10s, from "} {
+		if got := readable(text+"2026-03-01T12:00:00Z", time.FixedZone("CET", 3600)); got != text+"2026-03-01 13:00:00 CET" {
+			t.Errorf("got %q", got)
+		}
 	}
 }
