@@ -153,7 +153,7 @@ func (c *teams) patterns() []string {
 // request aims a route at an application. aimed is false if the route cannot name one.
 func (c *teams) request(pattern string, a *team) (request, body string, aimed bool) {
 	general := strings.NewReplacer("{$}", "", "/nodes/{name}", "/nodes/node-b", "/adapters/{name}", "/adapters/desk", "{sequence}", "1",
-		"/edit/{kind}/{name}", "/edit/ports/any", "{kind}", "ports").Replace(pattern)
+		"/edit/{kind}/{name}", "/edit/ports/any", "{kind}", "ports", "{file...}", "").Replace(pattern)
 	request = strings.NewReplacer("/hosts/{name}", "/hosts/"+a.name("host"), "/locations/{name}", "/locations/"+a.name("in"),
 		"/ports/{name}", "/ports/"+a.name("out"), "/counters/{name}", "/counters/"+a.name("counter"), "/applications/{name}", "/applications/"+a.application,
 		"/queues/{name}", "/queues/"+a.mark+"-queue", "/secrets/{name}", "/secrets/"+a.mark+"-secret", "/tokens/{name}", "/tokens/"+foreign,

@@ -43,7 +43,7 @@ func (r *request) causes(f api.MessageFilter) (v causesView) {
 		if i < shownCauses {
 			one := f
 			one.Cause = c.ID
-			href := r.link("cause", c.ID, "state", api.MessageSuspended, "page", "")
+			href := r.link("application", f.Application, "cause", c.ID, "state", api.MessageSuspended, "page", "")
 			v.Rows = append(v.Rows, causeRow{c, href, r.resumeActions("Resume ", one, c)})
 		}
 	}
