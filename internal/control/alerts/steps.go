@@ -17,8 +17,8 @@ func (l *list) steps(of subject, s *api.StepsStatus) {
 	name, show := of.kind+" "+of.name, "fairlead "+of.kind+" show "+of.name
 	if hasFailed(s) {
 		l.add(of, alert{
-			typ: typeStepFailing, id: idStepsOutage, since: s.Since, title: name + " cannot open its steps on " + s.Node, cause: s.Error,
-			action: "messages wait, and the node retries automatically; fix the step's settings, secret or plugin; for details", command: show,
+			typ: typeStepFailing, id: idStepsOutage, since: s.Since, title: name + " cannot run its steps on " + s.Node, cause: s.Error,
+			action: "messages wait, and the node retries automatically; fix the step's settings, secret, plugin or server; for details", command: show,
 		})
 	}
 	// A warning's text may count down, so it cannot identify the alert.

@@ -80,6 +80,9 @@ func (g *group) report(to *view.Report, p *plan) (running []handlerHosts) {
 		}
 	}
 	for _, h := range g.chains.Health() {
+		if h.Error == "" {
+			h.Error, h.Since = h.Wait, h.WaitSince
+		}
 		if h.Error != "" || len(h.Warnings) > 0 {
 			status := &api.StepsStatus{Node: g.cfg.Node, Error: h.Error, Since: api.Time(h.Since)}
 			for _, w := range h.Warnings {

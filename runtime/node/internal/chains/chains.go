@@ -57,6 +57,7 @@ type chain struct {
 	// The fields below are guarded by Set.mu.
 	users  int
 	health Health
+	waits  waits
 }
 
 var errClosed = errors.New("the steps have been stopped")
@@ -145,7 +146,9 @@ func (h *handle) Run(ctx context.Context, m *exchange.Message, o pipeline.Option
 	if c.invalid != nil {
 		return nil, c.invalid
 	}
-	return c.Run(ctx, m, o)
+	result, err := c.Run(ctx, m, o)
+	h.set.noteRun(ctx, c, m.GetId(), err)
+	return result, err
 }
 
 func (s *Set) acquire(steps *planning.Steps) (*chain, error) {
@@ -178,7 +181,7 @@ func (s *Set) openLocked(steps *planning.Steps) *chain {
 	}
 	r.chains++
 	ctx, cancel := context.WithCancel(s.ctx)
-	c := &chain{steps: steps, runner: r, stopChecks: cancel, health: Health{Endpoint: steps.Endpoint, Receive: steps.Receive, Opening: true}}
+	c := &chain{steps: steps, runner: r, stopChecks: cancel, waits: waits{}, health: Health{Endpoint: steps.Endpoint, Receive: steps.Receive, Opening: true}}
 	built, err := s.cfg.Build(steps)
 	if c.invalid = err; err == nil {
 		c.Chain = r.Chain(steps.Endpoint, built)

@@ -46,13 +46,17 @@ func (p *plugin) CloseStep(_ context.Context, r *adapterpb.CloseStepRequest) (*a
 	return &adapterpb.CloseStepResponse{}, nil
 }
 
-func (p *plugin) Process(_ *adapterpb.ProcessRequest, stream grpc.ServerStreamingServer[adapterpb.ProcessResponse]) error {
+func (p *plugin) Process(r *adapterpb.ProcessRequest, stream grpc.ServerStreamingServer[adapterpb.ProcessResponse]) error {
 	select {
 	case <-p.proceed:
 	case <-stream.Context().Done():
 		return stream.Context().Err()
 	}
-	return stream.Send(&adapterpb.ProcessResponse{Results: []*adapterpb.StepResult{{Kind: adapterpb.StepResult_PASSED}}})
+	result := &adapterpb.StepResult{Kind: adapterpb.StepResult_PASSED}
+	if r.GetInputs()[0].GetContext()["wait"] != "" {
+		result = &adapterpb.StepResult{Kind: adapterpb.StepResult_RETRY, Reason: "the server is down"}
+	}
+	return stream.Send(&adapterpb.ProcessResponse{Results: []*adapterpb.StepResult{result}})
 }
 
 func (p *plugin) setState(s *adapterpb.StepState) {

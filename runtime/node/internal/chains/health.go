@@ -29,6 +29,9 @@ type Health struct {
 	Error    string
 	Since    time.Time
 	Warnings []pipeline.Warning
+	// Wait is the reason why a location's steps keep a message waiting, and WaitSince is when that began.
+	Wait      string
+	WaitSince time.Time
 }
 
 // Health returns the state of the planned steps that are open or being opened.
@@ -37,7 +40,9 @@ func (s *Set) Health() (all []Health) {
 	defer s.mu.Unlock()
 	for fingerprint, c := range s.chains {
 		if s.planned[fingerprint] {
-			all = append(all, c.health)
+			h, longest := c.health, c.waits.longest()
+			h.Wait, h.WaitSince = longest.reason, longest.since
+			all = append(all, h)
 		}
 	}
 	slices.SortFunc(all, func(a, b Health) int { return cmp.Compare(a.Endpoint, b.Endpoint) })
