@@ -72,7 +72,11 @@ func decode(s *Schema, record []byte) ([]byte, error) {
 
 func TestValuesSurviveARoundTrip(t *testing.T) {
 	source := compile(t, shop)
-	descriptor, err := proto.Marshal(protodesc.ToFileDescriptorProto(source.file))
+	file := protodesc.ToFileDescriptorProto(source.file)
+	for _, f := range file.GetMessageType()[0].GetField() {
+		f.JsonName = nil // as in Python's descriptors
+	}
+	descriptor, err := proto.Marshal(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,5 +209,20 @@ func TestMutatedSamples(t *testing.T) {
 	record := sampleRecord(t, s)
 	for range 2000 {
 		checkConversions(t, s, random.Mutate(record), random.Mutate([]byte(fullOrder)))
+	}
+}
+
+// A schema that is printed from its descriptor can have this form.
+func TestMapsMayBeSpelledOutAsEntries(t *testing.T) {
+	s := compile(t, `syntax = "proto3";
+message A {
+  repeated .A.LabelsEntry labels = 1;
+  optional int32 line_count = 2;
+  message LabelsEntry { option map_entry = true; string key = 1; string value = 2; }
+}`)
+	const text = `{"labels":{"a":"b"},"line_count":0}`
+	record, err := messageNamed(t, s, "A").Encode(nil, []byte(text))
+	if got, _ := decode(s, record); err != nil || string(got) != text {
+		t.Errorf("got %s, %v", got, err)
 	}
 }

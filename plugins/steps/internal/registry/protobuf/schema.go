@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/bufbuild/protocompile"
+	"github.com/bufbuild/protocompile/parser"
+	"github.com/bufbuild/protocompile/reporter"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
@@ -33,10 +35,10 @@ type Schema struct {
 func Compile(ctx context.Context, text string, find func(path string) (string, bool)) (*Schema, error) {
 	resolve := func(path string) (protocompile.SearchResult, error) {
 		if path == rootName {
-			return searchResult(path, text), nil
+			return load(path, text)
 		}
 		if imported, ok := find(path); ok {
-			return searchResult(path, imported), nil
+			return load(path, imported)
 		}
 		return protocompile.SearchResult{}, fmt.Errorf("the import %q is not among the schema's references; add that file to the step's files", path)
 	}
@@ -52,15 +54,48 @@ func Compile(ctx context.Context, text string, find func(path string) (string, b
 	return &Schema{file: compiled[0], types: dynamicpb.NewTypes(files)}, nil
 }
 
-// searchResult detects a descriptor by its base64. Source code never is, because it has ; or {.
-func searchResult(path, text string) protocompile.SearchResult {
+// load detects a descriptor by its base64. Source code is never base64, because it has ; or {.
+func load(path, text string) (protocompile.SearchResult, error) {
 	file := &descriptorpb.FileDescriptorProto{}
 	raw, err := base64.StdEncoding.DecodeString(text)
-	if err != nil || proto.Unmarshal(raw, file) != nil {
-		return protocompile.SearchResult{Source: strings.NewReader(text)}
+	if err == nil && proto.Unmarshal(raw, file) == nil {
+		file.Name = &path
+		addJSONNames(file.GetMessageType())
+		return protocompile.SearchResult{Proto: file}, nil
 	}
-	file.Name = &path
-	return protocompile.SearchResult{Proto: file}
+	if !strings.Contains(text, "map_entry") {
+		return protocompile.SearchResult{Source: strings.NewReader(text)}, nil
+	}
+	// Source that was printed from a descriptor can have this option, which the compiler accepts only there.
+	problems := reporter.NewHandler(nil)
+	tree, err := parser.Parse(path, strings.NewReader(text), problems)
+	if err != nil {
+		return protocompile.SearchResult{}, err
+	}
+	parsed, err := parser.ResultFromAST(tree, false, problems)
+	if err != nil {
+		return protocompile.SearchResult{}, err
+	}
+	return protocompile.SearchResult{Proto: parsed.FileDescriptorProto()}, nil
+}
+
+// addJSONNames adds the default names, which the compiler requires and Python's descriptors omit.
+func addJSONNames(messages []*descriptorpb.DescriptorProto) {
+	for _, m := range messages {
+		addJSONNames(m.GetNestedType())
+		for _, f := range m.GetField() {
+			if f.GetJsonName() != "" {
+				continue
+			}
+			words := strings.Split(f.GetName(), "_")
+			for i, word := range words {
+				if i > 0 && word != "" {
+					words[i] = strings.ToUpper(word[:1]) + word[1:]
+				}
+			}
+			f.JsonName = new(strings.Join(words, ""))
+		}
+	}
 }
 
 func register(files *protoregistry.Files, file protoreflect.FileDescriptor) error {
