@@ -193,7 +193,7 @@ GATE_SERVERS := vsftpd sshd samba seaweedfs azurite rclone dovecot exim rabbitmq
 servers: gate-servers
 	$(call servers,proftpd pureftpd pyftpd courier zeep nats kcat lftp archivers msi gnupg rabbitmq4 proton kdc pgtools pgbouncer postgres18 mariadb-client mysql minio python ruby prometheus haproxy helm keepalived msmq-relay openpyxl wine)
 	$(call servers,openapi-generator openapi-python podman)
-	$(call servers,cyrus postfix squid glewlwyd openas2 pyas2 jq-manual e-invoice spring)
+	$(call servers,cyrus postfix squid glewlwyd openas2 pyas2 jq-manual e-invoice spring apicurio avro confluent)
 
 # gate-servers: only the servers that the gate uses
 gate-servers:

@@ -339,6 +339,13 @@ parts:
     about: flows through Kafka and JMS brokers, with failovers
     tests: [integration/brokers]
 
+  - name: schema-registry
+    about: Avro and Protobuf through Kafka and Apicurio Registry, with Python's and Java's clients
+    tests:
+      - integration/brokers TestRegistryOutageIsAWait
+      - integration/brokers TestRegistryRecipes
+      - integration/brokers TestRegistryRecordsSuitOtherClients
+
   - name: slow-lines
     about: wide windows on a line that slows down, with large messages and a failover
     tests: [integration/bench TestSlowLine]

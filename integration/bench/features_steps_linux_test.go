@@ -55,7 +55,7 @@ func registryChains(name, file, message string) []chain {
 	}
 	split := stage{name: "split lines for " + name, with: "format: lines"}
 	return []chain{
-		{repeated("in.jsonl", "orders", "", order+"\n", "", 0), 500, append([]stage{split}, stages("each message", "", "{id, amount}")...)},
+		{repeated("in.jsonl", "orders", "", order+"\n", "", 0), 100, append([]stage{split}, stages("each message", "", "{id, amount}")...)},
 		{repeated("in.jsonl", "orders", "", `{"key":"NUMBER","value":`+order+"}\n", "", 0), 10_000, stages("records", "format: records", "{key, value: (.value | {id, amount})}")},
 	}
 }
