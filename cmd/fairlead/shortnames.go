@@ -54,8 +54,12 @@ func (c *cli) acceptShortNames(cmd *cobra.Command, flags map[string]string) {
 			r.resolveFlags(flags)
 		}
 		err := run(cmd, args)
-		if p, ok := errors.AsType[*api.Problem](err); ok && p.Status == http.StatusForbidden && r.unresolved != nil {
+		p, ok := errors.AsType[*api.Problem](err)
+		if ok && p.Status == http.StatusForbidden && r.unresolved != nil {
 			return r.unresolved // the node took the name for one in the application default
+		}
+		if ok && p.Status == http.StatusNotFound {
+			return r.suggestNames(err)
 		}
 		return err
 	}
@@ -67,6 +71,9 @@ type nameResolver struct {
 	cmd *cobra.Command
 	// unresolved describes a name that identifies nothing in the caller's applications.
 	unresolved error
+	// arguments are the names that the command gets as arguments, and kind is their kind.
+	arguments []string
+	kind      string
 }
 
 func (r *nameResolver) resolveArguments(args []string) {
@@ -88,6 +95,28 @@ func (r *nameResolver) resolveArguments(args []string) {
 	for i := range args {
 		args[i] = r.resolve(kind, args[i])
 	}
+	r.kind = kind
+	r.arguments = args
+}
+
+// suggestNames adds the likely spelling of a mistyped argument to a not-found error.
+func (r *nameResolver) suggestNames(notFound error) error {
+	if len(r.arguments) != 1 { // with several, the error may be about another one
+		return notFound
+	}
+	client, err := r.c.dial()
+	if err != nil {
+		return notFound
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(r.cmd.Context(), followUpTimeout)
+	defer cancel()
+	known, err := nameKinds[r.kind](ctx, client)
+	similar := appname.Closest(r.arguments[0], known)
+	if err != nil || len(similar) == 0 || slices.Contains(known, r.arguments[0]) {
+		return notFound
+	}
+	return fmt.Errorf("%w; did you mean %s?", notFound, strings.Join(similar, " or "))
 }
 
 func (r *nameResolver) resolveFlags(kinds map[string]string) {

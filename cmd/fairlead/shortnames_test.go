@@ -66,6 +66,20 @@ func TestUniqueShortNamesAreResolved(t *testing.T) {
 	}
 }
 
+func TestAMistypedNameGetsASuggestion(t *testing.T) {
+	run := twoApplications(t, `[]`, http.StatusNotFound)
+	for line, meant := range map[string]string{
+		"location show amce": "orders.acme", "port stop order.erp": "orders.erp", "host stop mian": "orders.main",
+	} {
+		run(line).expect(t, exitNotFound, "; did you mean "+meant+"?")
+	}
+	for _, line := range []string{"port stop orders.erp", "port stop archive"} {
+		if got := run(line); strings.Contains(got.err, "did you mean") {
+			t.Errorf("%s: %s", line, got.err)
+		}
+	}
+}
+
 func TestAFilterSelectsThePortsApplication(t *testing.T) {
 	run := twoApplications(t, `[]`, http.StatusNotFound)
 	run("message list --port out --application hr").expect(t, exitNotFound, "port=hr.out")

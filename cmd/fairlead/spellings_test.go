@@ -21,6 +21,7 @@ func TestGuessesLeadToTheRightCommand(t *testing.T) {
 		"message retry --all": "fairlead message resume", "console": "listen.http", "rollback": "fairlead application rollback",
 		"deployment list": "fairlead application", "batch list": "fairlead port batch", "route test": "fairlead test route",
 		"port status": "mean:\n  fairlead port show", "messages": "fairlead message ", "port show erp --bogus": "unknown flag",
+		"message search 4711": "message list --search WORDS",
 	} {
 		fairlead(t, strings.Fields(line)...).expect(t, exitInvalid, want)
 	}

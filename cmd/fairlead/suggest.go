@@ -43,12 +43,17 @@ var guesses = []struct {
 	{"delete remove rm", []string{"application remove", "message discard", "node remove", "queue delete", "secret delete", "token revoke"}},
 }
 
-const consoleAdvice = "Every node serves the web console at the address in listen.http. `fairlead dev` prints the address when it starts."
+const (
+	consoleAdvice = "Every node serves the web console at the address in listen.http. `fairlead dev` prints the address when it starts."
+	searchAdvice  = "To search for a message, run `fairlead message list --search WORDS`."
+)
 
 // advice answers the guesses that no command fully serves.
 var advice = map[string]string{
 	"log":       "A node logs to standard error: see `journalctl -u fairlead`, or .fairlead/node.log for `fairlead dev`.",
 	"stop":      "To stop a node, stop its service or press Ctrl+C.",
+	"search":    searchAdvice,
+	"find":      searchAdvice,
 	"console":   consoleAdvice,
 	"dashboard": consoleAdvice,
 	"ui":        consoleAdvice,

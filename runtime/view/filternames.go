@@ -9,15 +9,9 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
-	"github.com/fairlead-io/fairlead/internal/lib/spelling"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
-)
-
-const (
-	maxTypos       = 2
-	maxSuggestions = 5
 )
 
 // visibleNames has the names that a caller may know. Other applications' names count as not deployed.
@@ -73,31 +67,8 @@ func notDeployed(kind, name string, known []string) string {
 	if slices.Contains(known, name) {
 		return fmt.Sprintf("%s %q is no longer deployed", kind, name)
 	}
-	if similar := closestNames(name, known); len(similar) > 0 {
+	if similar := appname.Closest(name, known); len(similar) > 0 {
 		return fmt.Sprintf("%s %q not found; did you mean %s?", kind, name, strings.Join(similar, " or "))
 	}
 	return fmt.Sprintf("%s %q not found; see `fairlead %[1]s list`", kind, name)
-}
-
-// closestNames returns the known names that are most like name, with or without their application.
-func closestNames(name string, known []string) (closest []string) {
-	name = strings.ToLower(name)
-	least := min(maxTypos, len(name)/2)
-	for _, candidate := range known {
-		full := strings.ToLower(candidate)
-		if len(name) > len(full)+maxTypos {
-			continue // this also limits the work for a huge name
-		}
-		distance := min(spelling.Distance(name, full), spelling.Distance(name, appname.Local(full)))
-		if distance < least {
-			least = distance
-			closest = nil
-		}
-		if distance == least {
-			closest = append(closest, candidate)
-		}
-	}
-	slices.Sort(closest)
-	closest = slices.Compact(closest)
-	return closest[:min(len(closest), maxSuggestions)]
 }

@@ -91,15 +91,6 @@ func TestMessageIsSettledOnlyOnEvidence(t *testing.T) {
 	})
 }
 
-func TestClosestNames(t *testing.T) {
-	known := []string{"orders.erp", "hr.erp", "hr.erp2", "bank"}
-	for name, want := range map[string][]string{"erp": {"hr.erp", "orders.erp"}, "Bnak": {"bank"}, "order.erp": {"orders.erp"}, "archive": nil} {
-		if got := closestNames(name, known); !slices.Equal(got, want) {
-			t.Errorf("%s: got %v, want %v", name, got, want)
-		}
-	}
-}
-
 func TestListLinksOnlyCopiesToTheirOriginals(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		v := viewOfHistory(t, openHistory(t))
