@@ -152,8 +152,7 @@ func outcome(m *api.Message) (kind, text string) {
 	for _, s := range m.History {
 		switch s.Kind {
 		case api.StepSent:
-			file := s.Written[strings.LastIndexAny(s.Written, `/\`)+1:]
-			kind, sent = Delivered, append(sent, strings.TrimSuffix(appname.Local(s.Port)+"/"+file, "/"))
+			kind, sent = Delivered, append(sent, destinationOf(s)+sizeSentTo(m, s.Port))
 		case api.StepSplit:
 			kind, notes = Split, append(notes, s.Text)
 		case apitypes.StepReplied:
@@ -172,13 +171,31 @@ func outcome(m *api.Message) (kind, text string) {
 	if len(sent) > 0 {
 		slices.Sort(sent)
 		text = " → " + strings.Join(slices.Compact(sent), ", ")
+	} else {
+		text = sizeNote(m.Size)
 	}
-	text += " (" + humanize.Bytes(float64(m.Size)) + ")"
 	if len(notes) > 0 {
 		text += ": " + strings.Join(slices.Compact(notes), "; ")
 	}
 	return kind, text
 }
+
+func destinationOf(s api.Step) string {
+	file := s.Written[strings.LastIndexAny(s.Written, `/\`)+1:]
+	return strings.TrimSuffix(appname.Local(s.Port)+"/"+file, "/")
+}
+
+// sizeSentTo reads the port's latest receipt, because steps may have changed the message's size.
+func sizeSentTo(m *api.Message, port string) string {
+	for _, p := range m.Ports {
+		if p.HasName(port) && len(p.Receipts) > 0 {
+			return sizeNote(p.Receipts[len(p.Receipts)-1].Body().Size)
+		}
+	}
+	return ""
+}
+
+func sizeNote(size int64) string { return " (" + humanize.Bytes(float64(size)) + ")" }
 
 func (f *feed) reportStatus(ctx context.Context) {
 	status, err := f.client.Status(ctx)

@@ -74,6 +74,21 @@ func TestReplyCountsAsDelivered(t *testing.T) {
 	}
 }
 
+func TestEachOutputHasItsOwnSize(t *testing.T) {
+	m := &api.Message{Size: 34}
+	send := func(port, file string, size int64) {
+		receipt := apitypes.DeliveryReceipt{Parts: []apitypes.Checksum{{Size: size}}}
+		m.Ports = append(m.Ports, apitypes.PortOutcome{Port: port, Receipts: []apitypes.DeliveryReceipt{receipt}})
+		m.History = append(m.History, api.Step{Kind: api.StepSent, Port: port, Written: file})
+	}
+	send("shop.archive", "/archive/order.csv", 34)
+	send("shop.erp", "/out/order.json", 96)
+	_, text := outcome(m)
+	if want := " → archive/order.csv (34 B), erp/order.json (96 B)"; text != want {
+		t.Errorf("got %q, want %q", text, want)
+	}
+}
+
 func TestSkippedItemsArePrintedOnce(t *testing.T) {
 	var got []string
 	f := newFeed(nil, func(l Line) { got = append(got, l.Text) })
