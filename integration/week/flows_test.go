@@ -66,6 +66,7 @@ var flows = []flow{
 	{name: "json-to-xml", samples: []sample{{mark: `(0042)`}}, spoil: truncate},
 	{name: "kafka-in-bulk", samples: []sample{{mark: `(0042)`}}}, // a bad record blocks its partition
 	{name: "mail-attachments-to-folder", spoil: misname},
+	{name: "microsoft-365-mail"},
 	{name: "microsoft-graph-to-folder", api: &graphAPI},
 	{name: "nacha", spoil: truncate, samples: []sample{
 		{test: "from-bank", location: "from-bank", mark: `(12345678)000000\d["\s]`},

@@ -179,7 +179,12 @@ func changePasswords(a *application) {
 	}
 	a.send(3)
 	a.pollNow()
+	updated := map[string]bool{}
 	for _, e := range changed {
+		if updated[e.secret] { // an earlier endpoint shares it
+			continue
+		}
+		updated[e.secret] = true
 		alert := "location-failing"
 		if e.isPort {
 			alert = "port-failing"

@@ -3,8 +3,11 @@
 package week
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
+	"net/http"
+	"net/url"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -38,9 +41,8 @@ Content-Disposition: attachment; filename=%[2]q
 `
 
 func connectIMAP(t *testing.T, e *endpoint) {
-	s := testserver.Start(t, "dovecot")
-	e.values["address"] = e.via(t, s.Address(3))
-	e.usePassword(t, s.Server)
+	s := testserver.Start(t, "dovecot", "XOAUTH2=1")
+	e.useMailServer(t, s.Server, 3)
 	e.put = func(it *item) error {
 		name := fmt.Sprint(time.Now().Unix(), ".", it.tag())
 		s.Put(t, "new", name, fmt.Appendf(nil, emailTemplate, it.tag(), it.name, it.content))
@@ -59,9 +61,8 @@ func connectIMAP(t *testing.T, e *endpoint) {
 }
 
 func connectSMTP(t *testing.T, e *endpoint) {
-	s := servers.Start(t, "exim", "LOGIN_NEEDED=1", "SIZE=1000000")
-	e.values["address"] = e.via(t, s.Address(0))
-	e.usePassword(t, s)
+	s := servers.Start(t, "exim", "LOGIN_NEEDED=1", "SIZE=1000000", "XOAUTH2=1")
+	e.useMailServer(t, s, 0)
 	e.atLeastOnce = true
 	e.take = func() ([]arrival, error) {
 		emails, err := takeFiles(filepath.Join(s.Data, "new"))
@@ -69,6 +70,43 @@ func connectSMTP(t *testing.T, e *endpoint) {
 			emails[i].content, emails[i].name = attachmentOf(emails[i].content), ""
 		}
 		return emails, err
+	}
+}
+
+// useMailServer points the endpoint at one of a server's ports, with the kind of login that it has published.
+func (e *endpoint) useMailServer(t *testing.T, s *servers.Server, portOffset int) {
+	if e.property("token_url") == "" {
+		e.usePassword(t, s)
+	} else {
+		e.useTokenServer(t, s)
+	}
+	e.values["address"] = e.via(t, s.Address(portOffset))
+}
+
+// useTokenServer starts a server that exchanges the client secret for the mail server's access token.
+// A change of the secret also revokes the token.
+func (e *endpoint) useTokenServer(t *testing.T, s *servers.Server) {
+	tokenFor := func(secret string) string { return "token-" + strings.ToUpper(secret) }
+	s.ChangePassword(t, tokenFor(firstPassword))
+	// The token server has its own proxy, so that mishaps hit only the mail server.
+	issuer := &endpoint{app: e.app, Properties: e.Properties, values: e.values}
+	issuer.serve(t, func(w http.ResponseWriter, _ *http.Request, body string) {
+		form, _ := url.ParseQuery(body)
+		validClient := form.Get("client_id") == e.property("client_id") && form.Get("client_secret") == issuer.service.password
+		validGrant := form.Get("grant_type") == "client_credentials" && form.Get("scope") == e.property("scope")
+		if !validClient || !validGrant {
+			http.Error(w, `{"error":"invalid_client"}`, http.StatusUnauthorized)
+			return
+		}
+		json.NewEncoder(w).Encode(object{"access_token": tokenFor(issuer.service.password), "token_type": "Bearer", "expires_in": 3600})
+	})
+	e.app.week.trust(t, readFile(t, s.Dir, "tls", "cert.pem"))
+	e.values["user"] = s.Info["user"]
+	e.useSecret("client_secret", firstPassword)
+	e.changePassword = func(t *testing.T) string {
+		secret := issuer.service.changePassword(t)
+		s.ChangePassword(t, tokenFor(secret))
+		return secret
 	}
 }
 

@@ -1,0 +1,2 @@
+location: inbox
+properties: {mail.attachment: order.csv}
