@@ -94,6 +94,8 @@ func TestSearchAnswersCommonQuestions(t *testing.T) {
 		"make a backup":                        "how-to/backup",
 		"fixed width file":                     "steps/flat-files",
 		"route by a field in the XML":          "how-to/routing",
+		"what is the maximum file size":        "reference/limits",
+		"read an Office 365 mailbox":           "recipes/microsoft-365-mail",
 		"what is a host instance from BizTalk": "glossary",
 	} {
 		var found []string
