@@ -26,6 +26,7 @@ var functions = template.FuncMap{
 	"event":    eventTitle,
 	"bytes":    exactSize,
 	"apiPath":  apiPath,
+	"manual":   manualLink,
 	"inAndOut": inAndOut,
 	"isPlaced": isPlaced,
 	"isPast":   func(at *time.Time) bool { return at.Before(time.Now()) },

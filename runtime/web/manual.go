@@ -12,6 +12,9 @@ import (
 
 const manualPath = "/manual/"
 
+// manualLink returns the address of a topic, which may have an anchor.
+func manualLink(target string) string { return manualPath + manual.Href(target) }
+
 // serveManual needs nothing from the cluster, so it also works during an outage.
 func (p *pages) serveManual(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Security-Policy", policy)
@@ -23,7 +26,7 @@ func (p *pages) serveManual(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		return
 	}
-	failure := routes.Failure{Status: http.StatusNotFound, Text: "The manual has no page " + r.URL.Path + "."}
+	failure := routes.Failure{Status: http.StatusNotFound, Text: "The manual has no page " + r.URL.Path + ". It covers only the built-in adapters and steps."}
 	if !errors.Is(err, fs.ErrNotExist) {
 		p.log.Error("cannot render the manual", "path", r.URL.Path, "error", err)
 		failure = routes.Failure{Status: http.StatusInternalServerError, Text: renderFailed}

@@ -1,10 +1,46 @@
 package web
 
 import (
+	"io/fs"
 	"net/http"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/control/manual"
 )
+
+// Alerts link to the heading of their type, which package alerts checks.
+func TestHelpLinksLeadToTheirPassages(t *testing.T) {
+	m, err := manual.Load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	targets := []string{"reference/alerts#no-quorum", "reference/adapters/steps#transform"}
+	adapters, _ := filepath.Glob("../../plugins/*/main.go")
+	for _, main := range adapters {
+		if name := filepath.Base(filepath.Dir(main)); name != "steps" {
+			targets = append(targets, "adapters/"+name+"#properties")
+		}
+	}
+	known := len(targets)
+	templates, _ := fs.Glob(files, "templates/*.html")
+	for _, name := range templates {
+		text, _ := fs.ReadFile(files, name)
+		for _, match := range regexp.MustCompile(`(?:template "help"|manual) "([^"]+)"`).FindAllSubmatch(text, -1) {
+			targets = append(targets, string(match[1]))
+		}
+	}
+	if len(adapters) == 0 || len(targets) == known {
+		t.Fatal("found no adapters or no links")
+	}
+	for _, target := range targets {
+		if !m.Has(target) {
+			t.Errorf("the manual has no %s", target)
+		}
+	}
+}
 
 func TestTheConsoleServesTheManual(t *testing.T) {
 	for path, says := range map[string]string{

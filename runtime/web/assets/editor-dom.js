@@ -116,3 +116,6 @@ export function yamlEditor(label, text) {
     },
   };
 }
+
+// helpLink opens a page of the manual beside the form, which keeps its input.
+export const helpLink = (page) => element("a", { class: "help", href: `/manual/${page}`, target: "_blank" }, "Help");

@@ -1,5 +1,5 @@
 // The layout of the form for a location, port, route or host.
-import { card, element } from "./editor-dom.js";
+import { card, element, helpLink } from "./editor-dom.js";
 import { valueAt } from "./editor-draft.js";
 import { field, grid, properties } from "./editor-fields.js";
 import { consequences } from "./editor-groups.js";
@@ -27,7 +27,7 @@ function endpointField(kind, entry, adapters) {
     current = byAdapter.get(name);
     const about = adapter?.summary ?? (name ? `This node has no ${name} adapter, so its properties are not known.` : "Choose an adapter to see its properties.");
     const isMain = (key) => current.required.includes(key) || valueAt(value, [key]) !== undefined || common.includes(key) || essential.includes(key);
-    node.replaceChildren(node.firstChild, element("p", { class: "dim" }, about), warnings, ...grid([...current.fields], isMain, `Other ${name} settings`).filter(Boolean));
+    node.replaceChildren(node.firstChild, element("p", { class: "dim" }, about, " ", adapter ? helpLink(`adapters/${name}.html`) : ""), warnings, ...grid([...current.fields], isMain, `Other ${name} settings`).filter(Boolean));
     warn();
   }
   choose(entry.adapter);

@@ -1,5 +1,5 @@
 // The part of the form for the processing steps of a location or port.
-import { button, card, element } from "./editor-dom.js";
+import { button, card, element, helpLink } from "./editor-dom.js";
 import { valueAt } from "./editor-draft.js";
 import { field, grid, properties } from "./editor-fields.js";
 
@@ -16,7 +16,7 @@ function settingsField(value, installed, common) {
     current = byStep.get(name);
     const about = step?.summary ?? (name ? `This node has no ${name} step, so its settings are not known.` : "Choose a step to see its settings.");
     const isMain = (key) => key === "program" || current.required.includes(key) || (valueAt(initial, [key]) ?? valueAt(value, [key])) !== undefined;
-    node.replaceChildren(element("p", { class: "dim" }, about), ...grid([...current.fields, ...common()], isMain, `Other ${name ?? "step"} settings`).filter(Boolean));
+    node.replaceChildren(element("p", { class: "dim" }, about, " ", step ? helpLink(`reference/adapters/steps.html#${name}`) : ""), ...grid([...current.fields, ...common()], isMain, `Other ${name ?? "step"} settings`).filter(Boolean));
   }
   return { node, choose, read: () => current.read(), child: (text) => current.child(text), children: () => current.children() };
 }
