@@ -7600,7 +7600,7 @@ components:
           description: '`node` is a node on which the problems were found.'
         error:
           type: string
-          description: '`error` describes the steps that cannot be opened. Messages wait until they can.'
+          description: '`error` says why messages wait: the steps cannot be opened, or one of them cannot work now.'
         since:
           type: string
           format: date-time

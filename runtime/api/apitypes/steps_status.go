@@ -6,7 +6,7 @@ import "time"
 type StepsStatus struct {
 	// Node is a node on which the problems were found.
 	Node string `json:"node"`
-	// Error describes the steps that cannot be opened. Messages wait until they can.
+	// Error says why messages wait: the steps cannot be opened, or one of them cannot work now.
 	Error string `json:"error,omitempty"`
 	// Since is when the error began; nil without an error.
 	Since *time.Time `json:"since,omitempty"`
