@@ -1,0 +1,1 @@
+not_run: It needs Kafka and PostgreSQL.
