@@ -3,6 +3,7 @@ package traffic
 import (
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -15,6 +16,8 @@ type Names struct {
 	// names, including those of removed locations.
 	Locations map[string]bool
 	Records   map[string]string
+	// Dropped is the result of droppedNames.
+	Dropped map[string]string
 	// Ports maps the current and former names of the deployed ports to their current names.
 	Ports map[string]string
 }
@@ -23,17 +26,18 @@ type Names struct {
 func NamesIn(cache *deployed.Cache) Names {
 	var ports ledger.Ports
 	var now *deployed.Version
-	records := map[string]string{}
+	n := Names{Locations: map[string]bool{}, Records: map[string]string{}}
 	cache.View(func(s *pb.State) {
 		now, ports = cache.Now(s), ledger.PortsOf(s)
 		for key, r := range s.GetRecords() {
-			records[key] = r.GetLocation()
+			n.Records[key] = r.GetLocation()
 		}
+		n.Dropped = droppedNames(s.GetNameSpans())
 	})
 	if now == nil {
-		return Names{}
+		return n
 	}
-	n := Names{Locations: map[string]bool{}, Records: records, Ports: ports.Renames()}
+	n.Ports = ports.Renames()
 	for name := range now.Deployment.ReceiveLocations {
 		n.Locations[name] = true
 	}
@@ -43,16 +47,41 @@ func NamesIn(cache *deployed.Cache) Names {
 	return n
 }
 
+// droppedNames maps each name of a record that the ledger has dropped to the record's last name. It maps
+// a name to "" if its records ended in different applications, because their counts cannot be told apart.
+func droppedNames(spans []*pb.NameSpan) map[string]string {
+	names := map[string]string{}
+	for _, span := range spans {
+		if span.GetRecord() != "" {
+			continue
+		}
+		last := span.GetLocation()
+		if other, seen := names[span.GetName()]; seen && (other == "" || appname.Of(other) != appname.Of(last)) {
+			last = ""
+		}
+		names[span.GetName()] = last
+	}
+	return names
+}
+
+// lastName returns the latest name of a record's location, which may have been removed, or "" if it is unknown.
+func (n Names) lastName(record string) string {
+	if name, known := n.Records[record]; known {
+		return name
+	}
+	first, _, _ := strings.Cut(record, "#") // a key begins with its location's first name
+	if name, known := n.Dropped[first]; known {
+		return name
+	}
+	return first
+}
+
 // location returns the deployed location that a record belongs to, or "".
 func (n Names) location(record string) string {
-	name, known := n.Records[record]
-	if !known { // the ledger has dropped the record, whose key began with its location's name
-		name, _, _ = strings.Cut(record, "#")
+	if name := n.lastName(record); n.Locations[name] {
+		return name
 	}
-	if !n.Locations[name] {
-		return ""
-	}
-	return name
+	return ""
 }
 
 // recordsByLocation returns one of the records of each location that has any.

@@ -27,13 +27,15 @@ func (s *Store) SampleBacklog(locations []api.LocationStatus) {
 	}
 }
 
-// OverviewIn sums the traffic of the locations of some applications.
+// OverviewIn sums the traffic of the locations of some applications, including removed locations.
 func (s *Store) OverviewIn(_ context.Context, applications api.ApplicationSet, f apitypes.OverviewFilter) (*apitypes.Overview, error) {
 	index, first, steps := stepsFor(f.Since, f.Until, time.Now())
 	byLocation := map[string][]counts{}
-	s.visit(s.cfg.Names(), func(location, port string, _ key, one *series) {
-		selected := f.Application == "" || f.Application == appname.Of(location)
-		if port != "" || !selected || !applications.Owns(location) {
+	names := s.cfg.Names()
+	s.visitAll(func(k key, one *series) {
+		location := names.lastName(k.record)
+		selected := f.Application == "" || location != "" && f.Application == appname.Of(location)
+		if k.port != "" || !selected || !applications.Owns(location) {
 			return
 		}
 		if byLocation[location] == nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 var twoApplications = Names{
@@ -83,4 +84,36 @@ func TestYesterdayIsExactUntilMidnightInAnyZone(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestOverviewKeepsRemovedAndRenamedLocations(t *testing.T) {
+	s := open(filepath.Join(t.TempDir(), "traffic"), Names{
+		Locations: map[string]bool{"hr.renamed": true},
+		Records:   map[string]string{"hr.old": "hr.renamed", "hr.removed": "hr.removed", "removed": "removed"},
+		Dropped: droppedNames([]*pb.NameSpan{
+			{Name: "hr.old", Record: "hr.old", Location: "hr.renamed"},
+			{Name: "hr.moved", Location: "sales.in"},
+			{Name: "hr.reused", Location: "sales.other"},
+			{Name: "hr.reused", Location: "hr.reused"},
+		}),
+	})
+	for record, messages := range map[string]int{"hr.old": 1, "hr.removed": 2, "hr.dropped#2": 4, "removed": 8, "hr.moved": 16, "hr.reused": 32} {
+		for range messages {
+			s.Received(record, 1)
+			s.Sent(record, "removed-port", 1, 0)
+		}
+	}
+	s.flush()
+	s.prune()
+	if got := overviewOf(t, s, apitypes.OverviewFilter{}).Total.Received; got != 63 {
+		t.Errorf("the cluster has received %d messages, want 63", got)
+	}
+	for application, want := range map[string]uint64{"hr": 7, "default": 8, "sales": 16} {
+		if got := overviewOf(t, s, apitypes.OverviewFilter{Application: application}).Total.Received; got != want {
+			t.Errorf("%s has received %d messages, want %d", application, got, want)
+		}
+		if o, _ := s.OverviewIn(t.Context(), api.ApplicationSet{Names: []string{application}}, apitypes.OverviewFilter{}); o.Total.Received != want {
+			t.Errorf("a user of %s sees %d messages, want %d", application, o.Total.Received, want)
+		}
+	}
 }

@@ -16,14 +16,21 @@ var _ api.TrafficReader = (*Store)(nil)
 // visit calls f for every series that belongs to the deployment. f receives the current name of
 // a location, of a port, or of both for a pair.
 func (s *Store) visit(names Names, f func(location, port string, k key, one *series)) {
+	s.visitAll(func(k key, one *series) {
+		location, port := names.location(k.record), names.Ports[k.port]
+		if (location == "") == (k.record == "") && (port == "") == (k.port == "") {
+			f(location, port, k, one)
+		}
+	})
+}
+
+// visitAll calls f for every series, including those of removed endpoints.
+func (s *Store) visitAll(f func(k key, one *series)) {
 	s.flush()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id, one := range s.series {
-		location, port := names.location(id.record), names.Ports[id.port]
-		if (location == "") == (id.record == "") && (port == "") == (id.port == "") {
-			f(location, port, id.key, one)
-		}
+		f(id.key, one)
 	}
 }
 
