@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -67,7 +68,8 @@ func testingNode(st *api.Status, e *config.DraftEndpoint, self string) string {
 			able = append(able, n.Name)
 		}
 	}
-	owner := slices.IndexFunc(st.Hosts, func(h api.HostStatus) bool { return h.Name == e.Host && slices.Contains(able, h.Owner) })
+	host := appname.Qualify(e.Application, e.Host)
+	owner := slices.IndexFunc(st.Hosts, func(h api.HostStatus) bool { return h.Name == host && slices.Contains(able, h.Owner) })
 	switch {
 	case owner >= 0:
 		return st.Hosts[owner].Owner

@@ -10,17 +10,18 @@ import (
 func TestADraftIsTestedOnANodeThatMayRunIt(t *testing.T) {
 	ftp := []api.AdapterStatus{{Name: "ftp"}}
 	st := &api.Status{
-		Hosts: []api.HostStatus{{Name: "edi", Owner: "owner"}},
+		Hosts: []api.HostStatus{{Name: "edi", Owner: "owner"}, {Name: "hr.edi", Owner: "hr-owner"}},
 		Nodes: []api.NodeStatus{
 			{Name: "dead", State: "dead", Adapters: ftp}, {Name: "witness", Role: "witness", Adapters: ftp}, {Name: "bare"},
-			{Name: "other", Adapters: ftp}, {Name: "self", Adapters: ftp}, {Name: "owner", Adapters: ftp},
+			{Name: "other", Adapters: ftp}, {Name: "self", Adapters: ftp}, {Name: "owner", Adapters: ftp}, {Name: "hr-owner", Adapters: ftp},
 		},
 	}
 	for want, e := range map[string]config.DraftEndpoint{
-		"owner": {Host: "edi"},
-		"self":  {Host: "new"},
-		"other": {Host: "edi", PossibleOwners: []string{"dead", "other"}},
-		"":      {Host: "edi", PossibleOwners: []string{"dead", "witness", "bare"}},
+		"owner":    {Host: "edi"},
+		"hr-owner": {Application: "hr", Host: "edi"},
+		"self":     {Host: "new"},
+		"other":    {Host: "edi", PossibleOwners: []string{"dead", "other"}},
+		"":         {Host: "edi", PossibleOwners: []string{"dead", "witness", "bare"}},
 	} {
 		e.Adapter = "ftp"
 		if got := testingNode(st, &e, "self"); got != want {
