@@ -16,9 +16,10 @@ func newTrafficCommand(c *cli) *cobra.Command {
 	var f apitypes.OverviewFilter
 	cmd := &cobra.Command{
 		Use:   "traffic",
-		Short: "Count the received, delivered and failed messages of a period",
+		Short: "Count the messages and failures of a period",
 		Long: `Count the messages of all locations, as the console's first page does. The default period is the last
-24 hours. JSON and YAML also have the counts of each interval.`,
+24 hours. A message that is resumed and fails again counts as another failure. JSON and YAML also
+have the counts of each interval.`,
 		Example: "  fairlead traffic --since yesterday --until today\n  fairlead traffic --since 7d --application billing",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -54,7 +55,7 @@ func renderOverview(p *page, o *apitypes.Overview) {
 	}
 	p.facts([]fact{
 		{"from", localTime(&o.Start)}, {"until", until},
-		{"received", fmt.Sprint(o.Total.Received)}, {"delivered", fmt.Sprint(o.Total.Delivered)}, {"failed", fmt.Sprint(o.Total.Failed)},
-		{"largest backlog", fmt.Sprint(o.Total.Waiting)}, {"mean latency", latency},
+		{"received", fmt.Sprint(o.Total.Received)}, {"delivered", fmt.Sprint(o.Total.Delivered)},
+		{"message failures", fmt.Sprint(o.Total.Failures)}, {"largest backlog", fmt.Sprint(o.Total.Waiting)}, {"mean latency", latency},
 	})
 }

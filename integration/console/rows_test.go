@@ -74,7 +74,7 @@ func showsTheDay(u user, n *node) {
 		return strings.Contains(strings.Join(strings.Fields(n.Run("traffic")), " "), "received 3 delivered 2 failed 1")
 	})
 	u.Open(n.url + "/")
-	u.Await(`/^Received 3,Delivered 2 .*,Failed 1,/.test([...document.querySelectorAll("figcaption")].map((e) => e.textContent).join())`)
+	u.Await(`/^Received 3,Delivered 2 .*,Message failures 1,/.test([...document.querySelectorAll("figcaption")].map((e) => e.textContent).join())`)
 	u.sees("28 of 29 silent")
 	u.inspect("day")
 	u.Open(n.url + fmt.Sprint(u.Run(`document.querySelector(".alarming rect").dataset.href`)))

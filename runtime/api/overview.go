@@ -15,7 +15,7 @@ type OverviewReader interface {
 
 var getOverview = newRoute(routes.Route{
 	Pattern: "GET /v1/traffic/overview", ID: "getOverview", Role: RoleViewer, Access: routes.Filtered,
-	Summary: "Get the received, delivered, failed and waiting messages of a period.",
+	Summary: "Get the received, delivered and waiting messages of a period, and their failures.",
 	Reply:   apitypes.Overview{},
 	Query:   apitypes.OverviewFilter{},
 }, read(func(r *http.Request, reader OverviewReader) (any, error) {

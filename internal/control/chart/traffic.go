@@ -45,7 +45,7 @@ func Traffic(t *apitypes.Traffic, events []apitypes.Event, group string) []*Pane
 	return []*Panel{messages, bytes, latency, failures}
 }
 
-// Overview returns the charts of the received, delivered, failed and waiting messages. The deployments among
+// Overview returns the charts of the received, delivered and waiting messages, and their failures. The deployments among
 // the events are marked.
 func Overview(o *apitypes.Overview, events []apitypes.Event) (received, delivered, failed, waiting *Panel) {
 	step := time.Duration(o.StepMS) * time.Millisecond
@@ -58,7 +58,7 @@ func Overview(o *apitypes.Overview, events []apitypes.Event) (received, delivere
 	}
 	received = panel("Received", func(p apitypes.OverviewPoint) uint64 { return p.Received })
 	delivered = panel("Delivered", func(p apitypes.OverviewPoint) uint64 { return p.Delivered })
-	failed = panel("Failed", func(p apitypes.OverviewPoint) uint64 { return p.Failed })
+	failed = panel("Message failures", func(p apitypes.OverviewPoint) uint64 { return p.Failures })
 	waiting = panel("Waiting", func(p apitypes.OverviewPoint) uint64 { return p.Waiting })
 	failed.Alarming = true
 	if o.Total.Delivered > 0 {

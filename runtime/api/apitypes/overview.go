@@ -25,13 +25,14 @@ type Overview struct {
 	LatencyMS float64 `json:"latency_ms"`
 }
 
-// OverviewPoint counts the messages of one interval.
+// OverviewPoint has the counts of one interval.
 type OverviewPoint struct {
 	Received uint64 `json:"received"`
 	// Delivered counts a message once, when its last port has it.
 	Delivered uint64 `json:"delivered"`
-	// Failed counts each time that a message is suspended, refused, or sent to a failed_to port.
-	Failed uint64 `json:"failed"`
+	// Failures counts each time that a message is suspended, refused, or sent to a failed_to port. One
+	// message can fail several times.
+	Failures uint64 `json:"failures"`
 	// Waiting is the sum of each location's largest backlog.
 	Waiting uint64 `json:"waiting"`
 }

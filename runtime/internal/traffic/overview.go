@@ -52,13 +52,13 @@ func (s *Store) OverviewIn(_ context.Context, applications api.ApplicationSet, f
 			p := &o.Points[i]
 			p.Received += c.messages
 			p.Delivered += c.latencies
-			p.Failed += c.failed
+			p.Failures += c.failed
 			p.Waiting += c.waiting
 			o.Total.Waiting = max(o.Total.Waiting, p.Waiting)
 			all.add(c)
 		}
 	}
-	o.Total.Received, o.Total.Delivered, o.Total.Failed = all.messages, all.latencies, all.failed
+	o.Total.Received, o.Total.Delivered, o.Total.Failures = all.messages, all.latencies, all.failed
 	o.LatencyMS = float64(all.latencySum/max(all.latencies, 1)) / 1000
 	return o, nil
 }

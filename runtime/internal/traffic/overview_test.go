@@ -47,7 +47,7 @@ func TestOverviewCountsEachMessageOnce(t *testing.T) {
 		copyAll(owner, leader)
 
 		o := overviewOf(t, leader, apitypes.OverviewFilter{})
-		if want := (apitypes.OverviewPoint{Received: 4, Delivered: 1, Failed: 1, Waiting: 4}); o.Total != want || o.LatencyMS != 28_000 {
+		if want := (apitypes.OverviewPoint{Received: 4, Delivered: 1, Failures: 1, Waiting: 4}); o.Total != want || o.LatencyMS != 28_000 {
 			t.Errorf("got %+v in %v ms, want %+v in 28 s", o.Total, o.LatencyMS, want)
 		}
 		want := apitypes.OverviewPoint{Received: 1, Waiting: 1}
