@@ -83,6 +83,14 @@ func (sums edgeSums) add(g *Graph, key edgeKey, e *Edge) {
 		sums[key] = &Edge{From: key.from, To: key.to, Label: e.Label}
 		g.Edges = append(g.Edges, sums[key])
 	}
-	sums[key].PerMinute += e.PerMinute
-	sums[key].Waiting += e.Waiting
+	sum := sums[key]
+	sum.PerMinute += e.PerMinute
+	sum.Waiting += e.Waiting
+	// A sum that lacks one of its parts would be too low.
+	if sum.rateUnknown || e.rateUnknown {
+		sum.PerMinute, sum.rateUnknown = 0, true
+	}
+	if sum.waitingUnknown || e.waitingUnknown {
+		sum.Waiting, sum.waitingUnknown = 0, true
+	}
 }

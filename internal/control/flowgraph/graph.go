@@ -66,6 +66,9 @@ type Edge struct {
 	PerMinute float64
 	// Waiting is the number of messages that wait to take this path.
 	Waiting int
+
+	// rateUnknown and waitingUnknown mean that the number is 0 because other paths share its count.
+	rateUnknown, waitingUnknown bool
 }
 
 // Graph is a deployment, or a part of one.
@@ -92,7 +95,7 @@ type builder struct {
 	locations map[string]*apitypes.LocationStatus
 	ports     map[string]*apitypes.PortStatus
 	rates     map[[2]string]float64 // by location and port
-	routed    map[string]float64    // by port, from all locations that use routes
+	routes    routeCounts
 }
 
 // Build returns the graph of the whole deployment.
@@ -100,13 +103,10 @@ func Build(in Input) *Graph {
 	in.Traffic = cmp.Or(in.Traffic, &apitypes.TrafficSummary{})
 	b := &builder{
 		Input: in, byID: map[string]*Node{}, locations: map[string]*apitypes.LocationStatus{}, ports: map[string]*apitypes.PortStatus{},
-		rates: map[[2]string]float64{}, routed: map[string]float64{},
+		rates: map[[2]string]float64{}, routes: countRoutes(in),
 	}
 	for _, l := range in.Traffic.Links {
 		b.rates[[2]string{l.Location, l.Port}] = l.PerMinute
-		if len(in.Deployment.ReceiveLocations[l.Location].To) == 0 {
-			b.routed[l.Port] += l.PerMinute
-		}
 	}
 	b.addEndpoints()
 	b.addDirectEdges()
@@ -177,7 +177,7 @@ func (b *builder) addDirectEdges() {
 		}
 		b.connect(b.node(Location, l.Claims), b.node(Location, name), Edge{Label: "claim"})
 		failed := Edge{Label: "failed"}
-		if !slices.Contains(l.To, l.FailedTo) { // otherwise the rate includes valid messages
+		if b.routes.isOnlyPath(name, l.FailedTo) { // otherwise the rate includes other messages
 			failed.PerMinute = b.rates[[2]string{name, l.FailedTo}]
 		}
 		b.connect(b.node(Location, name), b.node(Port, l.FailedTo), failed)
@@ -207,8 +207,6 @@ func (b *builder) routedLocations() (names []string) {
 	return names
 }
 
-// addRoutes adds the routes. Traffic is counted by location and port, so two routes between the same
-// pair both show the pair's rate.
 func (b *builder) addRoutes() {
 	open := map[string][]int{} // by application, the routes that any of its locations can match
 	numbers := b.Deployment.RouteNumbers()
@@ -217,12 +215,12 @@ func (b *builder) addRoutes() {
 		n := b.add(&Node{Kind: Route, Name: strconv.Itoa(i), Title: cmp.Or(r.Name, fmt.Sprintf("route %d", numbers[i])), Detail: cmp.Or(r.When, "every message")})
 		n.pattern, n.application = r.NamePattern, r.Application()
 		for _, port := range r.To {
-			b.connect(n, b.node(Port, port), Edge{PerMinute: b.rate(only, port), Waiting: b.waiting(port)})
+			b.connect(n, b.node(Port, port), b.routes.edgeToPort(only, port, b.waiting(port)))
 		}
 		if only == "" {
 			open[r.Application()] = append(open[r.Application()], i)
 		} else if len(b.Deployment.ReceiveLocations[only].To) == 0 {
-			b.connect(b.node(Location, only), n, Edge{PerMinute: b.rate(only, r.To...)})
+			b.connect(b.node(Location, only), n, b.routes.edgeToRoute(only, r.To))
 		}
 	}
 	locations := map[string][]string{}
@@ -249,28 +247,13 @@ func (b *builder) connectOpenRoutes(application string, open []int, locations []
 	for _, i := range open {
 		n, to := b.node(Route, strconv.Itoa(i)), b.Deployment.Routes[i].To
 		if router != nil {
-			b.connect(router, n, Edge{PerMinute: b.rate("", to...)})
+			b.connect(router, n, b.routes.edgeToRoute("", to))
 			continue
 		}
 		for _, name := range locations {
-			b.connect(b.node(Location, name), n, Edge{PerMinute: b.rate(name, to...)})
+			b.connect(b.node(Location, name), n, b.routes.edgeToRoute(name, to))
 		}
 	}
-}
-
-// rate returns the rate of the messages that go from a location to all of the ports. An empty
-// location stands for all that use routes.
-func (b *builder) rate(location string, ports ...string) (least float64) {
-	for i, port := range ports {
-		rate := b.rates[[2]string{location, port}]
-		if location == "" {
-			rate = b.routed[port]
-		}
-		if i == 0 || rate < least {
-			least = rate
-		}
-	}
-	return least
 }
 
 func (b *builder) addBatches() {
