@@ -17,10 +17,12 @@ func newMessageCausesCommand(c *cli) *cobra.Command {
 		Use:   "causes",
 		Short: "Group suspended messages by their cause",
 		Long: `Show each cause of suspended messages once, with the latest error. Messages share a cause if they
-failed in the same way at one send port, or at one step of a receive location. Locations that are
-repeated for a table count as one.
+have the same reason code at one send port, or at one step of a receive location. Locations that are
+repeated for a table count as one. One cause can cover different errors, such as HTTP 409 and 422.
+The five most frequent are then listed.
 
-Pass a cause to --cause of message list, resume or discard.`,
+Pass a cause to --cause of message list, resume or discard. It selects all of the cause's messages,
+whatever their errors.`,
 		Example: `  fairlead message causes
   fairlead message resume --all --cause send-failed:erp`,
 		Args: cobra.NoArgs,
@@ -57,7 +59,24 @@ func renderCauses(p *page, list *apitypes.CauseList) {
 		})
 	}
 	p.table([]string{"CAUSE", "MESSAGES", "FROM", "SINCE", "LATEST-REASON"}, rows)
+	for i := range list.Causes {
+		renderMixedCause(p, &list.Causes[i])
+	}
 	if list.Truncated {
 		p.linef(warn, "Only the oldest %d messages are counted.", api.MaxMessages)
 	}
+}
+
+func renderMixedCause(p *page, c *apitypes.Cause) {
+	if c.DistinctReasons < 2 {
+		return
+	}
+	p.linef(warn, "%s has %d different errors, and --cause selects all of them:", c.ID, c.DistinctReasons)
+	for _, r := range c.Reasons {
+		p.paragraph(plain, "  "+plural(r.Messages, "message")+": ", errtext.Readable(r.Reason))
+	}
+	if n := c.Unlisted(); n > 0 {
+		p.linef(plain, "  %s: other errors", plural(n, "message"))
+	}
+	p.linef(plain, "")
 }

@@ -56,12 +56,14 @@ func (r *request) causes(f api.MessageFilter) (v causesView) {
 // resumeActions returns the button that resumes the causes' messages, if the user may resume all of them.
 func (r *request) resumeActions(label string, f api.MessageFilter, causes ...apitypes.Cause) []action {
 	count, overtaken, inDoubt := 0, 0, 0
+	mixed := len(causes) > 1
 	for _, c := range causes {
 		if slices.ContainsFunc(c.Locations, func(name string) bool { return !r.mayOperateLocation(name) }) {
 			return nil
 		}
 		count += c.Resumable
 		overtaken += c.Overtaken
+		mixed = mixed || c.DistinctReasons > 1
 		if c.Code == reasons.InDoubt {
 			inDoubt += c.Resumable
 		}
@@ -70,6 +72,9 @@ func (r *request) resumeActions(label string, f api.MessageFilter, causes ...api
 		return nil
 	}
 	question := "Resume " + humanize.Plural(count, "message") + "?"
+	if mixed && count > 1 {
+		question += " Their errors differ, and all of them will be retried. To resume only some, select them in the list."
+	}
 	if overtaken > 0 {
 		question += " " + number(overtaken) + " may overwrite a newer version of the same record."
 	}
@@ -81,5 +86,5 @@ func (r *request) resumeActions(label string, f api.MessageFilter, causes ...api
 
 // Explains reports whether the only cause says all that a message's row would.
 func (v causesView) Explains(summary string) bool {
-	return len(v.Rows) == 1 && !v.Rows[0].ReasonsDiffer && summary == errtext.Readable(v.Rows[0].Reason)
+	return len(v.Rows) == 1 && v.Rows[0].DistinctReasons == 1 && summary == errtext.Readable(v.Rows[0].Reason)
 }

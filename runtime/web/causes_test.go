@@ -38,6 +38,22 @@ func TestCauseIsShownOnceAndResumedBeyondThePage(t *testing.T) {
 	}
 }
 
+func TestMixedCauseShowsWhatAResumeCovers(t *testing.T) {
+	e := newEstate(0)
+	e.messages = nil
+	for i, status := range []string{"409 <b>", "422", "422"} {
+		e.messages = append(e.messages, api.Message{
+			ID: fmt.Sprint("m", i), Location: "payments", State: api.MessageSuspended, Reason: "status " + status, Cause: "send-failed:bank-sepa",
+		})
+	}
+	page := browse(t, handlerOf(t, e, api.Options{}), "night", "/messages?state=suspended").Body.String()
+	for _, want := range []string{"2 different errors", "2 messages: status 422", "1 message: status 409 &lt;b&gt;", "Resume 3 messages? Their errors differ"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %q", want)
+		}
+	}
+}
+
 func TestOnlyMessagesThatTakeCommandsCanBeSelected(t *testing.T) {
 	e := newEstate(0)
 	e.messages = []api.Message{
