@@ -71,6 +71,7 @@ func renderMixedCause(p *page, c *apitypes.Cause) {
 	if c.DistinctReasons < 2 {
 		return
 	}
+	p.WriteByte('\n')
 	p.linef(warn, "%s has %d different errors, and --cause selects all of them:", c.ID, c.DistinctReasons)
 	for _, r := range c.Reasons {
 		p.paragraph(plain, "  "+plural(r.Messages, "message")+": ", errtext.Readable(r.Reason))
@@ -78,5 +79,4 @@ func renderMixedCause(p *page, c *apitypes.Cause) {
 	if n := c.Unlisted(); n > 0 {
 		p.linef(plain, "  %s: other errors", plural(n, "message"))
 	}
-	p.linef(plain, "")
 }

@@ -71,7 +71,7 @@ func TestRowsInTheConsole(t *testing.T) {
 
 func showsTheDay(u user, n *node) {
 	await.Until(u.t, "the totals are complete", func() bool {
-		return strings.Contains(strings.Join(strings.Fields(n.Run("traffic")), " "), "received 3 delivered 2 failed 1")
+		return strings.Contains(strings.Join(strings.Fields(n.Run("traffic")), " "), "received 3 delivered 2 message failures 1")
 	})
 	u.Open(n.url + "/")
 	u.Await(`/^Received 3,Delivered 2 .*,Message failures 1,/.test([...document.querySelectorAll("figcaption")].map((e) => e.textContent).join())`)

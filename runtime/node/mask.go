@@ -35,7 +35,7 @@ func (b *backend) Causes(ctx context.Context, f api.MessageFilter) (*apitypes.Ca
 		return nil, err
 	}
 	for i := range list.Causes {
-		list.Causes[i].Reason = credential.Declared().Text(mask.Data(list.Causes[i].Reason))
+		maskCause(&list.Causes[i])
 	}
 	return list, nil
 }
@@ -97,6 +97,14 @@ func maskKey(m *api.Message) {
 			step := &steps[i]
 			step.Text, step.Written = hide(step.Text), hide(step.Written)
 		}
+	}
+}
+
+func maskCause(c *apitypes.Cause) {
+	hide := func(text string) string { return credential.Declared().Text(mask.Data(text)) }
+	c.Reason = hide(c.Reason)
+	for i := range c.Reasons {
+		c.Reasons[i].Reason = hide(c.Reasons[i].Reason)
 	}
 }
 
