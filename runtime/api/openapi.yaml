@@ -1974,7 +1974,7 @@ paths:
     get:
       operationId: getOverview
       tags: [Traffic]
-      summary: Get the received, delivered, failed and waiting messages of a period.
+      summary: Get the received, delivered and waiting messages of a period, and their failures.
       x-required-role: viewer
       security:
         - token: [viewer]
@@ -4674,10 +4674,14 @@ components:
           type: array
         reason:
           type: string
-          description: '`reason` is that of the latest message. `reasons_differ` is true if another message has another text.'
-        reasons_differ:
-          type: boolean
-          description: '`reason` is that of the latest message. `reasons_differ` is true if another message has another text.'
+          description: '`reason` is that of the latest message.'
+        distinct_reasons:
+          type: integer
+          description: '`distinct_reasons` is the number of different error texts, and `reasons` has the five most frequent.'
+        reasons:
+          items: {$ref: '#/components/schemas/ReasonCount'}
+          type: array
+          description: '`distinct_reasons` is the number of different error texts, and `reasons` has the five most frequent.'
         first:
           type: string
           format: date-time
@@ -4687,7 +4691,7 @@ components:
           format: date-time
           description: '`first` and `last` are the times of the oldest and the latest suspension.'
       type: object
-      required: [id, code, messages, resumable, locations, reason, first, last]
+      required: [id, code, messages, resumable, locations, reason, distinct_reasons, reasons, first, last]
       description: Cause describes the suspended messages that have the same `Message.cause`.
     CauseList:
       properties:
@@ -6566,17 +6570,17 @@ components:
           type: integer
           format: int64
           description: '`delivered` counts a message once, when its last port has it.'
-        failed:
+        failures:
           type: integer
           format: int64
-          description: '`failed` counts each time that a message is suspended, refused, or sent to a failed_to port.'
+          description: '`failures` counts each time that a message is suspended, refused, or sent to a failed_to port. One message can fail several times.'
         waiting:
           type: integer
           format: int64
           description: '`waiting` is the sum of each location''s largest backlog.'
       type: object
-      required: [received, delivered, failed, waiting]
-      description: OverviewPoint counts the messages of one interval.
+      required: [received, delivered, failures, waiting]
+      description: OverviewPoint has the counts of one interval.
     PortOutcome:
       properties:
         port: {type: string}
@@ -7009,6 +7013,13 @@ components:
       type: object
       required: [risks]
       description: Readiness describes what stops or is lost if a node fails now.
+    ReasonCount:
+      properties:
+        reason: {type: string}
+        messages: {type: integer}
+      type: object
+      required: [reason, messages]
+      description: ReasonCount is the number of a cause's messages that have one error text.
     RecentNotices:
       properties:
         messages:
