@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/journal"
-	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/internal/applied"
@@ -45,7 +43,11 @@ func (n *Node) journalRetention(values config.ClusterValues) (journal.Retention,
 	values = maps.Clone(values)
 	maps.DeleteFunc(values, func(key, _ string) bool { return !strings.HasPrefix(key, "journal.") })
 	file, err := n.cfg.File.WithCluster(values)
-	return journal.Retention{MaxAge: time.Duration(file.Journal.MaxAge), MaxBytes: file.Journal.MaxBytes}.WithDefaults(), err
+	return journalLimits(file.Journal), err
+}
+
+func journalLimits(s config.JournalSection) journal.Retention {
+	return journal.Retention{MaxAge: time.Duration(s.MaxAge), MaxBytes: s.MaxBytes}.WithDefaults()
 }
 
 // setJournalRetention is first called once the node has the cluster's current values.
@@ -59,28 +61,6 @@ func (n *Node) setJournalRetention(values config.ClusterValues) {
 		r.MaxAge = min(r.MaxAge, witnessJournalAge)
 	}
 	n.journal.SetRetention(r)
-}
-
-// journalWarnings describes the consequences of new limits.
-func (n *Node) journalWarnings(ctx context.Context, before, after config.ClusterValues) []string {
-	old, _ := n.journalRetention(before) // the defaults, after an error
-	limits, err := n.journalRetention(after)
-	if err != nil || limits == old {
-		return nil
-	}
-	largest := &journal.Report{}
-	for _, r := range n.backend.Reports(ctx) {
-		if r.Journal != nil && r.Journal.Bytes > largest.Bytes {
-			largest = r.Journal
-		}
-	}
-	bytes, through := largest.Excess(limits, time.Now())
-	if raised := limits.MaxAge >= old.MaxAge && limits.MaxBytes >= old.MaxBytes; raised || bytes == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("%.0f minutes after this change, the nodes delete the journal's receipts and events from %s to about %s (about %s of %s). To keep them, raise the limit again before then",
-		journalGrace.Minutes(), largest.Spans.Since().Format(time.DateOnly), through.UTC().Format(time.DateOnly),
-		humanize.Bytes(float64(bytes)), humanize.Bytes(float64(largest.Bytes)))}
 }
 
 // CompleteJournal adds the entries in a stopped node's log to its journal. Call it before [ledger.Recover],

@@ -35,10 +35,13 @@ func (n *Node) report() view.Report {
 	s.ConnectErrors = n.connectErrors()
 	s.UsedTokens = n.backend.UsedTokens(time.Now())
 	s.HistorySince = map[string]time.Time{}
-	for origin, stats := range n.replicas.Stats() {
-		s.HistorySince[origin] = stats.Oldest
-	}
 	stats := n.history.Stats()
+	needed := max(stats.Bytes+stats.ContentBytes, 2*stats.ContentBytes) // content gets at most half
+	for origin, replica := range n.replicas.Stats() {
+		s.HistorySince[origin] = replica.Oldest
+		needed = max(needed, replica.Bytes)
+	}
+	s.HistoryBytes = &needed
 	if stats.Steps > 0 {
 		s.HistorySince[n.name] = stats.Oldest
 	}

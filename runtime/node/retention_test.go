@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
+	"github.com/fairlead-io/fairlead/runtime/view"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -126,6 +127,60 @@ func TestStatusAndErrorsSayHowFarBackContentReaches(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "track: content") {
 				t.Errorf("got %v, want %q and no advice to set what is set", err, want)
 			}
+		}
+	}
+}
+
+func TestLowerHistoryLimitsWarnOfWhatTheyDelete(t *testing.T) {
+	t.Parallel()
+	n := startPrepared(t, func(n *Node) { n.cfg.File.History.MaxAge = sdk.Duration(5 * day) }, longLease)[0]
+	edit := func(e api.SettingsEdit) string {
+		t.Helper()
+		result, err := n.backend.EditSettings(t.Context(), e)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Join(result.Warnings, "\n")
+	}
+	edit(api.SettingsEdit{Set: map[string]string{"history.max_age": "30d"}})
+	until(t, "the period applies", func() bool { return n.history.Stats().Originals.MaxAge == 30*day })
+	n.history.Note(tracking.Entry{At: time.Now().Add(-10 * day), Message: "old", Location: "in", Kind: tracking.Received})
+	recordMessages(t, n.history, 0, 5000)
+	until(t, "the history is written", func() bool { return n.history.Stats().Bytes > 1<<20 })
+	for setting, want := range map[string]string{
+		"history.max_bytes=1MiB":     "stored content that do not fit in 1 MiB on node-a",
+		"history.max_bytes=128MiB":   "",
+		"history.max_age=7d":         "any message history older than 7 days on node-a",
+		"history.max_age=20d":        "",
+		"history.content_max_age=1h": "",
+	} {
+		key, value, _ := strings.Cut(setting, "=")
+		got := edit(api.SettingsEdit{Set: map[string]string{key: value}, DryRun: true})
+		if !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q, want %q", setting, got, want)
+		}
+	}
+	if got := edit(api.SettingsEdit{Unset: []string{"history.max_age"}}); !strings.Contains(got, "older than 5 days") {
+		t.Errorf("a return to the node file's period warns %q", got)
+	}
+}
+
+func TestHistoryLosses(t *testing.T) {
+	old := config.HistorySection{MaxBytes: 8 << 20, MaxAge: sdk.Duration(9 * day), ContentMaxAge: sdk.Duration(9 * day)}
+	lower := old
+	lower.ContentMaxAge = sdk.Duration(day)
+	outputs := view.Report{HistoryBytes: new(int64), Outputs: alerts.StoredCopies{Oldest: time.Now().Add(-2 * day)}}
+	for name, c := range map[string]struct {
+		from, to config.HistorySection
+		report   view.Report
+		want     string
+	}{
+		"old content":           {old, lower, outputs, "any stored content older than 1 day"},
+		"a node that is down":   {old, lower, view.Report{}, "any stored content older than 1 day"},
+		"a higher limit for it": {lower, old, view.Report{}, ""},
+	} {
+		if got := strings.Join(historyLosses(c.from, c.to, c.report), "\n"); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }

@@ -16,7 +16,7 @@ func (n *Node) followSettings() {
 			n.setRetention(e.History)
 			n.setJournalRetention(e.Values)
 		},
-		Warnings:              n.journalWarnings,
+		RetentionWarnings:     n.retentionWarnings,
 		QueueServersAnnounced: n.queues.Announced,
 		QueueUser: func() string {
 			var d *config.Deployment

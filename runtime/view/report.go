@@ -59,6 +59,9 @@ type Report struct {
 	// HistorySince has the time of the oldest entry in each message history on the node, by the node
 	// that wrote it.
 	HistorySince map[string]time.Time
+	// HistoryBytes is the lowest history.max_bytes at which the node would delete nothing. Release 0.8.0
+	// does not report it.
+	HistoryBytes *int64 `json:",omitempty"`
 	// ShortHistory is set if the size limit cuts the period of the node's own history short.
 	ShortHistory *alerts.ShortHistory `json:",omitempty"`
 	// Originals and Outputs describe the stored content in that history.

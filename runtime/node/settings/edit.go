@@ -36,8 +36,8 @@ func (s *Settings) EditSettings(ctx context.Context, e api.SettingsEdit) (*api.C
 			return nil, err
 		}
 		warnings := editWarnings(before, after)
-		if s.cfg.Warnings != nil {
-			warnings = append(warnings, s.cfg.Warnings(ctx, before.values, after)...)
+		if changes := retentionChanges(before, after); len(changes) > 0 && s.cfg.RetentionWarnings != nil {
+			warnings = append(warnings, s.cfg.RetentionWarnings(ctx, changes)...)
 		}
 		if e.DryRun {
 			result, err := s.ClusterSettings(ctx)

@@ -56,8 +56,8 @@ type Config struct {
 	Resolver config.Resolver
 	// Changed is called by Run when the replica has caught up, and after each change. It must not block.
 	Changed func(*Effective)
-	// Warnings, if not nil, returns the consequences of an edit for other parts of the node.
-	Warnings func(ctx context.Context, before, after config.ClusterValues) []string
+	// RetentionWarnings, if not nil, describes the data that new limits delete. The map's keys are nodes.
+	RetentionWarnings func(context.Context, map[string]RetentionChange) []string
 	// QueueServersAnnounced reports whether every live node has a queue server.
 	QueueServersAnnounced func() bool
 	// QueueUser returns a part of the deployment that needs a queue server, or "".
