@@ -18,11 +18,21 @@ func (e *redeployment) changedSteps(before *config.Deployment) (effects []string
 			was, existed = before.ReceiveLocations[e.to.ReceiveLocations[name].Was]
 		}
 		n := left.Intended + left.Suspended
-		if !existed || n == 0 || stepconfig.ID(was.Steps, before.Files) == stepconfig.ID(e.to.ReceiveLocations[name].Steps, e.to.Files) {
+		if !existed || n == 0 || runningID(was.Steps, before) == runningID(e.to.ReceiveLocations[name].Steps, e.to) {
 			continue
 		}
 		effects = append(effects, fmt.Sprintf("location %s gets different steps while %s not delivered; the new steps apply, "+
 			"except that a partly delivered item finishes with its earlier steps if the new ones would split it differently", name, itemsAre(n)))
 	}
 	return effects
+}
+
+// runningID identifies steps by the settings with which they run. Their stored ID also covers the
+// settings that an earlier release added and this one ignores.
+func runningID(steps []config.Step, d *config.Deployment) uint64 {
+	running := make([]config.Step, len(steps))
+	for i, s := range steps {
+		running[i] = config.Step{Step: s.Step, With: s.With, When: s.When, Files: s.Files}
+	}
+	return stepconfig.ID(running, d.Files)
 }
