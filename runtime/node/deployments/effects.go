@@ -110,19 +110,19 @@ func (e *redeployment) effects(s *pb.State) (effects []string) {
 	known := func(record string) map[string]*pb.Fate { return s.GetLocations()[record].GetFates() }
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		record := ledger.RecordOf(s, name)
-		fates, reads, had := known(record), c.Sources[name].GetIdentity(), before[name].GetIdentity()
-		if reads == had {
-			reads, had = c.Sources[name].GetFolder()+" on "+reads, before[name].GetFolder()+" on the same server"
+		fates, reads, had := known(record), sourceName(c.Sources[name]), sourceName(before[name])
+		differing := c.Sources[name].GetIdentity()
+		if differing == before[name].GetIdentity() {
+			differing = reads
 		}
 		switch next := becomes[record]; {
 		case next == name:
 		case next != "":
 			add("location %s is renamed to %s and keeps its %s", name, next, knownItems(len(fates)))
 		case len(fates) == 0 && len(known(records[name])) == 0:
-		case strings.Contains(reads, "${") && len(known(records[name])) == 0:
+		case strings.Contains(differing, "${") && len(known(records[name])) == 0:
 			add("location %s now reads %s: if that resolves to the same source, %s known", name, reads, itemsStay(len(fates)))
 		case reads == "":
-			had = alerts.SourceName(had, before[name].GetFolder())
 			add("location %s is removed; %s still known from %s%s", name, itemsAre(len(fates)), had, waiting(u.Of(record), name))
 		default:
 			add("location %s now reads %s, from which %s known; %s known from %s in case it is deployed again%s",
@@ -132,7 +132,7 @@ func (e *redeployment) effects(s *pb.State) (effects []string) {
 	for _, name := range slices.Sorted(maps.Keys(records)) {
 		fates, to := known(records[name]), d.ReceiveLocations[name].To
 		if _, former := ledger.LocationOf(s, records[name]); former && before[name] == nil && len(fates) > 0 {
-			add("location %s reads %s again, from which %s known", name, c.Sources[name].GetIdentity(), itemsAre(len(fates)))
+			add("location %s reads %s again, from which %s known", name, sourceName(c.Sources[name]), itemsAre(len(fates)))
 		}
 		if owed := e.owed[name]; owed > 0 {
 			add("location %s: %s delivered under an earlier deployment, but not to all current ports (%s); such items are suspended instead of being removed from the source; list them with `fairlead message list --location %s`",
@@ -141,6 +141,8 @@ func (e *redeployment) effects(s *pb.State) (effects []string) {
 	}
 	return effects
 }
+
+func sourceName(s *pb.Source) string { return alerts.SourceName(s.GetIdentity(), s.GetFolder()) }
 
 func waiting(t ledger.Tally, location string) string {
 	undecided := t.Intended + t.Suspended

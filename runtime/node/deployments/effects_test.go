@@ -116,7 +116,7 @@ func TestDeploymentReportsRenames(t *testing.T) {
 			"location b is renamed to a and keeps its 1 known item",
 		}},
 		"one takes the place of the other": {map[string]*pb.Source{"a": before["b"]}, []string{
-			"location a now reads /b on bank, from which 1 item is known; 1 item stays known from /a on the same server in case it is deployed again",
+			"location a now reads /b on bank, from which 1 item is known; 1 item stays known from /a on bank in case it is deployed again",
 			"location b is renamed to a and keeps its 1 known item",
 		}},
 	} {
@@ -147,5 +147,24 @@ func TestResponsesAreNotOwedToTheLocationsPorts(t *testing.T) {
 	e := &redeployment{to: &config.Deployment{}}
 	if got := e.lacking(maps.All(fates), []string{"lookup"}); got != 1 {
 		t.Errorf("got %d items, want 1", got)
+	}
+}
+
+func TestEffectsNameALocalDirectoryByItsPath(t *testing.T) {
+	for want, before := range map[string]map[string]*pb.Source{
+		"location a reads /a again, from which 1 item is known":                                                        nil,
+		"location a now reads /a, from which 1 item is known; 0 items stay known from /b in case it is deployed again": {"a": {Identity: "file://", Folder: "/b"}},
+	} {
+		s := &pb.State{
+			Version: ledger.MachineVersion, Deployments: []*pb.Deployment{{Version: 2, Sources: before}},
+			Records:   map[string]*pb.Record{"first": {Location: "a", Source: "file://", Folder: "/a", Deployment: 1}},
+			Locations: map[string]*pb.Location{"first": {Fates: map[string]*pb.Fate{"one": {State: pb.Fate_DELIVERED}}}},
+		}
+		d, _ := deploymentOf(map[string]string{"a": "file://"})
+		c := &pb.Deploy{Sources: map[string]*pb.Source{"a": {Identity: "file://", Folder: "/a"}}}
+		e := redeployment{to: d, command: c, records: map[string]string{"a": "first"}}
+		if got := strings.Join(e.effects(s), "\n"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
