@@ -81,6 +81,7 @@ func (c *cli) dial() (*api.Client, error) {
 	if err != nil {
 		return nil, &usageError{err}
 	}
+	c.lastClient = client
 	return client, nil
 }
 

@@ -42,6 +42,8 @@ func TestApplicationCommandsWithoutAName(t *testing.T) {
 				fmt.Fprint(w, `[{"version": 7, "name": "orders.yaml"}, {"version": 6}]`)
 			case "/v1/deployments":
 				fmt.Fprint(w, `[{"version": 5}]`)
+			case "/v1/version":
+				fmt.Fprint(w, `{}`)
 			case "/v1/deployments/7":
 				fmt.Fprint(w, `{"source": "the file of orders"}`)
 			default:

@@ -106,6 +106,11 @@ func report(w io.Writer, err error) int {
 	if errors.As(err, &status) {
 		return status.code
 	}
+	if older, ok := errors.AsType[*olderNodeError](err); ok {
+		code := report(w, older.err)
+		warnTo(w, "%s", older.advice())
+		return code
+	}
 	// Each finding starts with its file position, which editors recognize.
 	var p *api.Problem
 	if errors.As(err, &p) && len(p.Findings) > 0 {

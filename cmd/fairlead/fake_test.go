@@ -405,12 +405,17 @@ func refusingAddress(t *testing.T) string {
 // serve starts an API server for the backend and returns its address.
 func serve(t *testing.T, b api.Backend) string {
 	t.Helper()
+	return serveVersion(t, b, "")
+}
+
+func serveVersion(t *testing.T, b api.Backend, version string) string {
+	t.Helper()
 	dir, err := os.MkdirTemp("", "fl")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	s := api.NewServer(b, api.Options{Log: testlog.New(t)})
+	s := api.NewServer(b, api.Options{Log: testlog.New(t), Version: version})
 	socket := filepath.Join(dir, "s")
 	if err := s.Start(socket, ""); err != nil {
 		t.Fatal(err)

@@ -39,5 +39,5 @@ func run(ctx context.Context, args []string, env environment) error {
 	if usage := (*usageError)(nil); errors.As(err, &usage) {
 		return fmt.Errorf("%w\nfor help, run `%s --help`", err, cmd.CommandPath())
 	}
-	return err
+	return c.explainOlderNode(ctx, err)
 }

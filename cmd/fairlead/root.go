@@ -104,6 +104,8 @@ type cli struct {
 	deploying bool
 	// nextClient is the result of the next dial, or nil. Credentials in a pipe can be read only once.
 	nextClient *api.Client
+	// lastClient is the result of the latest dial, or nil.
+	lastClient *api.Client
 	// unrelated has the files that skipUnrelated has skipped.
 	unrelated []fileVersion
 	// alwaysEmpty has the results of skipEmpty, by path.

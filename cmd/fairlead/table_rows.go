@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -39,6 +40,13 @@ its ports. Without a name, all tables are shown.`,
 }
 
 func readTables(ctx context.Context, n *api.Client) ([]tablerows.Table, error) {
+	node, err := n.Version(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if isEarlierRelease(node.Version, "0.9") { // its status would look like that of a deployment without tables
+		return nil, &api.Problem{Status: http.StatusNotImplemented, Detail: "the node does not report the rows of tables"}
+	}
 	status, err := n.Status(ctx)
 	if err != nil {
 		return nil, err

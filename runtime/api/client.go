@@ -305,9 +305,6 @@ func (c *Client) problemOf(resp *http.Response) error {
 		return c.notANode(resp)
 	}
 	p.Status = resp.StatusCode
-	if p.Status == http.StatusMethodNotAllowed { // an older node has taken a new route for one that it knows
-		p.Detail = fmt.Sprintf("the node at %s runs an earlier version that does not support this command; upgrade the cluster first", c.address)
-	}
 	if p.Title == "" {
 		p.Title = http.StatusText(resp.StatusCode)
 	}
