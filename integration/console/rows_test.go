@@ -49,7 +49,7 @@ func TestRowsInTheConsole(t *testing.T) {
 	in := n.folder("in")
 	u.signIn(n, "admin")
 	var idle string
-	keys := []string{"zeta", "acme", "new"}
+	keys := []string{"zeta", "acme"}
 	for i := range 28 {
 		keys = append(keys, fmt.Sprintf("p%02d", i))
 		idle += fmt.Sprintf("      p%02d: {zip: 2%04[1]d, title: Idle}\n", i)
@@ -130,6 +130,14 @@ func editsOneRow(u user, n *node, source string) string {
 	u.sees("This is required.")
 	u.fill("[name=title]", "New")
 	u.click("Save to draft")
+	u.sees(`the cluster has no secret "token-new"`)
+	u.fill("[name^=token-]", "new-value")
+	u.inspect("new-row")
+	u.click("Test connection")
+	u.sees("Port to-new: The test found no error")
+	u.click("Save to draft")
+	u.sees("send port to-new: added")
+	keepsAnExistingSecret(u, n)
 	u.click("p27")
 	u.click("Delete")
 	u.sees("send port to-p27: removed")
@@ -146,6 +154,23 @@ func editsOneRow(u user, n *node, source string) string {
 	).Replace(source)
 	n.runs(source)
 	return source
+}
+
+func keepsAnExistingSecret(u user, n *node) {
+	u.Run(`import("/assets/api.js").then((api) => api.call("/v1/secrets/token-former", {value: "first-value"})).then(() => true)`)
+	before := n.Run("secret", "list", "-o", "json")
+	u.click("New row")
+	u.fill("[name=name]", "former")
+	u.fill("[name=zip]", "1")
+	u.fill("[name=title]", "Former")
+	u.fill("[name^=token-]", "other-value")
+	u.Run(`void (window.confirm = () => false)`)
+	u.click("Save to draft")
+	u.sees("Secret token-former exists. To keep its value")
+	if after := n.Run("secret", "list", "-o", "json"); after != before {
+		u.t.Errorf("the secrets have changed without consent:\n%s", after)
+	}
+	u.click("Cancel")
 }
 
 func previewsARollback(u user, n *node, source string) {

@@ -105,6 +105,11 @@ export class EntryPage {
     }
   }
 
+  // submit is apply for input that is about to be saved or tested.
+  async submit(required = true) {
+    return this.checkInput(required) && this.apply();
+  }
+
   hostOf(content) {
     return valueAt(content, [...this.path(), "host"]);
   }
@@ -157,11 +162,11 @@ export class EntryPage {
   }
 
   async save() {
-    const applied = this.checkInput() && (await this.apply());
+    const applied = await this.submit();
     if (!applied) return;
     const findings = (await errorsIn(applied.file)).filter((f) => this.isOwn(f, applied.file.content));
     if (findings.length === 0) return this.keep(applied);
-    const anyway = task(async () => this.checkInput(false) && this.keep(await this.apply()));
+    const anyway = task(async () => this.keep(await this.submit(false)));
     this.showErrors(findings, applied.file, button("Save with errors", anyway));
   }
 
@@ -172,7 +177,7 @@ export class EntryPage {
   }
 
   async test() {
-    const applied = this.checkInput() && (await this.apply());
+    const applied = await this.submit();
     if (!applied) return;
     show(this.outcome, banner("off", "Connecting…"));
     const results = [];

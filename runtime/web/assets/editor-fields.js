@@ -155,6 +155,12 @@ function secretField(schema, value, options) {
   };
 }
 
+// secretValueField takes the value of a secret whose name is given.
+export function secretValueField(name, help) {
+  const input = element("textarea", { rows: 1, class: "concealed", autocomplete: "off", autocapitalize: "off", spellcheck: "false" });
+  return { ...labeled(input, help, { name }), read: () => input.value || undefined };
+}
+
 // rowsOf manages the rows of a list or map. create returns the fields of one row.
 function rowsOf(schema, options, values, create) {
   const rows = [];

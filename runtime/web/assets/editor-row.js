@@ -3,6 +3,7 @@ import { card, element, link, workspace, yamlEditor } from "./editor-dom.js";
 import { draft, edit, kinds, valueAt } from "./editor-draft.js";
 import { EntryPage } from "./editor-entry.js";
 import { properties } from "./editor-fields.js";
+import { RowSecrets } from "./editor-row-secrets.js";
 
 const rowKind = { section: "tables", noun: "row" };
 
@@ -23,6 +24,7 @@ class RowPage extends EntryPage {
   constructor(table, key, original) {
     super(rowKind, key, schemaOf(original.content.tables[table]), [], original);
     this.table = table;
+    if (this.isNew) this.secrets = new RowSecrets(original.content, table);
   }
 
   path() {
@@ -42,8 +44,17 @@ class RowPage extends EntryPage {
     }
     const nodes = fields.filter(Boolean).map((f) => f.node);
     this.body.replaceChildren(card("Columns", element("div", { class: "form" }, nodes), this.yaml?.node));
+    if (this.secrets?.node) this.body.append(this.secrets.node);
     this.outcome.replaceChildren();
     this.switches.forEach((b) => (b.ariaPressed = String(b.textContent === view)));
+  }
+
+  async submit(required) {
+    const applied = await super.submit(required);
+    if (!applied || !this.secrets) return applied;
+    const { defaults, rows } = applied.file.content.tables[this.table];
+    const key = this.path()[3];
+    return (await this.secrets.store(key, { ...defaults, ...rows[key] })) && applied;
   }
 
   // A row has no host of its own, even if it has such a column.
