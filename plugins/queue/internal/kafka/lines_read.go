@@ -90,6 +90,7 @@ func (l *line) read(s *jsonscan.Scanner, t *jsonscan.Token) error {
 		case "offset":
 			l.offset = string(value)
 		case "time": // not restored, because a probe searches from the time when the message was created
+		case "decoded_key": // the registry step adds it beside the original key
 		default:
 			unknown = fmt.Errorf("unknown member %.40q; use key, headers and value, and put the content in value", name)
 		}

@@ -98,7 +98,7 @@ func TestStalledPartitionLeavesRoomForOthers(t *testing.T) {
 
 func TestSplitRecordsFollowThePortsRules(t *testing.T) {
 	t.Parallel()
-	const content = `{"key":7,"value":{"a": [1.0]},"headers":{"region":"north","message-id":"m","content-type":"text/x","Content-Length":"9",` +
+	const content = `{"key":7,"decoded_key":{"id":8},"value":{"a": [1.0]},"headers":{"region":"north","message-id":"m","content-type":"text/x","Content-Length":"9",` +
 		`"Fairlead-Redelivered":"true","fairlead-id":"x","Nats-Msg-Id":"x","Kafka-Key":"x","Fairlead-Context-fairlead.part":"1","Fairlead-Context-custom.a":"b"}}
 {"tombstone":true}`
 	for name, c := range map[string]struct {

@@ -13,8 +13,12 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// binaryMember is the only member of an object that stands for binary data in a line.
-const binaryMember = "$base64"
+const (
+	// binaryMember is the only member of an object that stands for binary data in a line.
+	binaryMember = "$base64"
+	// decodedKeyMember has a line's decoded key. The original stays, so that a forwarded record keeps its partition.
+	decodedKeyMember = "decoded_key"
+)
 
 // convertLines converts a batch in the queue adapter's format records, where each line is an object
 // such as {"key": "4711", "headers": {}, "value": {"$base64": "..."}}.
@@ -57,9 +61,9 @@ func position(number int, line *jsonvalue.Value) string {
 	return fmt.Sprint("record ", number)
 }
 
-// appendLine keeps all members other than the converted key and value.
+// appendLine keeps all members other than the converted key and value. An encoded key replaces the decoded one.
 func (s *step) appendLine(ctx context.Context, b []byte, c converter, line *jsonvalue.Value) ([]byte, error) {
-	r, err := recordOf(line)
+	r, err := s.recordOf(line)
 	if err == nil {
 		err = c.convert(ctx, &r)
 	}
@@ -67,31 +71,54 @@ func (s *step) appendLine(ctx context.Context, b []byte, c converter, line *json
 		return nil, err
 	}
 	b = append(b, '{')
+	keyMember := "key"
+	if s.settings.Action == decode {
+		keyMember = decodedKeyMember
+	}
+	if r.keySchema != nil {
+		b = append(b, `"`+keyMember+`":`...)
+		b = s.appendContent(b, r.key, r.keySchema.isText())
+		b = append(b, ',')
+	}
 	for i := range line.Items {
 		member := &line.Items[i]
-		if i > 0 {
-			b = append(b, ',')
+		if r.keySchema != nil && (member.Name == keyMember || member.Name == decodedKeyMember) {
+			continue
 		}
 		b, _ = jsonvalue.AppendString(b, member.Name) // it comes from JSON
 		b = append(b, ':')
-		switch {
-		case member.Name == "value" && r.schema != nil:
+		if member.Name == "value" && r.schema != nil {
 			b = s.appendContent(b, r.value, false)
-		case member.Name == "key" && r.keySchema != nil:
-			b = s.appendContent(b, r.key, r.keySchema.isText())
-		default:
+		} else {
 			b = append(b, member.Raw...)
 		}
+		b = append(b, ',')
 	}
-	return append(b, "}\n"...), nil
+	return append(bytes.TrimSuffix(b, []byte(",")), "}\n"...), nil
 }
 
-func recordOf(line *jsonvalue.Value) (r record, err error) {
+// keyIn returns the key to convert, or nil. To encode, a key that a program has set wins over the decoded one.
+func (s *step) keyIn(line *jsonvalue.Value) ([]byte, error) {
+	key, decoded := line.Member("key"), line.Member(decodedKeyMember)
+	isBinary := key.Member(binaryMember) != nil
+	switch {
+	case s.settings.KeySubject == "":
+		return contentOf(key)
+	case isBinary && decoded == nil:
+		return nil, errors.New("it is binary, and the line has no " + decodedKeyMember +
+			"; decode with key: true and keep that member in the mapping, or remove key_subject to leave the key unchanged")
+	case isBinary, key == nil:
+		return contentOf(decoded)
+	}
+	return contentOf(key)
+}
+
+func (s *step) recordOf(line *jsonvalue.Value) (r record, err error) {
 	if line.Kind() != jsonvalue.Object {
 		return r, errors.New(`each line must be an object such as {"key": "4711", "value": {...}}`)
 	}
 	r.hasHeader = func(name string) bool { return line.Member("headers").Member(name) != nil }
-	if r.key, err = contentOf(line.Member("key")); err != nil {
+	if r.key, err = s.keyIn(line); err != nil {
 		return r, inKey(err)
 	}
 	if r.value, err = contentOf(line.Member("value")); err != nil {

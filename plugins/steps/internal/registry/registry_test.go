@@ -90,14 +90,32 @@ func TestKeysAndTombstones(t *testing.T) {
 	}
 }
 
+func inLine(raw string) string { return `{"$base64":"` + toBase64(raw) + `"}` }
+
+var originalKey = `"key":` + inLine(textKey)
+
+func TestAKeyInABatchChangesOnlyOnRequest(t *testing.T) {
+	r := startRegistry(t)
+	tombstone := func(keys string) string { return `{` + keys + `,"tombstone":true}` + "\n" }
+	decoded := tombstone(`"decoded_key":"A7",` + originalKey)
+	wantContent(t, r.open(t, plus(decodingKeys, "format", formatRecords)), tombstone(originalKey), decoded)
+	wantContent(t, r.open(t, plus(encoding, "format", formatRecords)), decoded, decoded)
+
+	encoder := r.open(t, plus(encodingKeys, "format", formatRecords))
+	for _, keys := range []string{`"key":"B8"`, `"decoded_key":"B8"`, `"decoded_key":"A7","key":"B8"`, originalKey + `,"decoded_key":"B8"`} {
+		wantContent(t, encoder, tombstone(keys), tombstone(`"key":`+inLine(prefixed(2, "\x04B8"))))
+	}
+	_, err := run(t, encoder, tombstone(originalKey)) // it must not be encoded twice
+	tooltest.WantFailure(t, err, "key: it is binary, and the line has no decoded_key")
+}
+
 func TestBatchesKeepTheirKeysHeadersAndTombstones(t *testing.T) {
 	r := startRegistry(t)
 	r.add(3, "map", with{"schema": `{"type":"map","values":"string"}`})
 	r.add(4, "json", with{"schemaType": typeJSON, "schema": "{}"})
-	binary := func(raw string) string { return `{"$base64":"` + toBase64(raw) + `"}` }
 	lines := func(key, value string) string {
-		return `{"key":` + key + `,"headers":{"a":["b"]},"offset":17,"value":` + value + "}\n" +
-			`{"key":` + key + `,"tombstone":true,"value":null}` + "\n" + `{"key":null,"value":` + value + "}\n"
+		return `{` + key + `,"headers":{"a":["b"]},"offset":17,"value":` + value + "}\n" +
+			`{` + key + `,"tombstone":true,"value":null}` + "\n" + `{"key":null,"value":` + value + "}\n"
 	}
 	decoder := r.open(t, plus(decodingKeys, "format", formatRecords))
 	for _, c := range []struct{ subject, record, decoded string }{
@@ -106,20 +124,20 @@ func TestBatchesKeepTheirKeysHeadersAndTombstones(t *testing.T) {
 		{"map", prefixed(3, "\x02\x0e$base64\x00\x00"), `"{\"$base64\":\"\"}"`},
 		{"json", prefixed(4, "null"), `"null"`},
 	} {
-		encoded, decoded := lines(binary(textKey), binary(c.record)), lines(`"A7"`, c.decoded)
+		encoded, decoded := lines(originalKey, inLine(c.record)), lines(`"decoded_key":"A7",`+originalKey, c.decoded)
 		if out := wantContent(t, decoder, encoded, decoded); out.Records.In != 3 || out.Records.Out != 3 {
 			t.Errorf("got counts %+v", out.Records)
 		}
 		wantContent(t, r.open(t, plus(plus(encodingKeys, "format", formatRecords), "subject", c.subject)), decoded, encoded)
 	}
-	wantContent(t, decoder, lines("null", binary(prefixed(4, "[\n1]"))), lines("null", "[1]"))
+	wantContent(t, decoder, lines(`"key":null`, inLine(prefixed(4, "[\n1]"))), lines(`"key":null`, "[1]"))
 	for line, want := range map[string]string{
-		`{"offset":19,"value":` + binary(order+"x") + `}`:                     "record 4 (offset 19): schema 1: 1 trailing bytes",
-		`{"headers":{"__value_schema_id":"x"},"value":` + binary(order) + `}`: "in a header",
+		`{"offset":19,"value":` + inLine(order+"x") + `}`:                     "record 4 (offset 19): schema 1: 1 trailing bytes",
+		`{"headers":{"__value_schema_id":"x"},"value":` + inLine(order) + `}`: "in a header",
 		orderJSON: "record 4: value is missing",
 		"[]":      "must be an object",
 	} {
-		_, err := run(t, decoder, lines("null", binary(order))+line)
+		_, err := run(t, decoder, lines(`"key":null`, inLine(order))+line)
 		tooltest.WantFailure(t, err, want)
 	}
 }

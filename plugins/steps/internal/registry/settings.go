@@ -30,7 +30,7 @@ type settings struct {
 	Subject     string  `json:"subject,omitempty" jsonschema:"example=orders-value" jsonschema_description:"For encode: the subject of the value's schema. Required, unless only the key is encoded."`
 	Version     version `json:"version,omitempty" jsonschema_description:"For encode: the version of subject, as a number or latest. Required with url. latest is looked up again every minute."`
 	Message     string  `json:"message,omitempty" jsonschema:"example=shop.Order" jsonschema_description:"For encode with Protobuf: the full name of the value's message type."`
-	Key         bool    `json:"key,omitempty" jsonschema_description:"For decode: also decode the record's key, into the property registry.key. With format: records, it replaces each line's key."`
+	Key         bool    `json:"key,omitempty" jsonschema_description:"For decode: also decode the record's key, into the property registry.key. With format: records, it goes into each line's decoded_key."`
 	KeySubject  string  `json:"key_subject,omitempty" jsonschema:"example=orders-key" jsonschema_description:"For encode: the subject of the key's schema. Default: the key is not changed."`
 	KeyVersion  version `json:"key_version,omitempty" jsonschema_description:"Like version, for key_subject."`
 	KeyMessage  string  `json:"key_message,omitempty" jsonschema_description:"Like message, for key_subject."`
