@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -124,9 +125,9 @@ func describesHop(header string) bool {
 	return strings.HasPrefix(header, headerOwn) || strings.HasPrefix(header, "Nats-") || countsDeliveries(header) || header == "x-stream-offset"
 }
 
-// isReserved reports whether a context property belongs to the runtime or to this adapter.
+// isReserved reports whether a context property belongs to the runtime, this adapter or the registry step.
 func isReserved(property string) bool {
-	return strings.HasPrefix(property, propPrefix) || strings.HasPrefix(property, runtimePrefix)
+	return strings.HasPrefix(property, propPrefix) || strings.HasPrefix(property, runtimePrefix) || itemcontext.IsRegistryResult(property)
 }
 
 // isBrokerHeader reports whether RabbitMQ uses the header to count deliveries or to record

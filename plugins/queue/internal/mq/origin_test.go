@@ -3,6 +3,8 @@ package mq
 import (
 	"maps"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 func TestHeadersCannotSetRuntimePropertiesOrPaths(t *testing.T) {
@@ -14,6 +16,24 @@ func TestHeadersCannotSetRuntimePropertiesOrPaths(t *testing.T) {
 		want := map[string]string{"fairlead.filename": safe, "queue.origin.parent_id": name}
 		if got := decode(m); !maps.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestTheRegistryStepsResultsDoNotTravel(t *testing.T) {
+	for property, travels := range map[string]bool{
+		"registry.key": false, "registry.schema_id": false, "registry.type": false, "registry.other": true,
+	} {
+		header := headerContext + property
+		out, err := encode(&sdk.Message{Context: map[string]string{property: "7"}, Parts: []sdk.MessagePart{{}}}, func(string) bool { return true })
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, sent := out.Headers[header]
+		_, sentInBulk := out.RecordHeader(header)
+		_, restored := decode(&Message{Headers: map[string]any{header: "7"}})[property]
+		if sent != travels || sentInBulk != travels || restored != travels {
+			t.Errorf("%s: sent %v, sent in bulk %v, restored %v; want %v", property, sent, sentInBulk, restored, travels)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/plugins/queue/internal/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -77,7 +78,8 @@ func encodeHeaders(m *sdk.Message, include func(name string) bool) nats.Header {
 
 // decodeHeaders returns the context of a received message. Fairlead-Context- headers are
 // restored to their original properties, and all others become queue.header.NAME. Headers cannot
-// set the queue.* properties that describe this hop, or fairlead.* properties other than the name.
+// set the queue.* properties that describe this hop, the registry step's results, or fairlead.*
+// properties other than the name.
 func decodeHeaders(h nats.Header) map[string]string {
 	context := make(map[string]string, len(h)+2)
 	var forwarded map[string]string
@@ -90,7 +92,7 @@ func decodeHeaders(h nats.Header) map[string]string {
 		name, value := unescape(validUTF8(name)), unescape(validUTF8(strings.Join(h[key], ", ")))
 		switch {
 		case mq.RestoreOrigin(context, name, value):
-		case strings.HasPrefix(name, "fairlead."):
+		case strings.HasPrefix(name, "fairlead."), itemcontext.IsRegistryResult(name):
 		case !strings.HasPrefix(name, "queue."):
 			context[name] = value
 		case isForwarded(name, value):

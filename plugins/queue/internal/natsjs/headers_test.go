@@ -87,6 +87,7 @@ func TestForeignHeadersArePreserved(t *testing.T) {
 		"X-Latin":                            {"Zo\xeb"},
 		"Fairlead-Context-fairlead.id":       {"forged"},
 		"Fairlead-Context-queue.destination": {"forged"},
+		"Fairlead-Context-registry.key":      {"stale"},
 		"Fairlead-Context-custom.x":          {"%zz%4"},
 	})
 	want := map[string]string{

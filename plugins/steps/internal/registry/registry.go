@@ -12,6 +12,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/memory"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/registry/jsonvalue"
@@ -20,9 +21,9 @@ import (
 
 // Properties that the step sets.
 const (
-	idProperty   = "registry.schema_id"
-	typeProperty = "registry.type"
-	keyProperty  = "registry.key"
+	idProperty   = itemcontext.RegistrySchemaID
+	typeProperty = itemcontext.RegistryType
+	keyProperty  = itemcontext.RegistryKey
 )
 
 // Properties of the queue adapter.
