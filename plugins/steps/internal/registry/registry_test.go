@@ -40,7 +40,8 @@ func TestEachTypeOfSchemaHasARoundTrip(t *testing.T) {
 		{"orders-value", "", order, orderJSON, "shop.Order"},
 		{"proto", "B", prefixed(4, "\x00\x0a\x00"), `{"a":{"qty":0}}`, "B"},
 		{"json", "", prefixed(5, `{"a": 1.50}`), `{"a": 1.50}`, ""},
-		{"either", "", prefixed(7, "\x00\x0a"), `{"List":{"o":{"qty":5}}}`, "union"},
+		{"either", "", prefixed(7, "\x00\x0a"), `{"List":{"o":{"qty":5}}}`, "List"},
+		{"either", "", prefixed(7, "\x02\x0a"), `{"shop.Order":{"qty":5}}`, "shop.Order"},
 	} {
 		out := wantContent(t, decoder, c.record, c.text)
 		if out.Context[typeProperty] != c.typeName || out.Context[idProperty] != string('0'+c.record[4]) || out.ContentType != "application/json" {

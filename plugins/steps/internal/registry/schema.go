@@ -122,7 +122,7 @@ func (s *schema) decode(record []byte) (text []byte, typeName string, err error)
 	switch {
 	case s.avro != nil:
 		text, err = s.avro.Decode(record)
-		return text, s.avro.Name(), err
+		return text, s.avro.TypeOf(record), err
 	case s.protobuf != nil:
 		message, record, err := s.protobuf.MessageOf(record)
 		if err != nil {

@@ -31,6 +31,20 @@ func (s *Schema) Decode(record []byte) ([]byte, error) {
 	return d.out, nil
 }
 
+// TypeOf returns the full name of a record, enum or fixed, or else a name such as "string". For a union,
+// it is the name of the branch that the record has, or "" if the record is damaged.
+func (s *Schema) TypeOf(record []byte) string {
+	if s.kind != unionKind {
+		return s.name
+	}
+	d := decoder{in: record}
+	i, err := d.choice("branch", len(s.branches))
+	if err != nil {
+		return ""
+	}
+	return s.branches[i].name
+}
+
 // decoder never allocates by a length that a record states. Its output grows with what it has read.
 type decoder struct {
 	in, out []byte

@@ -84,9 +84,6 @@ func Parse(text string, references ...string) (s *Schema, err error) {
 	return s, nil
 }
 
-// Name returns the full name of a record, enum or fixed, or else a name such as "string" or "union".
-func (s *Schema) Name() string { return s.name }
-
 // IsText reports whether the JSON of every value is a string.
 func (s *Schema) IsText() bool { return s.jsonKind() == jsonvalue.String }
 
