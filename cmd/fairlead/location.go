@@ -175,7 +175,7 @@ func renderStepProblems(p *page, s *api.StepsStatus) {
 		return
 	}
 	if s.Error != "" {
-		p.linef(bad, "the steps cannot be opened on %s: %s", s.Node, s.Error)
+		p.linef(bad, "the steps cannot run on %s: %s", s.Node, s.Error)
 	}
 	for _, w := range s.Warnings {
 		p.linef(warn, "warning: %s", w)

@@ -76,6 +76,9 @@ func (p *plan) wholeRow(m *sdk.Message, content io.Reader) (r row, err error) {
 	if r.body, err = io.ReadAll(content); err != nil || len(p.fields) == 0 {
 		return r, err
 	}
+	if len(r.body) == 0 {
+		return r, contentError{errors.New("the body is empty, so it has no fields to bind; to skip such messages, such as Kafka tombstones, add a filter step")}
+	}
 	err = eachValue(bytes.NewReader(r.body), func(s *jsonscan.Scanner, _ *jsonscan.Token) (err error) {
 		r.fields, err = p.readFields(s)
 		return err

@@ -90,6 +90,7 @@ func TestContentIsBoundOrRejectedWithItsCause(t *testing.T) {
 		{source(settings{"value": nil}), "", "[<nil>]"},
 		{source(settings{}), "", "[<nil>]"},
 		{nil, `<a/>`, "not valid JSON"},
+		{nil, ``, "such as Kafka tombstones"},
 		{nil, `[{"a": 1}]`, "set rows"},
 		{nil, `{"a": 1, "a": 2}`, "appears twice"},
 		{array, ``, "it is empty"},
