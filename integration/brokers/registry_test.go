@@ -131,7 +131,8 @@ func (r *registry) startFlow(t *testing.T, nodes int, deployment string) flow {
 	return deployFlow(t, r.startCluster(t, nodes), r.Properties(), strings.ReplaceAll(deployment, "REGISTRY", connection))
 }
 
-// Each kind of record is decoded and encoded again, as single messages and in bulk.
+// Each kind of record is decoded and encoded again, as single messages and in bulk. A port without
+// key_subject must send the original key.
 func TestRegistryRecordsSuitOtherClients(t *testing.T) {
 	r := startRegistry(t)
 	const payment = `{"id":9223372036854775807,"amount":-12345678901234567890.10,"at":"1969-12-31T23:59:59.999999Z","due":"2027-01-05",` +
@@ -153,16 +154,17 @@ func TestRegistryRecordsSuitOtherClients(t *testing.T) {
 	locations, ports := "\nreceive_locations:", "\nsend_ports:\n  folder: {host: main, adapter: file, endpoint: {FOLDER}}"
 	var want []string
 	for kind, c := range kinds {
-		for _, topic := range []string{kind, kind + "-single", kind + "-bulk"} {
+		for _, topic := range []string{kind, kind + "-single", kind + "-bulk", kind + "-same-key"} {
 			r.CreateTopic(t, topic, 1, nil)
 		}
 		if kind == "java" {
-			r.SendRaw(t, kind, servers.RawKafkaRecord{Value: slices.Concat(prefix, written)})
+			staleKey := []servers.RawKafkaHeader{{Name: "Fairlead-Context-registry.key", Value: []byte(`{"n":1}`)}}
+			r.SendRaw(t, kind, servers.RawKafkaRecord{Value: slices.Concat(prefix, written), Headers: staleKey})
 		} else {
 			r.client(t, "send", kind, kind)
 		}
-		fill := strings.NewReplacer("KIND", kind, "ENCODE", fmt.Sprintf(
-			"action: encode, REGISTRY, subject: %s-value, version: latest, %s key_subject: avro-key, key_version: 1", kind, c.settings))
+		fill := strings.NewReplacer("KIND", kind, "KEY", "key_subject: avro-key, key_version: 1",
+			"ENCODE", fmt.Sprintf("action: encode, REGISTRY, %s subject: %s-value, version: latest", c.settings, kind))
 		locations += fill.Replace(`
   KIND-single:
     host: main
@@ -175,17 +177,22 @@ func TestRegistryRecordsSuitOtherClients(t *testing.T) {
     adapter: queue
     endpoint: {BROKER, topic: KIND, consumer: KIND-bulk, batch: {format: records, wait: 100ms}}
     steps: [{step: registry, with: {action: decode, REGISTRY, key: true, format: records}}, {step: transform, with: {program: .}}]
-    to: [KIND-bulk-out]`)
+    to: [KIND-bulk-out, KIND-same-key-out]`)
 		ports += fill.Replace(`
   KIND-single-out:
     host: main
     adapter: queue
     endpoint: {BROKER, topic: KIND-single}
-    steps: [{step: registry, with: {ENCODE}}]
+    steps: [{step: registry, with: {ENCODE, KEY}}]
   KIND-bulk-out:
     host: main
     adapter: queue
     endpoint: {BROKER, topic: KIND-bulk, split: {format: records}}
+    steps: [{step: registry, with: {ENCODE, KEY, format: records}}]
+  KIND-same-key-out:
+    host: main
+    adapter: queue
+    endpoint: {BROKER, topic: KIND-same-key, split: {format: records}}
     steps: [{step: registry, with: {ENCODE, format: records}}]`)
 		want = append(want, c.json)
 	}
@@ -199,13 +206,17 @@ func TestRegistryRecordsSuitOtherClients(t *testing.T) {
 		return nil
 	})
 	for kind := range kinds {
-		for _, topic := range []string{kind + "-single", kind + "-bulk"} {
+		for _, topic := range []string{kind + "-single", kind + "-bulk", kind + "-same-key"} {
 			if kind != "java" {
 				r.client(t, "expect", kind, topic)
 				continue
 			}
 			await.Until(t, topic+" has a record", func() bool { return len(r.ReadRaw(t, topic)) > 0 })
-			record, hasPrefix := bytes.CutPrefix(r.ReadRaw(t, topic)[0].Value, prefix)
+			sent := r.ReadRaw(t, topic)[0]
+			if len(sent.Key) > 0 {
+				t.Errorf("%s has the key %q, but the record had none", topic, sent.Key)
+			}
+			record, hasPrefix := bytes.CutPrefix(sent.Value, prefix)
 			if got, want := java.Describe(t, record), java.Describe(t, written); got != want || !hasPrefix {
 				t.Errorf("Java reads %s from %s, want %s", got, topic, want)
 			}
