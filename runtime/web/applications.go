@@ -66,6 +66,7 @@ func (r *request) filterStatus() {
 	s := *r.status
 	s.Hosts = only(s.Hosts, func(h api.HostStatus) bool { return r.shows(h.Name) })
 	s.ReceiveLocations = only(s.ReceiveLocations, func(l api.LocationStatus) bool { return r.shows(l.Name) })
+	s.FormerSources = only(s.FormerSources, func(f api.FormerSource) bool { return r.shows(f.Location) })
 	s.SendPorts = only(s.SendPorts, func(p api.PortStatus) bool { return r.shows(p.Name) })
 	s.Attention = only(s.Attention, func(a api.Attention) bool { return alerts.Affects(a, r.application()) })
 	r.status = &s
