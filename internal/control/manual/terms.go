@@ -26,7 +26,7 @@ var (
 		"password": "secret", "credentials": "secret", "duplicate": "twice guarantee", "lose": "guarantee", "lost": "guarantee",
 		"big": "largest limit", "maximum": "limit", "biggest": "largest", "fast": "performance throughput", "slow": "performance",
 		"undo": "roll rollback", "revert": "roll rollback", "config": "deployment", "stuck": "suspended troubleshoot", "why": "troubleshoot",
-		"break": "alert fail", "notify": "alert notification", "prod": "production", "staging": "production",
+		"break": "alert fail", "notify": "alert notification", "job": "schedule", "night": "schedule", "prod": "production", "staging": "production",
 		"replay": "resend", "reprocess": "resend resume", "pause": "stop", "disable": "stop", "docker": "container", "ssl": "tls",
 		"sso": "openid", "user": "access", "permission": "access role", "cron": "schedule", "database": "sql", "mapping": "transform",
 	}
