@@ -158,7 +158,9 @@ func (s *sharing) finish(g *group) {
 	each := max(work/time.Duration(s.finished-g.finishedBefore), sharedTarget/sharedInputs)
 	s.size = max(int(sharedTarget/each), s.size/2) // one slow call may be chance
 	s.running--
-	if s.forming != nil {
+	// While every processor has a call, the next group can grow. Otherwise each call that ends would
+	// start a group of the one message that has arrived since the last.
+	if s.forming != nil && s.running < processors {
 		s.startLocked()
 	}
 }
