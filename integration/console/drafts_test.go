@@ -19,7 +19,8 @@ func TestDraftsAreNotLost(t *testing.T) {
 	n.mustDeploy(routed(n, "", ""))
 	u.signIn(n, "admin")
 	for _, step := range []func(user, *node){
-		sharesTheDraftBetweenTabs, mergesNewRoutes, asksBeforeDroppingAComment, noticesALostReply, removesUnusedPasswords,
+		sharesTheDraftBetweenTabs, mergesNewRoutes, asksBeforeDroppingAComment, noticesALostReply,
+		encryptsTheDraft, removesUnusedPasswords,
 	} {
 		step(u, n)
 	}
@@ -154,6 +155,19 @@ func noticesALostReply(u user, n *node) {
 	u.doesNotSee("is not deployed", "Draft of default")
 }
 
+func encryptsTheDraft(u user, n *node) {
+	u.startRoute(n, "encrypted")
+	u.saveToDraft()
+	if kept := u.Run("JSON.stringify(localStorage)").(string); strings.Contains(kept, "old-pass") {
+		u.t.Errorf("the browser has stored a password in clear: %s", kept)
+	}
+
+	n.Run("cluster", "rotate-keys")
+	u.Open(n.url + "/edit")
+	u.wasAsked("the cluster's keys have changed")
+	u.doesNotSee("route encrypted", "Draft of default")
+}
+
 func removesUnusedPasswords(u user, n *node) {
 	awaitSecret := func(want bool) {
 		u.t.Helper()
@@ -183,7 +197,7 @@ func removesUnusedPasswords(u user, n *node) {
 	u.Run(signOut)
 	u.sees("Enter a token")
 	awaitSecret(false)
-	if kept := u.Run("JSON.stringify(localStorage)").(string); strings.Contains(kept, "old-pass") {
+	if kept := u.Run("JSON.stringify(localStorage)").(string); strings.Contains(kept, "fairlead-draft") {
 		u.t.Errorf("the browser has kept %s", kept)
 	}
 }

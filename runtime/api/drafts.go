@@ -22,6 +22,12 @@ type DraftEditor interface {
 // ConsoleRestricter is a [Backend] whose settings can forbid deploying from the web console.
 type ConsoleRestricter interface{ ConsoleReadOnly() bool }
 
+// DraftKeySource is a [Backend] that provides the keys with which browsers encrypt their drafts.
+type DraftKeySource interface {
+	// DraftKey returns a user's AES key, which is the same on every node.
+	DraftKey(user string) []byte
+}
+
 var draftRoutes = []*route{editDraft, testDraft}
 
 var editDraft = newRoute(routes.Route{

@@ -3,6 +3,8 @@ package node
 import (
 	"bytes"
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -24,6 +26,13 @@ var (
 
 // ConsoleReadOnly implements api.ConsoleRestricter.
 func (b *backend) ConsoleReadOnly() bool { return b.node.settings.Current().Console.ReadOnly }
+
+// DraftKey implements api.DraftKeySource. Unlike a secret, the gossip key is available on a witness too.
+func (b *backend) DraftKey(user string) []byte {
+	mac := hmac.New(sha256.New, b.GossipKey())
+	mac.Write([]byte("console drafts of " + user))
+	return mac.Sum(nil)
+}
 
 // WatchedDeployment returns the file that this node deploys automatically, or "".
 func (b *backend) WatchedDeployment() string { return b.node.cfg.File.Deploy }

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"net/http"
 	"sync"
@@ -33,6 +34,14 @@ func (editorView) APIPaths() (string, error) {
 
 // fileWatcher is a backend that may deploy a file automatically.
 type fileWatcher interface{ WatchedDeployment() string }
+
+func draftKey(b Backend, who *api.Principal) string {
+	keys, ok := b.(api.DraftKeySource)
+	if !ok || who == nil {
+		return ""
+	}
+	return base64.StdEncoding.EncodeToString(keys.DraftKey(who.Name))
+}
 
 var editedNouns = map[string]string{"locations": "receive location", "ports": "send port", "routes": "route", "hosts": "host"}
 

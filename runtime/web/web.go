@@ -151,6 +151,8 @@ type view struct {
 	// Who is the authenticated user, or nil.
 	Who *api.Principal
 	May permissions
+	// DraftKey encrypts the user's drafts in the browser. It is in base64.
+	DraftKey string
 	// CanSignIn is true if an issuer is configured and the user is not signed in.
 	CanSignIn bool
 	// Address is the path and query of this page, to which a sign-in returns.
@@ -176,6 +178,7 @@ func (p *pages) serve(w http.ResponseWriter, httpRequest *http.Request, page pag
 	v := view{Status: r.status, Who: api.PrincipalFrom(r.Context()), May: r.may, Navigation: navigation(r, page.section), zone: r.zone}
 	v.Address = httpRequest.URL.RequestURI()
 	v.Sort = r.query.Get("sort")
+	v.DraftKey = draftKey(p.backend, v.Who)
 	v.CanSignIn = p.provider != nil && v.Who == nil
 	if v.Application = r.application(); slices.Contains(filteredPages, r.URL.Path) {
 		v.Applications = r.applicationChoices()

@@ -1,8 +1,9 @@
 // The draft: a copy of the deployment file that collects edits until they are deployed together.
 // The browser's tabs share it, and the node stores nothing of it.
 import { call, report } from "./api.js";
-import { readDraft, removeSecrets, writeDraft } from "./drafts.js";
+import { decryptDraft, deleteDraft, encryptDraft, readDraft, removeSecrets, writeDraft } from "./drafts.js";
 import { apiPath, application } from "./editor-dom.js";
+import { fromBase64 } from "./encoding.js";
 
 const isDefault = application === "default";
 
@@ -40,16 +41,26 @@ addEventListener("pagehide", () => removeSecrets(unsavedSecrets.splice(0)));
 export const isEdited = () => draft.steps?.length !== 0;
 export const isChangedElsewhere = () => readDraft(application) !== stored;
 
-function read() {
+const unedited = () => ({ base: deployed.version, name: deployed.name, source: deployed.source, steps: [], secrets: [] });
+
+async function read() {
   stored = readDraft(application);
-  draft = JSON.parse(stored) ?? { base: deployed.version, name: deployed.name, source: deployed.source, steps: [], secrets: [] };
+  draft = stored === null ? unedited() : await decryptDraft(stored);
+  if (draft) return;
+  if (!confirm(`Your draft of ${application} cannot be opened, because the cluster's keys have changed. Discard it?`)) {
+    throw new Error("Your draft was encrypted before the cluster's keys changed. Reload this page to discard it.");
+  }
+  await discard();
 }
 
-function store(changed) {
+async function store(changed) {
+  const next = { ...draft, ...changed, secrets: [...draft.secrets, ...unsavedSecrets] };
+  const text = await encryptDraft(next);
   if (isChangedElsewhere()) throw new Error("Another tab has changed the draft, so nothing was saved. Copy your input, and reload this page.");
-  writeDraft(application, JSON.stringify({ ...draft, ...changed, secrets: [...draft.secrets, ...unsavedSecrets] }));
+  writeDraft(application, text);
   unsavedSecrets = [];
-  read();
+  stored = text;
+  draft = next;
 }
 
 const emptySource = isDefault ? "" : `application: ${application}\n`;
@@ -82,7 +93,7 @@ export async function load() {
     return emptyFile(0);
   });
   deployed.name = deployed.name.replace(editMark, "");
-  read();
+  await read();
   const version = await versionOfDraft();
   if (version) await discard(draft.source);
   return version;
@@ -132,12 +143,12 @@ export async function save(file, changes, before) {
       throw failure;
     }
   }
-  store({ name: file.name, source: file.source, steps: step && draft.steps ? [...draft.steps, step] : null });
+  await store({ name: file.name, source: file.source, steps: step && draft.steps ? [...draft.steps, step] : null });
 }
 
 // saveFiles replaces files of steps. Such an edit cannot be repeated on a newer version.
-export function saveFiles(files) {
-  if (Object.keys(files).length > 0) store({ files: { ...draft.files, ...files }, steps: null });
+export async function saveFiles(files) {
+  if (Object.keys(files).length > 0) await store({ files: { ...draft.files, ...files }, steps: null });
 }
 
 // locate returns the path that an entry has in other content. A route has no key, so it is found by
@@ -171,7 +182,7 @@ async function repeat(steps, original, onto, author, remedy) {
 export async function rebase() {
   const base = draft.base > 0 && (await json(apiPath("getDeploymentFile", draft.base)).catch(() => null)); // the history is limited
   const file = await repeat(draft.steps, base?.source ?? "", deployed, `Version ${deployed.version}`, "Download your draft, discard it, and edit again.");
-  store({ base: deployed.version, name: file.name, source: file.source, sent: false });
+  await store({ base: deployed.version, name: file.name, source: file.source, sent: false });
 }
 
 // storeSecret stores a value and returns a reference to it. The name is always new, because changing
@@ -191,14 +202,13 @@ export async function storeSecret(label, value) {
 // It leaves a draft that another tab has changed since.
 export async function discard(source = "") {
   if (isChangedElsewhere()) return;
-  const unused = draft.secrets.filter((name) => !source.includes(name));
-  writeDraft(application, null);
-  read();
-  await removeSecrets(unused);
+  stored = null;
+  draft = unedited();
+  await deleteDraft(application, source);
 }
 
 export async function deploy() {
-  store({ sent: true });
+  await store({ sent: true });
   const reply = await submit({ ...draft, name: editMark + draft.name }, false);
   await discard(draft.source);
   return reply;
@@ -214,7 +224,7 @@ export function downloadAs(path, content, type) {
 export function download(file) {
   downloadAs(file.name.includes(" + ") ? "deployment.yaml" : file.name, file.source, "application/yaml");
   const paths = Object.keys(draft.files ?? {});
-  for (const path of paths) downloadAs(path, Uint8Array.from(atob(draft.files[path]), (c) => c.charCodeAt(0)), "application/octet-stream");
+  for (const path of paths) downloadAs(path, fromBase64(draft.files[path]), "application/octet-stream");
   if (paths.length > 0) report(`The draft also changes ${paths.join(", ")}. Allow multiple downloads if your browser asks.`);
 }
 

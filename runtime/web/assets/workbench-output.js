@@ -1,7 +1,7 @@
 // Shows the messages at one point of a run.
 import { button, element, plural } from "./editor-dom.js";
 import { showViewer } from "./viewer.js";
-import { fromBase64 } from "./workbench-sample.js";
+import { fromBase64 } from "./encoding.js";
 
 // Less than the viewer's own first excerpt, because several viewers are drawn after every edit.
 const firstBytes = 2 << 10;

@@ -1,22 +1,9 @@
 // The workbench's editors for content and properties. The API carries content in base64.
 import { report } from "./api.js";
 import { element } from "./editor-dom.js";
-import { editable } from "./encoding.js";
+import { editable, fromBase64, toBase64 } from "./encoding.js";
 
 export const maxBytes = Number(document.querySelector("#editor").dataset.limit);
-
-export function fromBase64(encoded = "") {
-  const text = atob(encoded);
-  const bytes = new Uint8Array(text.length);
-  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
-  return bytes;
-}
-
-export function toBase64(bytes) {
-  let text = "";
-  for (let i = 0; i < bytes.length; i += 8192) text += String.fromCharCode.apply(null, bytes.subarray(i, i + 8192));
-  return btoa(text);
-}
 
 // edited starts a run after a change that was not typed.
 export const edited = (node) => node.dispatchEvent(new Event("input", { bubbles: true }));

@@ -2,7 +2,8 @@
 import { report } from "./api.js";
 import { button, element } from "./editor-dom.js";
 import { outputView } from "./workbench-output.js";
-import { codeArea, contentEditor, edited, maxBytes, toBase64 } from "./workbench-sample.js";
+import { toBase64 } from "./encoding.js";
+import { codeArea, contentEditor, edited, maxBytes } from "./workbench-sample.js";
 
 const readOnly = document.querySelector("#editor").dataset.mode === "nowhere";
 const newStep = "step: transform\nwith:\n  program: |\n    .\n";

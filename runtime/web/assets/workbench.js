@@ -3,8 +3,9 @@
 import { call, prose, report } from "./api.js";
 import { apiPath, application, banner, element, leave, plural, show, task, workspace } from "./editor-dom.js";
 import { deployed, downloadAs, draft, edit, isEdited, load, save, saveFiles } from "./editor-draft.js";
+import { fromBase64 } from "./encoding.js";
 import { responsesView } from "./workbench-responses.js";
-import { fromBase64, propertiesEditor, sampleEditor } from "./workbench-sample.js";
+import { propertiesEditor, sampleEditor } from "./workbench-sample.js";
 import { isSend, stageView } from "./workbench-stage.js";
 
 const typingPause = 10;
@@ -235,7 +236,7 @@ async function saveToDraft() {
   const all = changes();
   const [before, after] = await Promise.all([edit(draft), edit(draft, all)]);
   await save(after, all, before.content);
-  saveFiles(editedFiles());
+  await saveFiles(editedFiles());
   leave("/edit" + (sample.message ? "?message=" + encodeURIComponent(sample.message) : ""));
 }
 

@@ -29,6 +29,7 @@ type Source interface {
 	api.DeliveryCoverageReporter
 	api.DeliveryExporter
 	api.DeploymentStore
+	api.DraftKeySource
 	api.Eraser
 	api.MessageExporter
 	api.MuteLister
@@ -67,6 +68,9 @@ func (*Filter) IsolatesApplications() {}
 
 // ConsoleReadOnly implements api.ConsoleRestricter.
 func (f *Filter) ConsoleReadOnly() bool { return f.source.ConsoleReadOnly() }
+
+// DraftKey implements api.DraftKeySource.
+func (f *Filter) DraftKey(user string) []byte { return f.source.DraftKey(user) }
 
 func visible(ctx context.Context) api.ApplicationSet { return api.ApplicationsWith(ctx, appname.View) }
 
