@@ -157,7 +157,7 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 		if client, err = p.SASL(ctx, mechanism); err != nil {
 			return err
 		}
-		err = se.client.Authenticate(client)
+		err = se.client.Authenticate(nonEmptySASL{client})
 	case caps.Has(imap.CapLoginDisabled):
 		return errors.New("the server does not accept passwords without TLS; set tls")
 	default:
@@ -166,12 +166,25 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 	if isServerReply(err) && !isTemporary(err) && !isOverload(err) && !hasCode(err, imap.ResponseCodeServerBug) {
 		p.TokenRefused()
 		settings := "user and password"
-		if strings.Contains(p.User, `\`) && p.Auth != authUser && !p.UsesToken() {
+		if strings.Contains(p.User, `\`) && p.Auth != authUser {
 			settings += "; for a shared mailbox on Exchange Server, set auth: user"
 		}
-		return mail.LoginError(mail.MarkRefusal(err), settings)
+		return p.LoginError(mail.MarkRefusal(err), settings)
 	}
 	return err
+}
+
+// nonEmptySASL replaces the empty response with which XOAUTH2 confirms a rejection. The library would
+// send it as "=", and the server would report invalid base64 instead of the rejected token.
+type nonEmptySASL struct{ sasl.Client }
+
+// Next implements [sasl.Client].
+func (c nonEmptySASL) Next(challenge []byte) ([]byte, error) {
+	response, err := c.Client.Next(challenge)
+	if len(response) == 0 {
+		response = []byte{1} // as in OAUTHBEARER
+	}
+	return response, err
 }
 
 // selectFirst selects the first mailbox. Some servers refuse that until the client has sent ID

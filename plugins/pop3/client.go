@@ -244,7 +244,7 @@ func (c *client) login(ctx context.Context) error {
 		return err
 	}
 	c.props.TokenRefused()
-	return mail.LoginError(mail.MarkRefusal(err), "user, password and auth")
+	return c.props.LoginError(mail.MarkRefusal(err), "user, password and auth")
 }
 
 func (c *client) authenticate(ctx context.Context) error {

@@ -127,7 +127,7 @@ func (se *session) login(ctx context.Context, p sendProperties, _ *tls.Config) e
 			err = mail.MarkRefusal(err)
 		}
 		p.TokenRefused()
-		return mail.LoginError(err, "user, password and auth")
+		return se.server.LoginError(err, "user, password and auth")
 	}
 	return nil
 }

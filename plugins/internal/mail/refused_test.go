@@ -8,7 +8,7 @@ import (
 
 func TestLoginErrorNamesTheProperty(t *testing.T) {
 	for reply, want := range map[string]string{"no valid SSL certificate": "check client_certificate", "login failed": "check user"} {
-		if err := LoginError(errors.New(reply), "user"); !strings.Contains(err.Error(), want) {
+		if err := (Server{}).LoginError(errors.New(reply), "user"); !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
