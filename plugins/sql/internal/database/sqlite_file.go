@@ -10,8 +10,13 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/ncruces/go-sqlite3"
 	sqlitedriver "github.com/ncruces/go-sqlite3/driver"
 )
+
+// sqliteMemory lets a connection load SQLite's largest value, which has 1 GB. The library panics if it
+// runs out of memory, and its default of 256 MiB is too little to refuse an oversized row.
+const sqliteMemory = 2 << 30
 
 var errReplaced = errors.New("the database file was replaced or deleted while in use")
 
@@ -41,7 +46,7 @@ func (f *fileConnector) Connect(ctx context.Context) (driver.Conn, error) {
 			return nil, fmt.Errorf("the database file was replaced, but %s belongs to the previous file and would corrupt it; move the -wal and -shm files away", c.logPath)
 		}
 	}
-	conn, err := f.Connector.Connect(ctx)
+	conn, err := f.Connector.Connect(sqlite3.WithMaxMemory(ctx, sqliteMemory))
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package database_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -33,4 +34,19 @@ func TestSQLiteCommitSurvivesAPowerCut(t *testing.T) {
 			t.Errorf("the last row is gone: %v", err)
 		}
 	})
+}
+
+func TestLargeSQLiteValueIsRefusedWithoutAPanic(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "shop.db")
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	db, err := database.Open(t.Context(), sqltest.Decode[database.Connection](t, map[string]any{"driver": "sqlite", "database": path}), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	if _, err := db.Read(t.Context(), db, "SELECT zeroblob(257 << 20)", nil, 256<<20); !errors.Is(err, database.ErrTooLarge) {
+		t.Errorf("got %v, want %v", err, database.ErrTooLarge)
+	}
 }
