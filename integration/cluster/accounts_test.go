@@ -153,6 +153,17 @@ func TestSuspendedMessageFollowsARenameAndANewPassword(t *testing.T) {
 	p.wantReceived("new")
 }
 
+func TestRemovingATwinIsNotCalledARename(t *testing.T) {
+	t.Parallel()
+	p := newProvider(t)
+	p.deployPorts("acme=acme", "initech=acme")
+	p.awaitRefusal()
+	want := "send port acme is removed; initech has the same destination, and takes over its 1 waiting message"
+	if got := p.preview("initech=acme"); got != want {
+		t.Errorf("the preview is %q, want %q", got, want)
+	}
+}
+
 func TestDeliveryToARemovedAccountDoesNotCountForAnother(t *testing.T) {
 	t.Parallel()
 	p := newProvider(t, "acme")

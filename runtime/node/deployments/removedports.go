@@ -126,10 +126,14 @@ func (r portRemovals) effects(before *config.Deployment, records map[string]stri
 		if _, deployed := r.after.SendPorts[name]; deployed {
 			continue
 		}
-		switch next := r.now[name]; {
+		next := r.now[name]
+		_, existed := before.SendPorts[next]
+		switch {
+		case existed && kept[name] > 0:
+			add("send port %s is removed; %s has the same destination, and takes over its %s", name, next, messages(kept[name]))
 		case kept[name] > 0:
 			add("send port %s is renamed to %s and keeps its %s", name, next, messages(kept[name]))
-		case next != "" && before.BatchPortOf(name, false) == "":
+		case !existed && next != "" && before.BatchPortOf(name, false) == "":
 			add("send port %s is renamed to %s", name, next)
 		}
 		if n := rerouted[name]; n > 0 {
