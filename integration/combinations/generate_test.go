@@ -284,6 +284,7 @@ func (g *generator) addPort(f *flow, direct bool) string {
 	g.portSettings(f, p)
 	switch adapter {
 	case "sql":
+		g.maybe(50, p, "endpoint.share_transactions", true)
 	case "http", "mllp":
 		g.networkPortProperties(p)
 	case "smtp":
