@@ -99,6 +99,10 @@ func TestSearchAnswersCommonQuestions(t *testing.T) {
 		"route by a field in the XML":          "how-to/routing",
 		"what is the maximum file size":        "reference/limits",
 		"read an Office 365 mailbox":           "recipes/microsoft-365-mail",
+		"quick start":                          "tutorial",
+		"add another server":                   "how-to/cluster",
+		"service window on a receive location": "how-to/schedules",
+		"where are the logs":                   "how-to/monitoring",
 		"what is a host instance from BizTalk": "glossary",
 	} {
 		var found []string
@@ -107,6 +111,15 @@ func TestSearchAnswersCommonQuestions(t *testing.T) {
 		}
 		if !slices.Contains(found, topic) {
 			t.Errorf("%q finds %v, want %s", question, found, topic)
+		}
+	}
+}
+
+func TestKeywordsBelongToSections(t *testing.T) {
+	m := load(t)
+	for target := range readKeywords() {
+		if !m.Has(target) {
+			t.Errorf("keywords.txt names %s, which the manual lacks", target)
 		}
 	}
 }

@@ -49,6 +49,7 @@ type entry struct {
 func newIndex(pages []*Page) *index {
 	x := &index{pages: pages}
 	known := stemmer{}
+	keywords := readKeywords()
 	for number, page := range pages {
 		var whole bag
 		title := known.stems(page.Title)
@@ -57,14 +58,17 @@ func newIndex(pages []*Page) *index {
 			s := &page.sections[i]
 			var own bag
 			own.add(title, titleWeight)
-			add := func(text string, weight float64) {
-				stems := known.stems(text)
+			add := func(stems []string, weight float64) {
 				own.add(stems, weight)
 				whole.add(stems, weight)
 			}
-			add(s.heading, headingWeight)
-			add(s.code, codeWeight)
-			add(strings.Join(s.lines, "\n"), 1)
+			for _, phrase := range append([]string{s.heading}, keywords[page.target(s)]...) {
+				stems := known.stems(phrase)
+				add(stems, headingWeight)
+				add(pairs(stems), headingWeight)
+			}
+			add(known.stems(s.code), codeWeight)
+			add(known.stems(strings.Join(s.lines, "\n")), 1)
 			x.bySection.add(own)
 			x.entries = append(x.entries, entry{number, s})
 		}
@@ -89,9 +93,8 @@ func (m *Manual) Search(query string) []Result {
 		}
 		listed[e.page] = true
 		page := x.pages[e.page]
-		r := Result{Target: page.Topic, Title: page.Title, Excerpt: x.excerpt(e.section, terms, known)}
+		r := Result{Target: page.target(e.section), Title: page.Title, Excerpt: x.excerpt(e.section, terms, known)}
 		if e.section.level > 1 {
-			r.Target += "#" + e.section.anchor
 			r.Heading = e.section.heading
 		}
 		results = append(results, r)
@@ -108,6 +111,14 @@ func (x *index) scores(terms map[string]float64) map[int]float64 {
 		scores[i] = (own + ofPages[page]) * x.pages[page].weight()
 	}
 	return scores
+}
+
+// target returns the topic, with the section's anchor unless it is the introduction.
+func (p *Page) target(s *section) string {
+	if s.level == 1 {
+		return p.Topic
+	}
+	return p.Topic + "#" + s.anchor
 }
 
 func (p *Page) weight() float64 {

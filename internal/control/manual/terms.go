@@ -1,6 +1,7 @@
 package manual
 
 import (
+	_ "embed"
 	"slices"
 	"strings"
 	"unicode"
@@ -11,7 +12,7 @@ import (
 const (
 	maxQueryWords = 32
 	// A word of the question counts as 1.
-	fillerWeight, synonymWeight = 0.2, 0.6
+	fillerWeight, synonymWeight, pairWeight = 0.2, 0.6, 0.7
 )
 
 var (
@@ -20,17 +21,26 @@ var (
 	// fillers are common in questions and rare in the manual, so they would outweigh the subject.
 	fillers = strings.Fields("get go goes happen happens put want need make find see way best possible support " +
 		"everything something anything someone somebody tell know set setup use using work works could would really")
-	// synonyms has the manual's words for those that users bring.
+	// synonyms has the manual's words for those that users bring to many pages. See also keywords.txt.
 	synonyms = map[string]string{
-		"server": "node", "machine": "node", "computer": "node", "crash": "failover fail", "dies": "failover fail", "down": "failover outage",
-		"password": "secret", "credentials": "secret", "duplicate": "twice guarantee", "lose": "guarantee", "lost": "guarantee",
-		"big": "largest limit", "maximum": "limit", "biggest": "largest", "fast": "performance throughput", "slow": "performance",
-		"undo": "roll rollback", "revert": "roll rollback", "config": "deployment", "stuck": "suspended troubleshoot", "why": "troubleshoot",
-		"break": "alert fail", "notify": "alert notification", "job": "schedule", "night": "schedule", "prod": "production", "staging": "production",
-		"replay": "resend", "reprocess": "resend resume", "pause": "stop", "disable": "stop", "docker": "container", "ssl": "tls",
-		"sso": "openid", "user": "access", "permission": "access role", "cron": "schedule", "database": "sql", "mapping": "transform",
+		"server": "node", "machine": "node", "computer": "node", "password": "secret", "credential": "secret",
+		"config": "deployment", "pause": "stop", "disable": "stop", "ssl": "tls", "database": "sql",
 	}
 )
+
+//go:embed keywords.txt
+var keywordsText string
+
+// readKeywords returns the phrases of keywords.txt by their page or section.
+func readKeywords() map[string][]string {
+	all := map[string][]string{}
+	for line := range strings.Lines(keywordsText) {
+		if target, phrases, ok := strings.Cut(line, ": "); ok {
+			all[target] = strings.Split(phrases, ",")
+		}
+	}
+	return all
+}
 
 // stemmer remembers the stems of words, because a few thousand make up the whole manual.
 type stemmer map[string]string
@@ -55,6 +65,15 @@ func (s stemmer) stems(text string) []string {
 	return stems
 }
 
+// pairs returns each two adjacent stems as one, so that "service window" differs from "Windows service".
+func pairs(stems []string) []string {
+	var all []string
+	for i := 1; i < len(stems); i++ {
+		all = append(all, stems[i-1]+" "+stems[i])
+	}
+	return all
+}
+
 // terms returns the stems to search for, with their weights.
 func (s stemmer) terms(question string) map[string]float64 {
 	terms := map[string]float64{}
@@ -64,13 +83,17 @@ func (s stemmer) terms(question string) map[string]float64 {
 		}
 	}
 	all := words(question)
-	for _, word := range all[:min(len(all), maxQueryWords)] {
+	all = all[:min(len(all), maxQueryWords)]
+	for _, pair := range pairs(s.stems(strings.Join(all, " "))) {
+		terms[pair] = pairWeight
+	}
+	for _, word := range all {
 		if slices.Contains(fillers, word) {
 			add(word, fillerWeight)
 		} else {
 			add(word, 1)
 		}
-		add(synonyms[word]+" "+synonyms[strings.TrimSuffix(word, "s")], synonymWeight)
+		add(synonyms[strings.TrimSuffix(word, "s")], synonymWeight)
 	}
 	return terms
 }
