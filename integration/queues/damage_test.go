@@ -21,6 +21,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/queue/natsstore"
 	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
@@ -80,10 +81,12 @@ func TestPositionDamagedAfterACrashIsReported(t *testing.T) {
 	t.Parallel()
 	s := newDamageSite(t, 3)
 	victim := s.Nodes[2]
-	s.Stop(t, victim)
-	files := filesByKind(t, victim)
-	s.must(os.Remove(files[".snap-staging/seal"]))
-	s.damage(files["$G/streams/orders/obs/test/o.dat"], "", func(data []byte, _ int) []byte {
+	await.Until(t, "the position is on disk", func() bool {
+		c, err := natsstore.Dir(queueDir(victim)).Consumer("orders", testReader)
+		return err == nil && c.Delivered == uint64(s.read) && len(c.Pending) == 0
+	})
+	s.must(victim.Kill()) // a clean stop would leave a snapshot, which repairs the position
+	s.damage(filesByKind(t, victim)["$G/streams/orders/obs/test/o.dat"], "", func(data []byte, _ int) []byte {
 		const lastDelivered = 5 // offset
 		data[lastDelivered] ^= 4
 		return data
