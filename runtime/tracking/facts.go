@@ -51,6 +51,8 @@ type Decision struct {
 	Parts   int `json:"parts,omitempty"`
 	Counted int `json:"counted,omitempty"`
 	Left    int `json:"left,omitempty"`
+	// Untried is the number of parts that have not been started yet.
+	Untried int `json:"untried,omitempty"`
 	// Batches has the batches that the counted parts were added to, by port.
 	Batches map[string][]string `json:"batches,omitempty"`
 }
@@ -84,7 +86,7 @@ func (f *Facts) encode() []byte {
 		brief.Confirms = f.Confirms
 	}
 	if d := f.Decision; d != nil {
-		brief.Decision = &Decision{End: d.End, Incomplete: d.Incomplete, Parts: d.Parts}
+		brief.Decision = &Decision{End: d.End, Incomplete: d.Incomplete, Parts: d.Parts, Untried: d.Untried}
 	}
 	if data, _ = json.Marshal(brief); len(data) > maxFacts {
 		return nil

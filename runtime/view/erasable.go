@@ -77,7 +77,9 @@ func (v *View) selectFromCopies(ctx context.Context, f api.MessageFilter, s *era
 	if err != nil {
 		return err
 	}
-	for i, m := range v.items().messagesOf(ctx, &f, page.Records) {
+	items := v.items()
+	inLedger := items.find(page.Records)
+	for i, m := range items.messagesWith(ctx, &f, page.Records, inLedger) {
 		r := &page.Records[i]
 		matches, err := whole.matches(m, r)
 		if matches {
@@ -85,6 +87,9 @@ func (v *View) selectFromCopies(ctx context.Context, f api.MessageFilter, s *era
 		}
 		if err != nil {
 			return err
+		}
+		if _, known := inLedger[m.ID]; known && m.State == api.MessageInFlight {
+			continue // its parts are still being recorded
 		}
 		if inScope, _ := scope.matches(m, r); inScope && hasStep(r, tracking.Unexamined) { // only a condition can fail
 			s.Doubt(&m)

@@ -27,6 +27,29 @@ func TestFindingsAreNoPartOfTheMessage(t *testing.T) {
 	}
 }
 
+func TestPartsThatTheHistoryMayLackAreNoticed(t *testing.T) {
+	step := func(kind string) tracking.Entry { return tracking.Entry{Kind: kind} }
+	received, again, suspended := step(tracking.Received), step(tracking.TakenAgain), step(tracking.Suspended)
+	pass := func(untried int) tracking.Entry {
+		return tracking.Entry{Kind: tracking.Finished, Facts: tracking.Facts{Decision: &tracking.Decision{Parts: 9, Untried: untried}}}
+	}
+	for name, c := range map[string]struct {
+		steps    []tracking.Entry
+		complete bool
+	}{
+		"one pass":               {[]tracking.Entry{received, pass(0), step(tracking.Settled)}, true},
+		"resumed":                {[]tracking.Entry{received, pass(4), suspended, again, received, pass(0)}, true},
+		"crashed and repeated":   {[]tracking.Entry{received, again, received, pass(0)}, false},
+		"crashed and settled":    {[]tracking.Entry{received, step(tracking.Settled)}, false},
+		"begun on another node":  {[]tracking.Entry{again, received, pass(0)}, false},
+		"discarded with untried": {[]tracking.Entry{received, pass(4), suspended, step(tracking.Discarded)}, false},
+	} {
+		if got := hasAllParts(&tracking.Record{Steps: c.steps}); got != c.complete {
+			t.Errorf("%s: got %t, want %t", name, got, c.complete)
+		}
+	}
+}
+
 func TestSearchFindsWhatTheHistoryLacks(t *testing.T) {
 	store, err := tracking.Open(tracking.Config{Dir: t.TempDir()})
 	if err != nil {
@@ -45,7 +68,7 @@ func TestSearchFindsWhatTheHistoryLacks(t *testing.T) {
 		"in history":     {examined("zebra"), []string{tracking.Received}},
 		"failed":         {&Findings{}, []string{tracking.Received, tracking.Suspended}},
 		"failed part":    {&Findings{}, []string{tracking.Received, tracking.Split}},
-		"split":          {&Findings{PartsExamined: true}, []string{tracking.Received, tracking.Split}},
+		"split":          {&Findings{PartsExamined: true}, []string{tracking.Received, tracking.Split, tracking.Suspended}},
 		"split and lost": {&Findings{PartsExamined: true}, nil},
 		"old":            {nil, []string{tracking.Received, tracking.Processed}},
 		"old and lost":   {nil, nil},

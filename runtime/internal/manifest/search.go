@@ -124,15 +124,36 @@ func (s Searcher) historyOf(ctx context.Context, copies []storedCopy) (map[strin
 	return byID, err
 }
 
-// isExamined reports whether a search can tell if it concerns the copy. The history of a split message's
-// parts lasts at least as long as its own.
+// isExamined reports whether a search can tell if it concerns the copy.
 func (c storedCopy) isExamined(history *tracking.Record) bool {
 	has := func(kind string) bool {
 		return slices.ContainsFunc(history.Steps, func(e tracking.Entry) bool { return e.Kind == kind && e.Port == "" })
 	}
 	if c.found != nil {
-		return c.found.Examined || c.found.PartsExamined && has(tracking.Received)
+		return c.found.Examined || c.found.PartsExamined && hasAllParts(history)
 	}
 	passedSteps := len(history.Ports) > 0 && !has(tracking.Failed)
 	return passedSteps || has(tracking.Split) || has(tracking.Processed)
+}
+
+// hasAllParts reports whether every part of a split message is in the history. Parts are recorded before the
+// end of their pass, so a pass without an end may have lost some in a crash.
+func hasAllParts(history *tracking.Record) bool {
+	ended := false
+	untried := 0
+	for _, e := range history.Steps {
+		switch {
+		case e.Kind == tracking.TakenAgain && !ended:
+			return false
+		case e.Kind == tracking.Received:
+			ended = false
+			untried = 0
+		case e.Kind == tracking.Finished && e.Decision != nil && e.Decision.End == "":
+			ended = true
+			untried = e.Decision.Untried
+		case e.Kind == tracking.Suspended:
+			ended = true
+		}
+	}
+	return ended && untried == 0
 }

@@ -123,6 +123,7 @@ func (p *processing) run(ctx context.Context, m *Message, steps ports.Pipeline, 
 	rec.recordCounts("", result)
 	if result.Split {
 		rec.found.PartsExamined = !result.Unexamined
+		rec.found.Examined = rec.found.PartsExamined && result.Count == 0
 		if p.cfg.ArchiveAll {
 			rec.found.PartsWithOutputs = result.Count
 		}

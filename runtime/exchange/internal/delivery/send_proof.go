@@ -251,7 +251,8 @@ func (rec *recorder) recordTally(t *partTally, before, after *pb.Parts) {
 	if before.GetSerial() > 1 { // a correction's first pass also accounts for the parts that it skips
 		d.Counted = max(d.Counted-before.Finished(), 0)
 	}
-	if d.Counted > 0 || d.Ports != nil {
+	d.Untried = d.Parts - int(after.GetNext())
+	if d.Counted > 0 || d.Ports != nil || d.Untried > 0 {
 		rec.recordDecision(Event{Kind: tracking.Finished, Text: fmt.Sprintf("%d of %d parts", after.Finished(), d.Parts)}, d)
 	}
 }
