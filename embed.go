@@ -9,8 +9,10 @@ import "embed"
 //go:embed docs/recipes configs/recipes
 var Recipes embed.FS
 
-// Manual has every page and picture of the manual, under its path in the repository.
+// Manual has the manual's pages, its pictures and the examples that it links to, under their paths in the repository.
 //
 //go:embed *.md docs plugins/*/README.md plugins/steps/docs sdk/python/README.md
-//go:embed configs/recipes/README.md configs/recipes/*/README.md
+//go:embed LICENSE configs/*.yaml configs/grafana configs/prometheus configs/recipes configs/systemd
+//go:embed packaging/*.yaml packaging/ansible/fairlead.yml packaging/ansible/node.yaml.j2 packaging/helm/fairlead/values.yaml
+//go:embed sdk/python/examples/*.py sdk/python/examples/*.yaml
 var Manual embed.FS

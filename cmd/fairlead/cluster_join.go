@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"strings"
@@ -125,6 +126,8 @@ func (p *nodeSetup) requestAdmission(ctx context.Context, address string, token 
 	switch {
 	case errors.Is(err, authority.ErrForeign):
 		return nil, nil, fmt.Errorf("%w: check the address against the output of `fairlead cluster token create`", err)
+	case errors.As(err, new(tls.RecordHeaderError)):
+		return nil, nil, fmt.Errorf("%s is not a node's cluster port; use the address that `fairlead cluster token create` prints, not the console's", address)
 	case err != nil && strings.Contains(err.Error(), "no application protocol"):
 		return nil, nil, fmt.Errorf("the node at %s does not accept join tokens: its cluster was not created with `fairlead cluster init`", address)
 	case err != nil:

@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -364,6 +365,8 @@ func TestJoinRejectsBadTokens(t *testing.T) {
 	for end := time.Now().Add(time.Second); !time.Now().After(end); { // tokens expire by the wall clock
 		time.Sleep(10 * time.Millisecond)
 	}
+	console := httptest.NewServer(http.NotFoundHandler())
+	defer console.Close()
 	for what, tt := range map[string]struct {
 		address, token, want string
 		code                 int
@@ -372,6 +375,7 @@ func TestJoinRejectsBadTokens(t *testing.T) {
 		"foreign":     {expired[1], foreign[2], "does not belong to the cluster that issued the token", 1},
 		"cut off":     {expired[1], expired[2][:len(expired[2])-3], "copy all of it", 2},
 		"not a token": {expired[1], "hunter2", "not a join token", 2},
+		"console":     {console.Listener.Addr().String(), expired[2], "is not a node's cluster port", 1},
 		"unreachable": {nobody, expired[2], "connect to " + nobody, 1},
 	} {
 		r := b.setUp("node-b", "join", tt.address, tt.token)

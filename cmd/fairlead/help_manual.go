@@ -17,20 +17,18 @@ func newHelpCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "help [COMMAND | TOPIC | WORDS]",
 		Short: "Show the help of a command, or read and search the manual",
-		Long: `Show the help of a command, or print a page of the manual. Other words are searched for in the
-manual. The topic "index" lists its pages. The web console has the same manual.`,
+		Long: `Show the help of a command, or print a page, section or linked example of the manual. Other words
+are searched for. The topic "index" lists its pages. The web console has the same manual.`,
 		Example: `  fairlead help message resume
   fairlead help tutorial
-  fairlead help adapters/sftp
+  fairlead help adapters/sftp#connecting
+  fairlead help configs/prometheus/alerts.yml
   fairlead help largest file size
   fairlead help --site ./manual`,
 		ValidArgsFunction: completeHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if site != "" && len(args) > 0 {
 				return &usageError{fmt.Errorf("--site writes the whole manual; remove %q", args[0])}
-			}
-			if target, rest, _ := cmd.Root().Find(args); site == "" && len(rest) == 0 {
-				return showCommandHelp(target)
 			}
 			m, err := manual.Load()
 			if err != nil {
@@ -39,6 +37,9 @@ manual. The topic "index" lists its pages. The web console has the same manual.`
 			if site != "" {
 				return m.WriteSite(site)
 			}
+			if target, rest, _ := cmd.Root().Find(args); len(rest) == 0 {
+				return showCommandHelp(target, m.Find(target.Name()))
+			}
 			return c.showTopic(m, strings.Join(args, " "))
 		},
 	}
@@ -46,17 +47,27 @@ manual. The topic "index" lists its pages. The web console has the same manual.`
 	return cmd
 }
 
-func showCommandHelp(cmd *cobra.Command) error {
+// showCommandHelp also lists the pages that have the command's name, which the command would otherwise hide.
+func showCommandHelp(cmd *cobra.Command, pages []*manual.Page) error {
 	cmd.InitDefaultHelpFlag()
 	cmd.InitDefaultVersionFlag()
-	return cmd.Help()
+	err := cmd.Help()
+	for _, p := range pages {
+		fmt.Fprintf(cmd.OutOrStdout(), "\nSee also: fairlead help %s (%s)\n", p.Topic, p.Title)
+	}
+	return err
 }
 
-// showTopic prints the page that words name, or else the pages that they may mean.
+// showTopic prints the page, section or example that words name, or else the pages that they may mean.
 func (c *cli) showTopic(m *manual.Manual, words string) error {
+	if example := m.Example(words); example != nil {
+		_, err := c.env.out.Write(example)
+		return err
+	}
 	pages := m.Find(words)
 	if len(pages) == 1 {
-		_, err := fmt.Fprint(c.env.out, pages[0].Markdown)
+		_, anchor, _ := strings.Cut(words, "#")
+		_, err := fmt.Fprint(c.env.out, pages[0].Markdown(anchor))
 		return err
 	}
 	var list strings.Builder
@@ -66,8 +77,7 @@ func (c *cli) showTopic(m *manual.Manual, words string) error {
 	if len(pages) == 0 {
 		results := m.Search(words)
 		for _, r := range results[:min(len(results), maxSuggestions)] {
-			topic, _, _ := strings.Cut(r.Target, "#")
-			fmt.Fprintf(&list, "\n  fairlead help %-32s %s\n", topic, strings.TrimSuffix(r.Title+": "+r.Heading, ": "))
+			fmt.Fprintf(&list, "\n  fairlead help %-32s  %s\n", r.Target, strings.TrimSuffix(r.Title+": "+r.Heading, ": "))
 			fmt.Fprintln(&list, hangingIndent("      ", r.Excerpt, 100))
 		}
 	}

@@ -15,6 +15,8 @@ func TestHelpShowsCommandsPagesAndSuggestions(t *testing.T) {
 	fairlead(t, "help", "docs/reference/connections.md").expect(t, exitOK, "## Proxy")
 	fairlead(t, "help", "messages").expect(t, exitOK, "fairlead help how-to/messages ", "fairlead help reference/messages ")
 	fairlead(t, "help", "fixed", "width", "file").expect(t, exitOK, "fairlead help steps/flat-files ")
+	fairlead(t, "help", "backup").expect(t, exitOK, "Usage:", "See also: fairlead help how-to/backup")
+	fairlead(t, "help", "configs/prometheus/alerts.yml").expect(t, exitOK, "alert: Fairlead")
 	fairlead(t, "help", "xyzzy").expect(t, exitInvalid, "fairlead help index")
 }
 

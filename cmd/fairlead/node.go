@@ -166,7 +166,7 @@ func renderNodeReply(p *page, r *api.NodeReply) {
 		p.linef(warn, "%s", warning)
 	}
 	if r.State == "removed" {
-		p.linef(plain, "Its replicas of previously removed nodes' message history, if any, are no longer available.")
+		p.linef(plain, "If it held the last copy of the message history of a node that was removed earlier, that history is gone.")
 	}
 }
 

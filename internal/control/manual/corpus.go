@@ -4,10 +4,16 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/lib/spelling"
 )
 
 // The parameters of BM25.
 const saturation, lengthEffect = 1.2, 0.6
+
+// Shorter words are too often one letter away from an unrelated one, and longer ones are not words.
+const minCorrected, maxCorrected = 6, 24
 
 // corpus ranks numbered texts with BM25.
 type corpus struct {
@@ -62,6 +68,22 @@ func (c *corpus) scores(terms map[string]float64) map[int]float64 {
 		}
 	}
 	return scores
+}
+
+// correct adds the likely spellings of the terms that no text has.
+func (c *corpus) correct(terms map[string]float64) map[string]float64 {
+	corrected := maps.Clone(terms)
+	for term, weight := range terms {
+		if c.postings[term] != nil || len(term) < minCorrected || len(term) > maxCorrected || strings.Contains(term, " ") {
+			continue
+		}
+		for stem := range c.postings {
+			if stem[0] == term[0] && spelling.Distance(term, stem) == 1 {
+				corrected[stem] = max(corrected[stem], weight)
+			}
+		}
+	}
+	return corrected
 }
 
 func (c *corpus) rarity(stem string) float64 {

@@ -25,18 +25,18 @@ type Manual struct {
 	// pages has each page by its topic, and places the place of each Markdown file by its path.
 	pages  map[string]*Page
 	places map[string]place
-	index  func() *index
-	layout *template.Template
+	// examples has the content of the other files that pages link to, by their path.
+	examples map[string][]byte
+	index    func() *index
+	layout   *template.Template
 }
 
 // Page is one topic. An adapter's page consists of its guide and the reference of its properties.
 type Page struct {
 	// Topic is the page's name in commands and addresses, such as how-to/tables.
 	Topic, Title string
-	// Markdown has topics as the targets of its links.
-	Markdown string
-	html     string
-	sections []section
+	html         string
+	sections     []section
 }
 
 // section is a heading and the text up to the next one.
@@ -46,6 +46,8 @@ type section struct {
 	// lines has the text of each paragraph and table row, and code that of all code blocks.
 	lines []string
 	code  string
+	// markdown has topics as the targets of its links.
+	markdown string
 }
 
 // place says where the content of a Markdown file is.
@@ -67,7 +69,7 @@ func (p place) anchor(inFile string) string {
 var Load = sync.OnceValues(func() (*Manual, error) { return parse(fairlead.Manual) })
 
 func parse(files fs.FS) (*Manual, error) {
-	m := &Manual{files: files, pages: map[string]*Page{}, places: map[string]place{}}
+	m := &Manual{files: files, pages: map[string]*Page{}, places: map[string]place{}, examples: map[string][]byte{}}
 	m.index = sync.OnceValue(func() *index { return newIndex(m.Pages()) })
 	var err error
 	if m.layout, err = template.New("layout").Funcs(template.FuncMap{"href": Href}).Parse(layoutText); err != nil {
@@ -125,6 +127,22 @@ func (m *Manual) Find(name string) []*Page {
 		return []*Page{page}
 	}
 	return slices.DeleteFunc(m.Pages(), func(p *Page) bool { return !strings.EqualFold(path.Base(p.Topic), name) })
+}
+
+// Example returns a file that a page links to, by its path in the repository, or nil.
+func (m *Manual) Example(name string) []byte { return m.examples[name] }
+
+// Markdown returns the section with an anchor, and its subsections. For any other anchor, it returns the page.
+func (p *Page) Markdown(anchor string) string {
+	first := max(0, slices.IndexFunc(p.sections, func(s section) bool { return s.anchor == anchor }))
+	var text strings.Builder
+	for i, s := range p.sections[first:] {
+		if i > 0 && s.level <= p.sections[first].level {
+			break
+		}
+		text.WriteString(s.markdown)
+	}
+	return text.String()
 }
 
 // Has reports whether a page exists, with the anchor if the target has one, as in reference/alerts#no-quorum.

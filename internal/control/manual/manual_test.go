@@ -40,6 +40,9 @@ func TestEveryLinkOfTheSiteLeadsSomewhere(t *testing.T) {
 			if file, ok := strings.CutPrefix(match[1], repository); ok && strings.HasPrefix(file, "docs/") && path.Ext(file) == "" {
 				t.Errorf("%s links to the folder %s, which the manual cannot show", from, file)
 			}
+			if file, ok := strings.CutPrefix(match[1], repository); ok && strings.HasPrefix(file, "configs/") && path.Ext(file) != "" {
+				t.Errorf("%s links to the example %s, which the program does not carry", from, file)
+			}
 			if strings.Contains(match[1], ":") {
 				continue
 			}
@@ -62,11 +65,18 @@ func TestAnAdapterHasOnePage(t *testing.T) {
 			t.Fatalf("%s finds %d pages", name, len(pages))
 		}
 	}
-	text := m.Find("imap")[0].Markdown
+	text := m.Find("imap")[0].Markdown("")
 	for _, want := range []string{"\n## Shared mailboxes", "\n### Receive location", "| `search_days` |", "](adapters/imap#properties)", "](adapters/pop3#context)"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q", want)
 		}
+	}
+}
+
+func TestASectionIncludesOnlyItsSubsections(t *testing.T) {
+	text := load(t).Find("troubleshooting")[0].Markdown("nothing-arrives")
+	if !strings.HasPrefix(text, "## Nothing arrives\n") || !strings.Contains(text, "\n### ") || strings.Contains(text, "\n## ") {
+		t.Errorf("the section is %q", text)
 	}
 }
 
@@ -102,6 +112,7 @@ func TestSearchAnswersCommonQuestions(t *testing.T) {
 		"quick start":                          "tutorial",
 		"add another server":                   "how-to/cluster",
 		"service window on a receive location": "how-to/schedules",
+		"pasword":                              "how-to/secrets",
 		"where are the logs":                   "how-to/monitoring",
 		"what is a host instance from BizTalk": "glossary",
 	} {
@@ -133,7 +144,7 @@ func TestAQueryStaysText(t *testing.T) {
 }
 
 func TestOnlyTheSitesFilesAreServed(t *testing.T) {
-	for _, name := range []string{"missing.html", "concepts", "images/missing.png", "images/../README.md", "images/"} {
+	for _, name := range []string{"missing.html", "files/go.mod", "files/", "images/missing.png", "images/../README.md", "images/"} {
 		w := httptest.NewRecorder()
 		if err := load(t).Serve(w, httptest.NewRequest("GET", "/", nil), name); !errors.Is(err, fs.ErrNotExist) || w.Body.Len() > 0 {
 			t.Errorf("%s: got %v", name, err)

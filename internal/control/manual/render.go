@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/yuin/goldmark/v2/ast"
@@ -22,6 +23,8 @@ const (
 	repository = "https://github.com/fairlead-io/fairlead/blob/main/"
 	// imageFolder has the pictures, below docs in the repository.
 	imageFolder = "images/"
+	// exampleFolder has the other files that pages link to, under their paths in the repository.
+	exampleFolder = "files/"
 	// lineBreak is the only HTML that a page may contain, because a table's cell has no other way.
 	lineBreak = "<br>"
 )
@@ -44,6 +47,8 @@ type document struct {
 	source []byte
 	// topics has pairs of a link as it is written, and as a terminal shows it.
 	topics []string
+	// starts has the offset of each heading.
+	starts []int
 }
 
 // add appends a Markdown file to its page.
@@ -74,9 +79,19 @@ func (m *Manual) add(file string) error {
 		return err
 	}
 	d.page.html += rendered.String()
-	d.page.Markdown += strings.NewReplacer(d.topics...).Replace(string(d.source))
 	d.page.Title = d.page.sections[0].heading
+	d.storeMarkdown()
 	return nil
+}
+
+// storeMarkdown gives each of the file's sections its source.
+func (d *document) storeMarkdown() {
+	relink := strings.NewReplacer(d.topics...)
+	sections := d.page.sections[len(d.page.sections)-len(d.starts):]
+	bounds := slices.Concat([]int{0}, d.starts[1:], []int{len(d.source)})
+	for i := range sections {
+		sections[i].markdown = relink.Replace(string(d.source[bounds[i]:bounds[i+1]]))
+	}
 }
 
 // asAppendix replaces the introduction of a generated reference, and lowers its headings.
@@ -122,6 +137,7 @@ func (d *document) addSection(h *ast.Heading) {
 	for n := 1; d.page.hasAnchor(anchor); n++ {
 		anchor = fmt.Sprintf("%s-%d", base, n)
 	}
+	d.starts = append(d.starts, h.Pos())
 	h.SetAttribute("id", text.NewMultiLineValue(anchor, text.IdentityDecoder))
 	d.page.sections = append(d.page.sections, section{anchor: anchor, heading: heading, level: h.Level})
 }
@@ -167,6 +183,10 @@ func (d *document) relink(destination text.SingleLineValue) text.SingleLineValue
 		href = d.page.root() + Href(shown)
 	} else if image, ok := strings.CutPrefix(file, "docs/"+imageFolder); ok {
 		href = d.page.root() + imageFolder + image
+	} else if content, err := fs.ReadFile(d.manual.files, file); err == nil {
+		d.manual.examples[file] = content
+		href = d.page.root() + exampleFolder + file
+		shown = file
 	}
 	d.topics = append(d.topics, "]("+written+")", "]("+shown+")")
 	return text.NewSingleLineValue(href, text.IdentityDecoder)

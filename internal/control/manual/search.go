@@ -81,7 +81,7 @@ func newIndex(pages []*Page) *index {
 func (m *Manual) Search(query string) []Result {
 	x := m.index()
 	known := stemmer{}
-	terms := known.terms(query)
+	terms := x.byPage.correct(known.terms(query))
 	scores := x.scores(terms)
 	bestFirst := func(a, b int) int { return cmp.Or(cmp.Compare(scores[b], scores[a]), cmp.Compare(a, b)) }
 	var results []Result
@@ -93,7 +93,7 @@ func (m *Manual) Search(query string) []Result {
 		}
 		listed[e.page] = true
 		page := x.pages[e.page]
-		r := Result{Target: page.target(e.section), Title: page.Title, Excerpt: x.excerpt(e.section, terms, known)}
+		r := Result{Target: page.target(e.section), Title: page.Title, Excerpt: x.excerpt(x.firstWithText(i), terms, known)}
 		if e.section.level > 1 {
 			r.Heading = e.section.heading
 		}
@@ -127,6 +127,14 @@ func (p *Page) weight() float64 {
 		return backgroundWeight
 	}
 	return 1
+}
+
+// firstWithText skips a heading that only introduces subsections or an example.
+func (x *index) firstWithText(i int) *section {
+	for len(x.entries[i].section.lines) == 0 && i+1 < len(x.entries) && x.entries[i+1].page == x.entries[i].page {
+		i++
+	}
+	return x.entries[i].section
 }
 
 // excerpt returns the start of the line that has the rarest of the terms.

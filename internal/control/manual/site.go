@@ -70,9 +70,11 @@ func (m *Manual) render(v view) ([]byte, error) {
 
 // file returns a file of the site. The error is fs.ErrNotExist if there is none.
 func (m *Manual) file(name string, served bool) ([]byte, error) {
-	topic, isHTML := strings.CutSuffix(name, ".html")
-	switch page := m.pages[topic]; {
-	case isHTML && page != nil:
+	example, isExample := strings.CutPrefix(name, exampleFolder)
+	switch page := m.pages[strings.TrimSuffix(name, ".html")]; {
+	case isExample && m.examples[example] != nil:
+		return m.examples[example], nil
+	case page != nil:
 		v := page.view()
 		v.Served = served
 		return m.render(v)
@@ -98,6 +100,9 @@ func (m *Manual) Serve(w http.ResponseWriter, r *http.Request, name string) erro
 	if err != nil {
 		return err
 	}
+	if strings.HasPrefix(name, exampleFolder) {
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	}
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(content))
 	return nil
 }
@@ -111,6 +116,9 @@ func (m *Manual) WriteSite(dir string) error {
 	names := []string{styleFile}
 	for _, image := range images {
 		names = append(names, imageFolder+image.Name())
+	}
+	for example := range m.examples {
+		names = append(names, exampleFolder+example)
 	}
 	for topic := range m.pages {
 		names = append(names, Href(topic))
