@@ -106,3 +106,30 @@ func TestMDNsThatExceedTheCheckpointAreReported(t *testing.T) {
 		t.Errorf("kept %d MDNs in %d bytes, with the alert %q", kept, len(data), a.text())
 	}
 }
+
+func TestPendingMDNSkipsASourceThatHasClosed(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		c, a := &flakyClient{}, newAlerts(slog.New(slog.DiscardHandler))
+		c.up.Store(true)
+		store := newMDNStore(func(context.Context, []byte) error { return nil }, a)
+		open := func() (*source, *poster) {
+			p := newPoster(c, store, a, func(*outgoingMDN) {})
+			return &source{alerts: a, store: store, partners: map[string]*partner{"acme": {poster: p}}}, p
+		}
+		second, closed := open()
+		third, running := open()
+		second.successor.Store(third)
+		closed.close()
+		second.resume(t.Context(), []*outgoingMDN{{Partner: "acme"}})
+		time.Sleep(time.Minute)
+		if c.posts.Load() != 1 {
+			t.Errorf("got %d posts, want 1", c.posts.Load())
+		}
+
+		running.close()
+		second.resume(t.Context(), []*outgoingMDN{{Partner: "acme"}})
+		if saved := newMDNStore(nil, a).restore(store.encode()); len(saved) != 1 || a.text() != "" {
+			t.Errorf("%d MDNs are saved for the next start, with the alert %q", len(saved), a.text())
+		}
+	})
+}

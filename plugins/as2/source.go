@@ -133,12 +133,31 @@ func (s *source) Run(ctx context.Context, deliver sdk.Deliver) error {
 // resume posts the MDNs that an earlier source has left.
 func (s *source) resume(ctx context.Context, mdns []*outgoingMDN) {
 	for _, m := range mdns {
-		if p := s.partners[m.Partner]; p == nil || p.poster == nil || !p.poster.enqueue(m, func() {}) {
-			m.abandon(s.alerts, errors.New("a deployment removed the partner or its mdn_url"))
+		if err := s.adopt(m); err != nil {
+			m.abandon(s.alerts, err)
 			s.store.remove(m)
 		}
 	}
 	s.store.save(ctx)
+}
+
+// adopt has the newest source post an MDN. After two quick deployments, s may have closed before its predecessor.
+func (s *source) adopt(m *outgoingMDN) error {
+	if next := s.successor.Load(); next != nil {
+		return next.adopt(m)
+	}
+	switch p := s.partners[m.Partner]; {
+	case p == nil || p.poster == nil:
+		return errors.New("a deployment removed the partner or its mdn_url")
+	case p.poster.enqueue(m, func() {}):
+	case p.poster.running.Err() == nil:
+		return fmt.Errorf("the partner has %d other pending MDNs", maxPendingMDNs)
+	case s.successor.Load() != nil: // s has just been replaced
+		return s.adopt(m)
+	default:
+		s.store.add(m) // for the location's next start
+	}
+	return nil
 }
 
 // Examine implements [sdk.Examiner].
