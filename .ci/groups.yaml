@@ -185,6 +185,8 @@ long:
       - integration/compat TestAdapterKeys
       - integration/compat TestAPICheckCoversOnlyImportablePackages
       - integration/bench TestEveryFeatureHasABenchmark
+      - integration/combinations TestEveryDeploymentKeyIsGeneratedOrExcluded
+      - integration/combinations TestEveryEndpointKeyIsGeneratedOrExcluded
       - integration/upgrade TestStoredDataOfEveryReleaseOpensIntact
       - integration/regression TestMainDeliversWhatTheReleaseDid
       - integration/regression TestEveryExampleRunsOrSaysWhyNot
