@@ -189,7 +189,10 @@ func (e *estate) Overview(_ context.Context, f apitypes.OverviewFilter) (*apityp
 	o := &apitypes.Overview{Start: t.Start, StepMS: t.StepMS, LatencyMS: 41}
 	for _, p := range t.Points {
 		o.Points = append(o.Points, apitypes.OverviewPoint{Received: p.Messages, Delivered: p.Messages - p.Failures, Failures: p.Failures, Waiting: p.Messages / 600})
-		o.Total = apitypes.OverviewPoint{Delivered: o.Total.Delivered + p.Messages - p.Failures, Waiting: max(o.Total.Waiting, p.Messages/600)}
+		o.Total.Received += p.Messages
+		o.Total.Delivered += p.Messages - p.Failures
+		o.Total.Failures += p.Failures
+		o.Total.Waiting = max(o.Total.Waiting, p.Messages/600)
 	}
 	return o, nil
 }
