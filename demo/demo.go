@@ -157,7 +157,7 @@ func newStage(o Options, dir string) (s *stage, err error) {
 	if s.out, err = newCollector(s.nats.URL()); err != nil {
 		return nil, err
 	}
-	s.cluster, err = cluster.Start(cluster.Config{Binary: o.Binary, Adapters: o.Adapters, Dir: dir, Nodes: o.Nodes, OpenConsole: true})
+	s.cluster, err = cluster.Start(cluster.Config{Binary: o.Binary, Adapters: o.Adapters, Dir: dir, Nodes: o.Nodes, OpenConsole: true, OwnKey: true})
 	return s, err
 }
 

@@ -33,6 +33,8 @@ type Config struct {
 	Profile string
 	// TLS generates a CA and node certificates, and enables TLS. Non-loopback addresses require it.
 	TLS bool
+	// OwnKey generates a gossip key, as TLS does. Otherwise the nodes need the key in the user's home directory.
+	OwnKey bool
 	// Addresses holds one IP address per node; all nodes then use the same ports. By default,
 	// all nodes use loopback with free ports.
 	Addresses []string
@@ -101,6 +103,8 @@ func Start(cfg Config) (*Cluster, error) {
 		if ca, err = certificates.New(nil, nil); err != nil {
 			return nil, fmt.Errorf("create the CA: %w", err)
 		}
+	}
+	if cfg.TLS || cfg.OwnKey {
 		if err := cfg.writeGossipKey(); err != nil {
 			return nil, fmt.Errorf("create the gossip key: %w", err)
 		}
@@ -188,11 +192,13 @@ cluster:
 `, n.Name, filepath.Join(n.Dir, "data"), n.cfg.Adapters,
 		at(n.address, port), at(n.address, port+1), at(n.address, port+2), n.socket, access, n.cfg.Nodes,
 		strings.Join(join, ", "), n.cfg.Profile)
+	if n.cfg.TLS || n.cfg.OwnKey {
+		file += "  gossip_key: ${file:" + n.cfg.gossipKeyFile() + "}\n"
+	}
 	if ca != nil {
 		if err := issue(ca, n.Dir, n.Name, n.address); err != nil {
 			return err
 		}
-		file += "  gossip_key: ${file:" + n.cfg.gossipKeyFile() + "}\n"
 		file += "tls: {ca: ca.pem, cert: cert.pem, key: key.pem}\n"
 	} else if n.cfg.Insecure {
 		file += "tls: {insecure: true}\n"
