@@ -141,6 +141,7 @@ type folder struct {
 	dir, staging string
 	text         string
 	server       *ftpd.Server // set for a destination on the FTP server
+	archive      string       // if set, take moves files there
 }
 
 func (w *world) folder(t testing.TB, name string) *folder {

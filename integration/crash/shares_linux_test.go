@@ -13,9 +13,10 @@ import (
 )
 
 // The node restarts on the other of two clients, which like a successor has other caches.
+// The consumer moves its files: with if_exists: rename, deleting them can cause a reported duplicate.
 func TestNodeCrashAtAnyStepDeliversOnceOnShares(t *testing.T) {
 	guest.RunEach(t, func(t *testing.T, s *guest.Share) {
-		s.Mkdir(t, "in", "out", "staging")
+		s.Mkdir(t, "in", "out", "staging", "archive")
 		partner, clients := s.Client(t, "partner"), []*guest.Client{s.Client(t, "a"), s.Client(t, "b")}
 		node := configureVictims(t, 1, "file")[0]
 		node.useLongLease()
@@ -29,7 +30,7 @@ func TestNodeCrashAtAnyStepDeliversOnceOnShares(t *testing.T) {
 		c := &campaign{
 			t: t, node: node, rng: rand.New(rand.NewPCG(1, 2)), sizes: sizes,
 			from: &folder{dir: partner.Path("in"), staging: partner.Path("staging")},
-			to:   &folder{dir: partner.Path("out")},
+			to:   &folder{dir: partner.Path("out"), archive: partner.Path("archive")},
 		}
 		c.crashWithEagerConsumer(append([]exchange.Failpoint{exchange.AtStored, exchange.AtStaged}, exchange.Failpoints...)...)
 	})

@@ -18,7 +18,9 @@ func (f *folder) take(t testing.TB, pattern string) (hashes []string) {
 	names, _ := filepath.Glob(filepath.Join(f.dir, pattern))
 	for _, name := range names {
 		content, err := os.ReadFile(name)
-		if err == nil {
+		if err == nil && f.archive != "" {
+			err = os.Rename(name, filepath.Join(f.archive, filepath.Base(name)))
+		} else if err == nil {
 			err = os.Remove(name)
 		}
 		if err != nil {
