@@ -1,7 +1,6 @@
 package intake
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -102,7 +101,7 @@ func (o *overtaken) mark(key string) {
 	}
 	context := map[string]string{itemcontext.Overtaken: "true"}
 	maps.Copy(context, f.GetContext())
-	suspend := o.fates.resuspension(f, cmp.Or(f.Suspension(), items.MissingReason(f)))
+	suspend := o.fates.resuspension(f, items.OvertakenReason(f))
 	suspend.Context = context
 	suspend.Outstanding = f.IsOutstanding()
 	o.marking[key] = true

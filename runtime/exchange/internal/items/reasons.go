@@ -1,6 +1,7 @@
 package items
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
@@ -24,6 +25,16 @@ func MissingReason(f *pb.Fate) reasons.Reason {
 	text := reasons.StrandedPrefix + f.GetKeptOn() + ": delivery resumes automatically when that node owns the location again; " +
 		"if its data directory was lost or restored from a backup, check the destinations, discard the message, and submit the content again"
 	return reasons.Reason{Code: reasons.Stranded, Subject: f.GetKeptOn(), Text: text}
+}
+
+// OvertakenReason returns the suspension reason for a version that a newer one has passed.
+func OvertakenReason(f *pb.Fate) reasons.Reason {
+	why := cmp.Or(f.Suspension(), MissingReason(f))
+	if why.Code == reasons.Stranded {
+		why.Text = reasons.StrandedPrefix + why.Subject + ": a newer version has overtaken it, so it does not resume automatically; " +
+			"check whether the destinations have it, and discard it unless they still need it"
+	}
+	return why
 }
 
 // AwaitsContent reports whether an item is suspended only because its content was unavailable.
