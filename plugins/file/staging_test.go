@@ -46,3 +46,27 @@ func TestInterruptedRenameByLinkIsNeverInferredToBeADelivery(t *testing.T) {
 		}
 	}
 }
+
+func TestAbortReportsAFileThatWasAlreadyLinked(t *testing.T) {
+	for linked, want := range map[bool]sdk.Arrival{false: sdk.Unknown, true: sdk.Arrived} {
+		dir := t.TempDir()
+		k := newSink(t, dir, map[string]any{"name": "order.xml", "if_exists": "rename"}).(sdk.StagingSink)
+		m := message(newID(t), "", "order")
+		receipt, err := k.Stage(t.Context(), m)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all := names(t, dir)
+		staged := filepath.Join(dir, all[slices.IndexFunc(all, func(name string) bool { return files.IsAttemptOf(name, m.ID) })])
+		err = os.Rename(staged, files.LinkingName(staged))
+		if err == nil && linked {
+			err = os.Link(files.LinkingName(staged), filepath.Join(t.TempDir(), "taken.xml"))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := k.Abort(t.Context(), receipt); got != want || err != nil || len(names(t, dir)) > 0 {
+			t.Errorf("linked %t: got %v, %v, want %v; left %q", linked, got, err, want, names(t, dir))
+		}
+	}
+}

@@ -302,7 +302,7 @@ func (k *sink) abort(ctx context.Context, s *staged) (sdk.Arrival, error) {
 	if err := sdk.CheckLease(ctx); err != nil {
 		return sdk.Unknown, err
 	}
-	if found == foundMarker || found == foundReplaced {
+	if found == foundMarker || found == foundReplaced || found == foundLinking && k.isLinked(ctx, s) {
 		if err := k.completeRename(ctx, s, found); err != nil {
 			return sdk.Unknown, err
 		}
@@ -325,6 +325,12 @@ func (k *sink) abort(ctx context.Context, s *staged) (sdk.Arrival, error) {
 		return sdk.Unknown, nil
 	}
 	return sdk.Absent, err
+}
+
+// isLinked reports whether an interrupted rename by link has given the staged file its second name.
+func (k *sink) isLinked(ctx context.Context, s *staged) bool {
+	linking, err := k.server.Stat(ctx, s.linking())
+	return err == nil && linkCount(linking) > 1
 }
 
 // maxRefusedReleases is the number of consecutive markers that the server may refuse to delete

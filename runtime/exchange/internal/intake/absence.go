@@ -65,9 +65,8 @@ func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) 
 
 // isWithdrawable reports whether only its ports can tell if a missing item was published. After a restore,
 // an abort does not prove that a message was never sent.
-func (m *Machine) isWithdrawable(f *pb.Fate) bool {
-	onlyAtSource := f.GetState() == pb.Fate_INTENDED && f.GetKeptOn() == ""
-	if !onlyAtSource || m.cfg.isShared() || f.GetGap() != pb.FateDetails_NONE {
+func (c *Config) isWithdrawable(f *pb.Fate) bool {
+	if f.GetState() != pb.Fate_INTENDED || c.isShared() || f.GetGap() != pb.FateDetails_NONE {
 		return false
 	}
 	return slices.ContainsFunc(f.GetPending(), func(port string) bool { return f.ProgressAt(port).GetReceipt() != "" })
@@ -79,9 +78,11 @@ func (m *Machine) Withdrawn() map[string]*pb.Fate {
 	fates := map[string]*pb.Fate{}
 	m.Expiries.forgetting = map[string]bool{}
 	for key, k := range m.Fates.byKey {
-		if k.absent < confirmingListings || !m.isWithdrawable(k.fate) {
+		gone := k.absent >= confirmingListings || k.overtaken && m.overtaken.isStranded(key)
+		if !gone || !m.cfg.isWithdrawable(k.fate) {
 			continue
 		}
+		k.withdrawing = true
 		if !m.flights.has(key) && !m.cfg.Store.Has(key) {
 			fates[key] = k.fate
 			m.Expiries.forgetting[key] = true
@@ -115,7 +116,7 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 			}
 		case k.absent > 0 && m.Listing.mayBeLeftOut(k.fate):
 		case k.absent > 0 && state == pb.Fate_INTENDED && m.cfg.Store.Has(key):
-		case k.absent > 0 && m.isWithdrawable(k.fate) && age < AbsentGrace: // see Withdrawn
+		case k.absent > 0 && m.cfg.isWithdrawable(k.fate) && age < AbsentGrace: // see Withdrawn
 		case state == pb.Fate_SUSPENDED && k.fate.GetKeptOn() != "": // the content is on a node's disk, so the source is irrelevant
 		case k.absent > 0:
 			if what := absent(k.fate, m.Listing.removes, k.absent, age, m.graceOf(k)); what != leaveFate {

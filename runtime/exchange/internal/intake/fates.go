@@ -39,6 +39,7 @@ type knownItem struct {
 	// removalDeferred means that the source was told to remove the item and will do so in a
 	// later batch. This cannot be undone.
 	removalDeferred bool
+	withdrawing     bool     // see Machine.Withdrawn
 	verified        bool     // see Fates.Verified
 	metadataHash    uint64   // from the fate or the last listing
 	listedMs        int64    // when a listing last had the item while it was suspended

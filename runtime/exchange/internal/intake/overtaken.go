@@ -85,7 +85,7 @@ func (o *overtaken) markDue() {
 func (o *overtaken) mark(key string) {
 	k := o.fates.byKey[key]
 	f := k.fate
-	stranded := f.GetKeptOn() != "" && !k.listed && !o.cfg.Store.Has(key)
+	stranded := o.isStranded(key)
 	switch {
 	case items.IsOvertaken(f):
 		delete(o.due, key)
@@ -94,6 +94,8 @@ func (o *overtaken) mark(key string) {
 		return
 	case f.GetState() != pb.Fate_SUSPENDED && !stranded:
 		return
+	case o.cfg.isWithdrawable(f) && !k.withdrawing && o.cfg.Store.Unavailable() == "":
+		return // it may have arrived, so its ports are asked once before the next tick
 	}
 	replica := o.cfg.Replica(key)
 	if replica.GetState() != f.GetState() && replica.GetSuspensions() >= f.GetSuspensions() {
@@ -106,6 +108,12 @@ func (o *overtaken) mark(key string) {
 	suspend.Outstanding = f.IsOutstanding()
 	o.marking[key] = true
 	o.emit(MarkOvertaken{&pb.FateChange{Location: o.cfg.Record, Key: key, Change: &pb.FateChange_Suspend{Suspend: suspend}}})
+}
+
+// isStranded reports whether only another node has a version's content.
+func (o *overtaken) isStranded(key string) bool {
+	k := o.fates.byKey[key]
+	return k.fate.GetKeptOn() != "" && !k.listed && !o.cfg.Store.Has(key)
 }
 
 // Marked ends a MarkOvertaken, whether or not it has succeeded.
