@@ -25,7 +25,10 @@ const ResendOfProperty = "fairlead.resend_of"
 
 // IsResend reports whether a key belongs to a resent message. A source cannot produce such a key,
 // because it cannot know the ID of the message that its item will become.
-func IsResend(key, message string) bool { return message != "" && key == ResendKeyPrefix+message }
+func IsResend(key, message string) bool {
+	id, isCopy := strings.CutPrefix(key, ResendKeyPrefix)
+	return isCopy && message != "" && id == message
+}
 
 // IsCopy reports whether a version of a record was resent, and may therefore be older than the versions
 // before it. f is its fate, or nil.
