@@ -34,7 +34,7 @@ func newEraseCommand(c *cli) *cobra.Command {
 		Short: "Erase the stored content and properties of finished messages",
 		Long: `List the finished messages that match the filters, ask for confirmation, and erase their stored
 content, properties and error texts on every node. Their parts, responses, corrections and resent
-copies are erased with them. Unfinished messages are left alone.
+copies are erased with them. Unfinished messages are left alone, and the exit status is then 1.
 
 --search and --find match only whole values, so customer-42 does not select customer-420. To match
 a part of a value, use * with --search.
@@ -126,7 +126,7 @@ func (o *eraseCommand) run(cmd *cobra.Command, ids []string) error {
 			renderLeftAlone(p, preview)
 		}
 	})
-	return errors.Join(err, cmp.Or(unconfirmedError(reply.Unconfirmed), unexaminedError(preview)))
+	return errors.Join(err, cmp.Or(unconfirmedError(reply.Unconfirmed), unexaminedError(preview), unfinishedError(reply.Unfinished)))
 }
 
 func (o *eraseCommand) preview(cmd *cobra.Command, client *api.Client, ids []string) (*apitypes.ErasePreview, error) {
@@ -194,7 +194,7 @@ func renderLeftAlone(p *page, preview *apitypes.ErasePreview) {
 const maxUnexaminedRows = 20
 
 func renderUnexamined(p *page, messages []apitypes.EraseCandidate) {
-	p.linef(warn, "Could not examine the stored content of %s. Check each with `fairlead message content ID`, and erase it by its ID:", plural(len(messages), "message"))
+	p.linef(warn, "Could not examine the stored content of %s. Check each with `fairlead message content ID`, and erase it by its ID once it is finished:", plural(len(messages), "message"))
 	renderCandidates(p, messages[:min(len(messages), maxUnexaminedRows)])
 	if len(messages) > maxUnexaminedRows {
 		p.linef(dim, "--dry-run -o json lists the others.")
@@ -224,6 +224,13 @@ func renderUnfinished(p *page, unfinished int) {
 	if unfinished > 0 {
 		p.linef(warn, "Skipped %s. Resume or discard such messages, and then run the command again.", plural(unfinished, "unfinished message"))
 	}
+}
+
+func unfinishedError(unfinished int) error {
+	if unfinished == 0 {
+		return nil
+	}
+	return fmt.Errorf("the data of %s remains", plural(unfinished, "unfinished message"))
 }
 
 func unconfirmedError(nodes []apitypes.UnconfirmedNode) error {

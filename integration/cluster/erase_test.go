@@ -148,7 +148,11 @@ func TestEraseOnEveryNode(t *testing.T) {
 	gone("after erasing an item", "zebra", "zulu")
 	out, _ := cli.Try("message", "content", zebra)
 	says(out, "was erased")
-	says(cli.Run("message", "erase", "--search", "lemur", "--yes"), "of 0 messages", "unfinished")
+	out, err := cli.Try("message", "erase", "--search", "lemur", "--yes")
+	says(out, "of 0 messages", "unfinished")
+	if err == nil {
+		t.Error("the erasure succeeds although the data remains")
+	}
 	says(cli.Run("message", "list", "--search", "lemur"), "c.json")
 
 	// The node with the content is down, so the search finds the part in its replica.
