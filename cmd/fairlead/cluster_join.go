@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -17,6 +18,8 @@ import (
 )
 
 // newClusterTokenCommand also creates a token without its subcommand.
+const joinAddressAdvice = "use the address that `fairlead cluster token create` prints"
+
 func newClusterTokenCommand(c *cli) *cobra.Command {
 	cmd := renamed(newClusterTokenCreateCommand(c), "token")
 	cmd.Short = "Create join tokens for new nodes"
@@ -69,6 +72,9 @@ renews the certificate, and keeps the node file and all data.`,
 		Example: "  fairlead cluster join 10.0.0.11:7947 fairlead_join_...",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if strings.Contains(args[0], "://") {
+				return &usageError{errors.New("ADDRESS must be HOST:PORT, not a URL; " + joinAddressAdvice)}
+			}
 			if args[1] == "-" {
 				_, text, err := c.readInput("-", authority.MaxJoin)
 				if err != nil {
@@ -127,7 +133,9 @@ func (p *nodeSetup) requestAdmission(ctx context.Context, address string, token 
 	case errors.Is(err, authority.ErrForeign):
 		return nil, nil, fmt.Errorf("%w: check the address against the output of `fairlead cluster token create`", err)
 	case errors.As(err, new(tls.RecordHeaderError)):
-		return nil, nil, fmt.Errorf("%s is not a node's cluster port; use the address that `fairlead cluster token create` prints, not the console's", address)
+		return nil, nil, fmt.Errorf("%s is not a node's cluster port; %s", address, joinAddressAdvice)
+	case errors.Is(err, io.EOF): // as at the gossip port
+		return nil, nil, fmt.Errorf("%s closed the connection; %s", address, joinAddressAdvice)
 	case err != nil && strings.Contains(err.Error(), "no application protocol"):
 		return nil, nil, fmt.Errorf("the node at %s does not accept join tokens: its cluster was not created with `fairlead cluster init`", address)
 	case err != nil:

@@ -66,7 +66,10 @@ func (c *cli) showTopic(m *manual.Manual, words string) error {
 	}
 	pages := m.Find(words)
 	if len(pages) == 1 {
-		_, anchor, _ := strings.Cut(words, "#")
+		_, anchor, _ := strings.Cut(strings.ToLower(words), "#")
+		if topic := pages[0].Topic; !m.Has(topic + "#" + anchor) {
+			return &usageError{fmt.Errorf("%s has no section %q; run `fairlead help %[1]s` for the whole page", topic, anchor)}
+		}
 		_, err := fmt.Fprint(c.env.out, pages[0].Markdown(anchor))
 		return err
 	}

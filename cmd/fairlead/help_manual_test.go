@@ -17,6 +17,7 @@ func TestHelpShowsCommandsPagesAndSuggestions(t *testing.T) {
 	fairlead(t, "help", "fixed", "width", "file").expect(t, exitOK, "fairlead help steps/flat-files ")
 	fairlead(t, "help", "backup").expect(t, exitOK, "Usage:", "See also: fairlead help how-to/backup")
 	fairlead(t, "help", "configs/prometheus/alerts.yml").expect(t, exitOK, "alert: Fairlead")
+	fairlead(t, "help", "install#missing").expect(t, exitInvalid, `has no section "missing"`)
 	fairlead(t, "help", "xyzzy").expect(t, exitInvalid, "fairlead help index")
 }
 

@@ -13,7 +13,7 @@ import (
 const saturation, lengthEffect = 1.2, 0.6
 
 // Shorter words are too often one letter away from an unrelated one, and longer ones are not words.
-const minCorrected, maxCorrected = 6, 24
+const minCorrected, maxCorrected = 4, 24
 
 // corpus ranks numbered texts with BM25.
 type corpus struct {

@@ -112,6 +112,7 @@ func TestSearchAnswersCommonQuestions(t *testing.T) {
 		"quick start":                          "tutorial",
 		"add another server":                   "how-to/cluster",
 		"service window on a receive location": "how-to/schedules",
+		"kafak":                                "adapters/queue",
 		"pasword":                              "how-to/secrets",
 		"where are the logs":                   "how-to/monitoring",
 		"what is a host instance from BizTalk": "glossary",
