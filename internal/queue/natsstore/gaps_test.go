@@ -173,19 +173,20 @@ func copyStream(t *testing.T, from, to *nats.Conn) {
 	snapshot := request(from, "$JS.API.STREAM.SNAPSHOT.orders", []byte(`{"deliver_subject": "chunks"}`))
 	var source server.JSApiStreamSnapshotResponse
 	must(t, json.Unmarshal(snapshot, &source))
+	var all [][]byte // read first, because NATS abandons a restore that pauses for five seconds
+	for len(all) == 0 || len(all[len(all)-1]) > 0 {
+		chunk, err := chunks.NextMsg(await.Limit)
+		must(t, err)
+		all = append(all, chunk.Data)
+		_ = chunk.Respond(nil) // not every chunk asks for a reply
+	}
 	config, err := json.Marshal(server.JSApiStreamRestoreRequest{Config: *source.Config, State: *source.State})
 	must(t, err)
 	var restore server.JSApiStreamRestoreResponse
 	must(t, json.Unmarshal(request(to, "$JS.API.STREAM.RESTORE.orders", config), &restore))
 	must(t, restore.ToError())
-	for {
-		chunk, err := chunks.NextMsg(await.Limit)
-		must(t, err)
-		request(to, restore.DeliverSubject, chunk.Data)
-		if len(chunk.Data) == 0 {
-			return
-		}
-		_ = chunk.Respond(nil) // not every chunk asks for a reply
+	for _, chunk := range all {
+		request(to, restore.DeliverSubject, chunk)
 	}
 }
 
