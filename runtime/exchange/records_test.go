@@ -202,6 +202,7 @@ func TestVersionOnAFormerOwnerDoesNotOverwriteItsCorrection(t *testing.T) {
 		w.wantArrivals("a2")
 		w.wantOvertaken("a1", true)
 		w.command(w.e, pb.OrderItems_RESUME, "", "a1")
+		waitIdle() // the source answers that it lacks a1, before any listing queues the stored copy
 		w.poll(10)
 		w.wantArrivals("a2", "a1")
 	})

@@ -101,6 +101,8 @@ func (r *recalls) recalled(reply *adapterpb.Recalled) {
 		return
 	case r.flights.has(key):
 		return
+	case intended && (r.cfg.Store.Has(key) || r.cfg.Store.Unavailable() != ""):
+		return // a stored copy needs no source; see StoreChecked
 	case intended && r.source.isExpected(k, r.cfg.Now()):
 		return // it may still be redelivered; DueRecalls asks again
 	}
