@@ -208,6 +208,28 @@ func TestVersionOnAFormerOwnerDoesNotOverwriteItsCorrection(t *testing.T) {
 	})
 }
 
+func TestVersionSavedJustBeforeACrashDoesNotOverwriteItsCorrection(t *testing.T) {
+	withRecords(t, nil, func(w *recordWorld) {
+		w.setPortsDown(true)
+		w.write("a1")
+		w.write("a2")
+		w.mu.Lock()
+		for _, fate := range w.machine.State().GetLocations()["in"].GetFates() {
+			fate.KeptOn = "" // the node stops before the ledger knows of its copies
+		}
+		w.items = map[string]string{"a3": "a3"}
+		w.mu.Unlock()
+		w.moveTo("node-b")
+		w.setPortsDown(false)
+		w.poll(1)
+		w.moveTo("node-a")
+		w.poll(20)
+		w.wantArrivals("a3")
+		w.wantOvertaken("a1", true)
+		w.wantOvertaken("a2", true)
+	})
+}
+
 func TestVersionOnAFormerOwnerIsNotSuspendedIfItHasArrived(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		w := &recordWorld{world: newStagingWorld(t)}

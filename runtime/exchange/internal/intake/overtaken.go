@@ -85,7 +85,7 @@ func (o *overtaken) markDue() {
 func (o *overtaken) mark(key string) {
 	k := o.fates.byKey[key]
 	f := k.fate
-	stranded := o.isStranded(key)
+	stranded := o.isStranded(key) || o.mayBeStranded(key)
 	switch {
 	case items.IsOvertaken(f):
 		delete(o.due, key)
@@ -114,6 +114,16 @@ func (o *overtaken) mark(key string) {
 func (o *overtaken) isStranded(key string) bool {
 	k := o.fates.byKey[key]
 	return k.fate.GetKeptOn() != "" && !k.listed && !o.cfg.Store.Has(key)
+}
+
+// mayBeStranded reports whether a former owner may have stored a missing version, and crashed before it
+// recorded that. The next listing would suspend the version, but that node could return first.
+func (o *overtaken) mayBeStranded(key string) bool {
+	k := o.fates.byKey[key]
+	missing := k.absent > 0 && !o.cfg.Store.Has(key) && !o.cfg.isShared()
+	// These usually end without a suspension: they are withdrawn, or the newer version continues them.
+	replaceable := items.IsEarly(k.fate) || o.cfg.isWithdrawable(k.fate) || k.fate.GetParts().IsSplit()
+	return missing && !replaceable
 }
 
 // Marked ends a MarkOvertaken, whether or not it has succeeded.
