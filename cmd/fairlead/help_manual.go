@@ -24,6 +24,7 @@ are searched for. The topic "index" lists its pages. The web console has the sam
   fairlead help adapters/sftp#connecting
   fairlead help configs/prometheus/alerts.yml
   fairlead help largest file size
+  fairlead help -- --dry-run
   fairlead help --site ./manual`,
 		ValidArgsFunction: completeHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {

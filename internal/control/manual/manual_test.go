@@ -114,6 +114,7 @@ func TestSearchAnswersCommonQuestions(t *testing.T) {
 		"service window on a receive location": "how-to/schedules",
 		"kafak":                                "adapters/queue",
 		"pasword":                              "how-to/secrets",
+		"--all":                                "how-to/messages",
 		"where are the logs":                   "how-to/monitoring",
 		"what is a host instance from BizTalk": "glossary",
 	} {

@@ -67,8 +67,10 @@ func newIndex(pages []*Page) *index {
 				add(stems, headingWeight)
 				add(pairs(stems), headingWeight)
 			}
+			text := strings.Join(s.lines, "\n")
 			add(known.stems(s.code), codeWeight)
-			add(known.stems(strings.Join(s.lines, "\n")), 1)
+			add(known.stems(text), 1)
+			add(flagPattern.FindAllString(text+"\n"+s.code, -1), 1)
 			x.bySection.add(own)
 			x.entries = append(x.entries, entry{number, s})
 		}
@@ -144,6 +146,9 @@ func (x *index) excerpt(s *section, terms map[string]float64, known stemmer) str
 		score := 0.0
 		for _, stem := range slices.Compact(slices.Sorted(slices.Values(known.stems(line)))) {
 			score += terms[stem] * x.bySection.rarity(stem)
+		}
+		for _, flag := range flagPattern.FindAllString(line, -1) {
+			score += terms[flag] * x.bySection.rarity(flag)
 		}
 		if score > bestScore {
 			best, bestScore = line, score

@@ -2,6 +2,7 @@ package manual
 
 import (
 	_ "embed"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -12,7 +13,7 @@ import (
 const (
 	maxQueryWords = 32
 	// A word of the question counts as 1.
-	fillerWeight, synonymWeight, pairWeight = 0.2, 0.6, 0.7
+	fillerWeight, synonymWeight, pairWeight, flagWeight = 0.2, 0.6, 0.7, 3
 )
 
 var (
@@ -27,6 +28,9 @@ var (
 		"config": "deployment", "pause": "stop", "disable": "stop", "ssl": "tls", "database": "sql",
 	}
 )
+
+// flagPattern matches a command's flag, which is a term of its own: --cause is rare, and "cause" is not.
+var flagPattern = regexp.MustCompile(`--[a-z][a-z0-9-]+`)
 
 //go:embed keywords.txt
 var keywordsText string
@@ -86,6 +90,9 @@ func (s stemmer) terms(question string) map[string]float64 {
 	all = all[:min(len(all), maxQueryWords)]
 	for _, pair := range pairs(s.stems(strings.Join(all, " "))) {
 		terms[pair] = pairWeight
+	}
+	for _, flag := range flagPattern.FindAllString(question, maxQueryWords) {
+		terms[flag] = flagWeight
 	}
 	for _, word := range all {
 		if slices.Contains(fillers, word) {
