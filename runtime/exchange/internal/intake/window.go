@@ -123,9 +123,18 @@ func (w *offerWindow) widen() *adapterpb.ToAdapter {
 
 // isFull reports whether idle deliveries keep a pushed source from making another offer.
 func (w *offerWindow) isFull() bool {
-	idle := len(w.queues.yielded)
-	allIdle := idle > 0 && idle == len(w.flights.byKey)
-	atSourceLimit := w.full && allIdle
+	atSourceLimit := w.full && len(w.queues.yielded) > 0 && w.allHaveWaited()
 	atLimit := w.widens && w.waitingOffers() >= max(nearlyFull, w.cfg.MaxInFlight)
 	return atSourceLimit || atLimit || w.waitingOffers() >= w.baseOffers()+w.extraOffers()
+}
+
+// allHaveWaited reports whether every delivery waits or is being retried. With many waiting
+// messages, there is nearly always a retry in progress.
+func (w *offerWindow) allHaveWaited() bool {
+	for key := range w.flights.byKey {
+		if !w.queues.wasIdle(key) {
+			return false
+		}
+	}
+	return true
 }

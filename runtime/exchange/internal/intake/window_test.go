@@ -135,3 +135,27 @@ func (s *simulation) offerLimited(n int, key func(int) string) {
 		s.offerForLatePort(&adapterpb.Offer{Item: &adapterpb.Item{Key: key(i)}, WidensWithLimit: true})
 	}
 }
+
+func TestRetryDoesNotHideThatTheBrokersLimitIsReached(t *testing.T) {
+	s := newSimulation(t, false)
+	s.closed["closed"] = true
+	offer := func(key string) { s.offered(&adapterpb.Offer{Item: &adapterpb.Item{Key: key}, Widens: true}) }
+	for _, key := range []string{"a", "b"} {
+		offer(key)
+		s.Ready()
+		s.wait(key, "closed", &ports.Attempts{}, oneSend{})
+	}
+	s.Handle(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_SourceFull{SourceFull: &adapterpb.SourceFull{Full: true}}})
+	s.Tick(false)
+	s.now = s.now.Add(blockedAfter)
+	s.Queues.resumeAll(s.Queues.loaded["a"])
+	s.Tick(false)
+	if s.blockedReason() == "" {
+		t.Error("the alert has ended during a retry")
+	}
+	offer("c")
+	s.Ready()
+	if reason := s.blockedReason(); reason != "" {
+		t.Errorf("a new message is on its way, but the alert is %q", reason)
+	}
+}
