@@ -23,7 +23,7 @@ GOLANGCI_LINT      := v2.16.0
 PROTOC_GEN_GO      := v1.36.12
 PROTOC_GEN_GO_GRPC := v1.6.2
 VTPROTOBUF         := v0.6.1
-NFPM               := v2.49.2
+NFPM               := v2.49.1
 GOVULNCHECK        := v1.11.0
 
 # Static binaries without the build machine's paths or gRPC's trace pages (a third of each adapter).
