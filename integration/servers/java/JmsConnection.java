@@ -74,6 +74,7 @@ final class JmsConnection {
         while (all.hasMoreElements()) {
           messages.add(describe((Message) all.nextElement()));
         }
+        depth = Math.min(depth, knownDepth(name)); // a consumer may have connected since
       } while (messages.size() < depth);
     }
     return messages;
