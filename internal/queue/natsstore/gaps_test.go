@@ -143,8 +143,8 @@ func TestPurgeDoesNotExposeAnOldGap(t *testing.T) {
 }
 
 // A restore and a replica's catch-up call SkipMsgs for the messages that their source lacks.
+// This test runs alone, because NATS abandons a restore that other servers' syncs delay for five seconds.
 func TestSkippedMessagesAreNotAMissingBlock(t *testing.T) {
-	t.Parallel()
 	_, js, stream := running(t, nil)
 	must(t, stream.DeleteMsg(t.Context(), 3))
 	must(t, stream.DeleteMsg(t.Context(), 4))
