@@ -79,6 +79,9 @@ func (o imapServer) deliver(t testing.TB, mailbox string, mail []byte) {
 }
 
 func (o imapServer) haltAt(command string, h *halt) {
+	if command != "BODY.PEEK" {
+		h.left = 1 // one command may settle all the mails
+	}
 	o.Watch(func(said string) bool { return !strings.Contains(said, command) || h.at() })
 }
 
