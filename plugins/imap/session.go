@@ -171,7 +171,15 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 		}
 		return p.LoginError(mail.MarkRefusal(err), settings)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	// The library reports the login before it forgets the earlier capabilities, which often lack MOVE.
+	// It has forgotten them by the next response, even if that is a refusal.
+	if err := se.client.Noop().Wait(); !isServerReply(err) {
+		return err
+	}
+	return nil
 }
 
 // nonEmptySASL replaces the empty response with which XOAUTH2 confirms a rejection. The library would

@@ -79,6 +79,22 @@ func TestWaitingEmailsShareCommandsExceptCopy(t *testing.T) {
 	}
 }
 
+// The library has a race at the login, so one connection proves little.
+func TestCapabilitiesAreThoseAfterTheLogin(t *testing.T) {
+	server := startScripted(t, func(s *scriptedServer) { s.caps = " MOVE" })
+	props := newTestSource(t, server.props).props
+	for i := range 1000 {
+		se, err := openSession(t.Context(), props, func() {})
+		if err != nil {
+			t.Fatal(err)
+		}
+		se.close()
+		if !se.moves {
+			t.Fatalf("connection %d does not use MOVE", i)
+		}
+	}
+}
+
 func TestOneEmailOfABatchFailsAlone(t *testing.T) {
 	for name, c := range map[string]struct {
 		command  string
