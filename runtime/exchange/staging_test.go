@@ -313,6 +313,32 @@ func TestAtLeastOnceDrainDoesNotRepeatPartialDelivery(t *testing.T) {
 	})
 }
 
+func TestAtLeastOnceMessageThatWaitsAtADrainHasOneHistory(t *testing.T) {
+	stopped := func(time.Time) (string, time.Time) { return "stopped", time.Time{} }
+	for name, out := range map[string]PortPolicy{"stopped": {Shut: stopped}, "down": {}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newWorld(t, "one")
+				w.location = func(l *Location) { l.AtLeastOnce = true }
+				w.probe = func(string, *Message) adapterpb.Arrival { return adapterpb.Arrival_ARRIVAL_UNKNOWN }
+				w.fail = func(string, *Message) error { return Unreachable("down") }
+				e, s := w.owner(map[string]PortPolicy{"out": out})
+				s.list()
+				waitIdle()
+				e.Drain(t.Context())
+				s.end()
+				e.Close()
+				w.fail = nil
+				w.term(0, map[string]PortPolicy{"out": {}})
+				w.wantAt("out", 1, 0)
+				if n := len(w.histories()); n != 1 {
+					t.Errorf("the item became %d messages", n)
+				}
+			})
+		})
+	}
+}
+
 func TestEveryResendInDoubtIsReportedOnce(t *testing.T) {
 	for name, atLeastOnce := range map[string]bool{"exactly once": false, "at least once": true} {
 		t.Run(name, func(t *testing.T) {

@@ -85,9 +85,11 @@ func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
 }
 
 // recordPartial commits the fate of an at-least-once message that reached only some of its
-// ports. Otherwise those ports would get it again after a drain. A parked message also needs its fate.
+// ports. Otherwise those ports would get it again after a drain. A waiting message also needs its fate,
+// or it would return under another ID, and its history would have no outcome.
 func (d *Delivery) recordPartial(ctx context.Context) error {
-	needed := len(d.fate.current().GetDelivered()) > 0 || errors.Is(d.halt.err(), errParked)
+	waiting := errors.Is(d.halt.err(), errParked) || errors.Is(d.halt.err(), items.ErrDraining)
+	needed := len(d.fate.current().GetDelivered()) > 0 || waiting
 	missing := needed && d.fate.skipsLedger()
 	if !missing || ctx.Err() != nil {
 		return nil
