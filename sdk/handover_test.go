@@ -93,8 +93,7 @@ func (r *handoverRig) expect(conn net.Conn, want sdk.Outcome) (request adapterte
 
 func TestUploadKeepsItsSettingsThroughHandovers(t *testing.T) {
 	r := startHandovers(t, 100)
-	slow := r.dial("acme slow 10\n12345")
-	r.expect(r.dial("acme 1 3\nabc"), sdk.Accepted) // connections are accepted in order
+	slow := r.beginUpload()
 	for range 5 {
 		r.replace(2)
 		r.expect(r.dial("acme 2 2\nab"), sdk.Accepted)
@@ -130,14 +129,14 @@ func TestRejectedChangeEndsTheOldSettingsAndKeepsItsReason(t *testing.T) {
 // beginUpload returns a connection that still has to send "67890".
 func (r *handoverRig) beginUpload() net.Conn {
 	slow := r.dial("acme slow 10\n12345")
-	r.expect(r.dial("acme 1 3\nabc"), sdk.Accepted) // connections are accepted in order
+	await.Until(r.t, "the upload has begun", func() bool { return r.latest.Load().Begun() == 1 })
 	return slow
 }
 
 func TestOldSettingsAdmitNoRequestDuringADrain(t *testing.T) {
 	r := startHandovers(t, 100)
 	idle := r.dial("")
-	r.beginUpload()
+	r.beginUpload() // connections are accepted in order
 	r.AnnounceChange("in", 0)
 	await.Until(t, "the old source begins no request", func() bool {
 		end, ok := r.latest.Load().Begin()
