@@ -72,7 +72,14 @@ func (v *Version) Others(application string) (all []*config.Deployment) {
 }
 
 // ForGroup narrows a union to the application of a group.
-func (v *Version) ForGroup(group string) *Version { return v.narrow([]string{group}) }
+func (v *Version) ForGroup(group string) *Version {
+	application := appname.Of(group)
+	known, ok := v.narrowed.Load(application)
+	if !ok {
+		known, _ = v.narrowed.LoadOrStore(application, v.narrow([]string{group}))
+	}
+	return known.(*Version)
+}
 
 // ForLocal narrows a union to the applications with hosts that are not clustered.
 func (v *Version) ForLocal() *Version { return v.narrow(v.Local()) }

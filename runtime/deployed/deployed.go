@@ -53,7 +53,10 @@ type Version struct {
 	// Expected returns the expectations of each location, by location name.
 	Expected func() map[string][]Expectation
 
-	stepIDs stepIDs
+	stepIDs         stepIDs
+	adapterDefaults adapterDefaults
+	// narrowed has the results of ForGroup, by application.
+	narrowed sync.Map
 	// applications are the parts of a union, by name.
 	applications map[string]*Version
 	// ledgerVersion is the one at which a union was assembled. Raising it can set the inherited defaults.

@@ -49,6 +49,22 @@ func (h *Host) Update(ctx context.Context, adapter string, endpoints []Endpoint)
 	return open.update(ctx, endpoints)
 }
 
+// AwaitOpenings waits until the first attempt to open each endpoint has a result, or ctx is done.
+func (h *Host) AwaitOpenings(ctx context.Context) {
+	for _, r := range h.runners {
+		open := r.current()
+		if open == nil {
+			continue
+		}
+		for _, e := range open.list() {
+			select {
+			case <-e.attempted:
+			case <-ctx.Done():
+			}
+		}
+	}
+}
+
 // PendingEndpoint is an endpoint that its adapter has neither opened nor rejected yet.
 type PendingEndpoint struct {
 	Name    string

@@ -146,7 +146,7 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 		return g, nil
 	}
 	g.Version = v.Number
-	d, hosts := v.Deployment.WithAdapterDefaults(n.Schemas), v.Local()
+	d, hosts := v.WithAdapterDefaults(n.Schemas), v.Local()
 	if group != ownership.Local {
 		named, _ := v.Group(group)
 		hosts = named.Hosts

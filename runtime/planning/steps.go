@@ -105,12 +105,12 @@ func (g *Group) addSteps(v *deployed.Version, d *config.Deployment, secrets map[
 func StepsWithID(id uint64, f Facts, v *deployed.Version, n Node) *Steps {
 	for _, name := range slices.Sorted(maps.Keys(v.Deployment.ReceiveLocations)) {
 		if id != 0 && v.StepsID(name, true) == id {
-			return stepPlanner{v, v.Deployment.WithAdapterDefaults(n.Schemas), f.secrets, n}.location(name)
+			return stepPlanner{v, v.WithAdapterDefaults(n.Schemas), f.secrets, n}.location(name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(v.Deployment.SendPorts)) {
 		if id != 0 && v.ResponseStepsID(name) == id {
-			return stepPlanner{v, v.Deployment.WithAdapterDefaults(n.Schemas), f.secrets, n}.responses(name, true)
+			return stepPlanner{v, v.WithAdapterDefaults(n.Schemas), f.secrets, n}.responses(name, true)
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/addresses"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/chains"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/reach"
@@ -82,13 +83,31 @@ func (g *group) run() {
 	}
 	changes, stop := g.cfg.Ledger.Changes()
 	defer stop()
-	for p := g.loadAndPlan(nil); p != nil; p = g.nextPlan(p, changes) {
-		g.apply(p)
+	if first := g.loadAndPlan(nil); first != nil { // a takeover does not wait for a turn
+		g.apply(first)
+	}
+	for g.awaitChange(changes) {
+		g.changing.run(g.planning, g.change)
 	}
 	select {
 	case ctx := <-g.drain:
 		g.stop(ctx, g.everything(), nil)
 	case <-g.ctx.Done():
+	}
+}
+
+// change applies a new plan, and spends the rest of its turn waiting for the adapters to follow.
+func (g *group) change(turn context.Context) {
+	var deployed bool
+	g.cfg.Deployed.View(func(s *pb.State) { deployed = g.isIn(s) })
+	if !deployed { // it was removed while it waited
+		return
+	}
+	if next := g.loadAndPlan(g.plan.binaries); next != nil {
+		g.apply(next)
+	}
+	for _, h := range g.handlers {
+		h.AwaitOpenings(turn)
 	}
 }
 

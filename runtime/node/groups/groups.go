@@ -91,6 +91,7 @@ type Groups struct {
 	standby   *reach.Standby
 	mounts    *dependencies.Mounts
 	flowCache flowCache
+	changing  turns
 	trails    overlap.Trails
 	exits     exitLog
 	// leaving is closed by StopSharing.
@@ -105,7 +106,7 @@ type Groups struct {
 
 // New returns an empty Groups. Begin adds groups to it.
 func New(cfg Config) *Groups {
-	gs := &Groups{cfg: cfg, running: map[*group]bool{}, leaving: make(chan struct{}), mounts: dependencies.NewMounts()}
+	gs := &Groups{cfg: cfg, running: map[*group]bool{}, leaving: make(chan struct{}), mounts: dependencies.NewMounts(), changing: newTurns()}
 	gs.renewals = renewal.New(renewal.Config{Resolve: cfg.Launcher.ResolveReferences, Deployed: gs.isDeployed, Listens: gs.isListener, Log: cfg.Log})
 	gs.standby = &reach.Standby{Node: cfg.Node, Deployed: cfg.Deployed, Probe: gs.probe}
 	return gs

@@ -228,9 +228,13 @@ func (gs *Groups) node() planning.Node {
 	}
 }
 
-// nextPlan waits for a ledger event, a rebuilt adapter or a renewed certificate, and returns the
-// resulting plan. It returns nil when the group is drained or killed.
-func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
+// awaitChange waits for a ledger event, a rebuilt adapter or a renewed certificate that outdates the
+// applied plan. It returns false when the group is drained or killed.
+func (g *group) awaitChange(changes <-chan struct{}) bool {
+	if g.planning.Err() != nil { // perhaps before the first plan
+		return false
+	}
+	p := g.plan
 	group, event := g.tenure.Group, p.Event
 	var leaving <-chan struct{}
 	if group == ownership.Local && !p.leaving {
@@ -238,18 +242,16 @@ func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
 	}
 	for g.planning.Err() == nil {
 		var now uint64
-		deployed, affected := group == ownership.Local, false
+		var affected, deployed bool
 		g.cfg.Deployed.View(func(s *pb.State) {
 			now = ledger.LastEvent(s)
 			// Any application's deployment makes a pending yield stale.
 			affected = now != event && (len(p.Foreign) > 0 || needsNewPlan(s, group, event))
-			_, named := g.cfg.Deployed.Group(s, group)
-			deployed = deployed || named
+			deployed = g.isIn(s)
 		})
-		// A group that is no longer deployed is released by its owner.
 		rebuilt, nextRebuilt := g.cfg.Adapters.Changes()
 		if (affected || rebuilt != p.rebuilt) && deployed {
-			return g.loadAndPlan(p.binaries)
+			return true
 		}
 		event = now
 		var renewed <-chan struct{}
@@ -261,12 +263,19 @@ func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
 		case <-changes:
 		case <-nextRebuilt:
 		case <-renewed:
-			return g.loadAndPlan(p.binaries)
+			return true
 		case <-leaving:
-			return g.loadAndPlan(p.binaries)
+			return true
 		}
 	}
-	return nil
+	return false
+}
+
+// isIn reports whether the state's deployment has the group. If not, its owner releases it, and it
+// gets no new plan.
+func (g *group) isIn(s *pb.State) bool {
+	_, named := g.cfg.Deployed.Group(s, g.tenure.Group)
+	return named || g.tenure.Group == ownership.Local
 }
 
 // yield records in the ledger that this group has stopped the locations that now belong to other
