@@ -7,10 +7,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/disks"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -25,6 +27,7 @@ func cutPower(t *testing.T, w *week) {
 	})
 	w.each(t, "in flight", func(a *application) { a.setDown(false) })
 	w.cutSite(t)
+	stopFlushing := w.flushSources(t)
 	w.each(t, "between", func(a *application) {
 		a.setRTT(0)
 		a.awaitDelivery()
@@ -33,7 +36,33 @@ func cutPower(t *testing.T, w *week) {
 		a.pollNow()
 		a.awaitFinished(since)
 	})
+	stopFlushing()
 	w.cutSite(t)
+}
+
+// flushSources syncs the locations' servers every 30 seconds, as real file systems do. An ext4 test disk
+// waits for minutes, so a cut could undo a removal that is older than the minute that Fairlead allows for.
+func (w *week) flushSources(t *testing.T) (stop func()) {
+	flush := func() {
+		for _, a := range w.applications {
+			for _, e := range a.locations {
+				if e.server == nil {
+					continue
+				}
+				if err := e.sync(); err != nil {
+					t.Error(err)
+				}
+			}
+		}
+	}
+	flush()
+	ctx, cancel := context.WithCancel(t.Context())
+	var flushing sync.WaitGroup
+	flushing.Go(func() { pause.Every(ctx, 30*time.Second, flush) })
+	return func() {
+		cancel()
+		flushing.Wait()
+	}
 }
 
 // awaitFinished waits until Fairlead has finished a message since the given time. Unlike other waits, it
