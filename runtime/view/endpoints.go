@@ -117,7 +117,7 @@ func portState(st *api.PortStatus, p config.SendPort, runs bool, now time.Time) 
 	return "ready"
 }
 
-func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[string]Report) []api.PortStatus {
+func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[string]Report, lastSent map[string]time.Time) []api.PortStatus {
 	list := []api.PortStatus{}
 	counters := counterStatuses(state)
 	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
@@ -127,6 +127,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 		for _, node := range slices.Sorted(maps.Keys(reports)) {
 			st = addPort(st, reports[node].Ports[name])
 		}
+		st.LastSent = api.Time(lastSent[name])
 		continueOutage(&st, state.GetConcerns()[alerts.PortOutageKey(name)])
 		st.Stopped, st.Rate = planning.EndpointStopped(state, name, false), p.Rate
 		if w, err := p.Hours(); err == nil {
@@ -160,10 +161,19 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 func continueOutage(st *api.PortStatus, recorded *pb.Concern) {
 	open := recorded != nil && recorded.GetEndedMs() == 0
 	tried := st.Sent > 0 || st.Down // by any host
-	st.Untested = st.Untested && open && !tried
+	st.Untested = st.Untested && open && !tried && !hasJustRecovered(st, recorded)
 	if open && st.DownSince != nil {
 		st.DownSince = earlier(st.DownSince, api.Time(time.UnixMilli(recorded.GetSinceMs())))
 	}
+}
+
+// resolvingTime covers the delay between a recovery and the end of its alert, even across a change of leader.
+const resolvingTime = 2 * time.Minute
+
+// hasJustRecovered reports whether a delivery has ended an outage whose record is still open. If the record
+// outlasts resolvingTime, the port has failed again.
+func hasJustRecovered(st *api.PortStatus, recorded *pb.Concern) bool {
+	return st.LastSent != nil && st.LastSent.UnixMilli() > recorded.GetSinceMs() && time.Since(*st.LastSent) < resolvingTime
 }
 
 // noteUntested keeps an idle port with an open outage from looking healthy.

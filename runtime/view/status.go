@@ -92,6 +92,7 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 			facts.ShortOutputs = append(facts.ShortOutputs, *h)
 		}
 	}
+	lastReceived, lastSent := v.latest()
 	var cluster placement.Cluster
 	v.cfg.Deployed.View(func(state *pb.State) {
 		since, cluster = alertStartTimes(state), v.cfg.Placement(state)
@@ -116,7 +117,7 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 		if d := v.cfg.Deployed.Of(state); d != nil {
 			s.Hosts = hostStatuses(state, d, cluster, reports)
 			s.ReceiveLocations = locationStatuses(state, v.cfg.Deployed.Now(state), reports, undecided, kept)
-			s.SendPorts = v.portStatuses(state, d, reports)
+			s.SendPorts = v.portStatuses(state, d, reports, lastSent)
 			countWaiting(s.SendPorts, s.ReceiveLocations, d)
 			countSuspended(s.SendPorts, undecided, ledger.PortsOf(state).Renames())
 			s.FormerSources, facts.FormerFolders = formerSources(state, undecided)
@@ -124,7 +125,9 @@ func (v *View) status(ctx context.Context, recording bool) (*api.Status, error) 
 	})
 	facts.Journals = addJournals(s.Nodes, reports, time.Now())
 	v.setTotals(s)
-	v.setLatest(s)
+	for i := range s.ReceiveLocations {
+		s.ReceiveLocations[i].LastReceived = api.Time(lastReceived[s.ReceiveLocations[i].Name])
+	}
 	addConnectErrors(s, v.cfg.Node, reports)
 	facts.Transitions = transitions(s.Nodes, reports)
 	if s.Cluster.Quorum {

@@ -199,6 +199,23 @@ func TestAnyHostCanTestAPort(t *testing.T) {
 	}
 }
 
+func TestPortThatRecoveredJustBeforeAMoveIsNotUntested(t *testing.T) {
+	for name, c := range map[string]struct {
+		failedAgo, sentAgo time.Duration
+		untested           bool
+	}{
+		"recovered":              {time.Hour, 40 * time.Second, false},
+		"sent before the outage": {time.Minute, 70 * time.Second, true},
+		"failed again":           {time.Hour, 10 * time.Minute, true},
+	} {
+		port := api.PortStatus{Untested: true, LastSent: api.Time(time.Now().Add(-c.sentAgo))}
+		continueOutage(&port, &pb.Concern{SinceMs: time.Now().Add(-c.failedAgo).UnixMilli()})
+		if port.Untested != c.untested {
+			t.Errorf("%s: untested is %t, want %t", name, port.Untested, c.untested)
+		}
+	}
+}
+
 func TestRetryWaitsForTheWindow(t *testing.T) {
 	port := config.SendPort{Window: "08:00-17:00"}
 	window, err := port.Hours()

@@ -3,6 +3,7 @@ package view
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -42,15 +43,10 @@ func (v *View) setTotals(s *api.Status) {
 	}
 }
 
-func (v *View) setLatest(s *api.Status) {
+// latest returns when each location and port last had a message, if that is known.
+func (v *View) latest() (received, sent map[string]time.Time) {
 	if v.cfg.Latest == nil {
-		return
+		return nil, nil
 	}
-	received, sent := v.cfg.Latest()
-	for i := range s.ReceiveLocations {
-		s.ReceiveLocations[i].LastReceived = api.Time(received[s.ReceiveLocations[i].Name])
-	}
-	for i := range s.SendPorts {
-		s.SendPorts[i].LastSent = api.Time(sent[s.SendPorts[i].Name])
-	}
+	return v.cfg.Latest()
 }
