@@ -5,8 +5,9 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 )
 
 func TestGroupsChangeInTurns(t *testing.T) {
@@ -15,7 +16,7 @@ func TestGroupsChangeInTurns(t *testing.T) {
 		"hanging": {time.Hour, turnLimit},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			race.Synctest(t, func(t *testing.T) {
 				changing := newTurns()
 				began := time.Now()
 				starts := make([]time.Duration, 3)
@@ -39,7 +40,7 @@ func TestGroupsChangeInTurns(t *testing.T) {
 }
 
 func TestEndingGroupLeavesItsTurn(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		changing := newTurns()
 		ending, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
