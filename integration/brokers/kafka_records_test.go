@@ -22,7 +22,10 @@ func TestKafkaRecordsInBulkKeepTheirIdentity(t *testing.T) {
 	k := servers.StartKafka(t, 1)
 	k.CreateTopic(t, "in", 5, nil)
 	k.CreateTopic(t, "out", 5, nil)
-	f := startMappingFlow(t, 1, k, `
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "queue", "steps"))
+	// A running adapter would learn the name only at the next renewal of the test's long lease.
+	c.CLI(t, c.Nodes[0]).AwaitSuccess("cluster", "set", "masking.names=X-Pin")
+	deployFlow(t, c, k.Properties(), `
 receive_locations:
   in:
     host: main
@@ -33,9 +36,6 @@ receive_locations:
 send_ports:
   out: {host: main, adapter: queue, endpoint: {BROKER, topic: out, split: {format: records}}}
 `)
-	f.CLI(t, f.Nodes[0]).Run("location", "stop", "in")
-	f.CLI(t, f.Nodes[0]).Run("cluster", "set", "masking.names=X-Pin")
-	f.CLI(t, f.Nodes[0]).Run("location", "start", "in")
 	headers := []servers.RawKafkaHeader{
 		{Name: "binary", Value: []byte{0xff, 0}}, {Name: "empty", Value: []byte{}}, {Name: "null"},
 		{Name: "repeated", Value: []byte("2")}, {Name: "repeated", Value: []byte("1")},
