@@ -79,6 +79,9 @@ func (f *faultyListener) serve(conn net.Conn) {
 		return
 	}
 	outcome := f.Submit(context.Background(), request).Outcome
+	if outcome == sdk.Unavailable { // refusals during the start must not shift the counter's keys
+		f.count.Add(-1)
+	}
 	if f.defect == "confirms "+outcome.String() {
 		outcome = sdk.Accepted
 	}
