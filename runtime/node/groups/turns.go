@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// turnLimit is the longest that one group keeps the others waiting. A change that takes longer is
-// waiting for something other than CPU, such as a drain or a partner.
+// turnLimit is the maximum time that one group can block the others. A slower change is usually
+// waiting for a drain or a partner, not for CPU.
 const turnLimit = 50 * time.Millisecond
 
 // turns lets one group change at a time. A deployment wakes all groups and their adapters, and lease
