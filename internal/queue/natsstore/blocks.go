@@ -159,3 +159,9 @@ func (b block) isTorn(s span) bool {
 	}
 	return bytes.HasSuffix(r, make([]byte, checksumSize))
 }
+
+// hasHole reports whether a bad span has a sector of zeros, as a write that never reached the disk leaves.
+func (b block) hasHole(s span) bool {
+	const sectorSize = 512
+	return bytes.Contains(b.data[s.start:s.end], make([]byte, sectorSize))
+}

@@ -44,7 +44,8 @@ func (d Dir) Check(ctx context.Context) (damage []Damage, err error) {
 	streams, _ := fs.Glob(os.DirFS(d.Root()), "$G/streams/[^.]*/msgs")
 	groups, _ := fs.Glob(os.DirFS(d.Root()), "$SYS/_js_/*/msgs")
 	for _, blocks := range slices.Concat(groups, streams) {
-		found, err := d.checkLog(ctx, filepath.Join(d.Root(), filepath.Dir(blocks)))
+		hasRaftLogs := !slices.ContainsFunc(damage, func(one Damage) bool { return one.Stream() == "" })
+		found, err := d.checkLog(ctx, filepath.Join(d.Root(), filepath.Dir(blocks)), hasRaftLogs)
 		if err != nil {
 			return nil, err
 		}
@@ -58,9 +59,12 @@ func (d Dir) Check(ctx context.Context) (damage []Damage, err error) {
 	return nil, d.unseal()
 }
 
-// checkLog checks the directory of a stream or a Raft group.
-func (d Dir) checkLog(ctx context.Context, dir string) ([]Damage, error) {
+// checkLog checks the directory of a stream or a Raft group. hasRaftLogs means that no group is damaged.
+func (d Dir) checkLog(ctx context.Context, dir string, hasRaftLogs bool) ([]Damage, error) {
 	scan, err := d.ScanBlocks(ctx, dir, func(int) {})
+	if err == nil && hasRaftLogs {
+		scan, err = d.cutUnsynced(ctx, dir, scan)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,7 @@
 //   - list a consumer's unacknowledged messages (consumer.go)
 //   - compute the ID of a server that is offline (peers.go)
 //   - verify a store, or keep the intact part of a damaged one (blocks.go, scan.go, check.go, gaps.go, seal.go, salvage.go)
-//   - recover a stream whose replicas all lost their last block in a power cut (raft.go, tombstone.go)
+//   - recover a stream whose replicas all lost their last blocks in a power cut (raft.go, unsynced.go, tombstone.go)
 //   - change the Raft timing (elections.go)
 //
 // TestLibraryVersionWasReviewed fails when the library changes. The package does not import the

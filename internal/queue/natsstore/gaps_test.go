@@ -2,19 +2,15 @@ package natsstore
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -261,42 +257,11 @@ func TestReplicaTellsAMissingBlockFromAPurgeOrAPowerCut(t *testing.T) {
 		t.Skip("slow: waits for elections")
 	}
 	t.Parallel()
-	port, release, err := freeport.Take(2)
-	must(t, err)
-	t.Cleanup(release)
-	dirs := []Dir{Dir(t.TempDir()), Dir(t.TempDir())}
-	servers := make([]*server.Server, len(dirs))
-	var js jetstream.JetStream
-	var stream jetstream.Stream
-	startAll := func() {
-		for i, d := range dirs {
-			servers[i], js = start(t, d, &server.Options{
-				ServerName: fmt.Sprint(i), MaxPayload: 4 << 20, SyncAlways: true,
-				Cluster: server.ClusterOpts{Name: "test", Host: "127.0.0.1", Port: port + i},
-				Routes:  server.RoutesFromStr(fmt.Sprintf("nats://127.0.0.1:%d,nats://127.0.0.1:%d", port, port+1)),
-			})
-		}
-		await.Success(t, time.Minute, func() (err error) {
-			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second) // an election drops requests
-			defer cancel()
-			stream, err = js.CreateStream(ctx, jetstream.StreamConfig{Name: "orders", Replicas: 2, Metadata: queueKind})
-			if err == nil && stream.CachedInfo().Cluster.Leader == "" {
-				return fmt.Errorf("no leader in %+v", stream.CachedInfo().Cluster)
-			}
-			return err
-		})
-	}
-	leader := func() Dir {
-		info, err := stream.Info(t.Context())
-		must(t, err)
-		return dirs[info.Cluster.Leader[0]-'0']
-	}
-	startAll()
-	fill(t, js, 8)
-	d := leader()
-	for _, s := range servers {
-		stop(s) // takes a snapshot
-	}
+	c := newPair(t)
+	c.start(t)
+	fill(t, c.js, 8)
+	d := c.leader(t)
+	c.stop() // takes a snapshot
 	before := crashed(t, d)
 	wantLoss(t, crashed(t, before, 1), extent{1, 2})
 
@@ -314,8 +279,8 @@ func TestReplicaTellsAMissingBlockFromAPurgeOrAPowerCut(t *testing.T) {
 	}
 	wantIntact(t, unsynced) // now without the index
 
-	startAll()
-	must(t, stream.Purge(t.Context(), jetstream.WithPurgeSequence(5)))
+	c.start(t)
+	must(t, c.stream.Purge(t.Context(), jetstream.WithPurgeSequence(5)))
 	interrupted := func(without ...int) Dir {
 		left := crashed(t, before, without...)
 		group := left.streamGroups()[0]
@@ -325,8 +290,6 @@ func TestReplicaTellsAMissingBlockFromAPurgeOrAPowerCut(t *testing.T) {
 	}
 	wantIntact(t, interrupted(1))
 	wantLoss(t, interrupted(1, 2, 3), extent{5, 6})
-	for _, s := range servers {
-		stop(s) // replaces the purge's entry with a snapshot
-	}
+	c.stop() // replaces the purge's entry with a snapshot
 	wantIntact(t, interrupted(1))
 }

@@ -53,6 +53,8 @@ type Scan struct {
 	lastBlock int      // the number of the last block that is not empty
 	torn      string   // the block that ends with an interrupted append, at tornAt
 	tornAt    int
+
+	interrupted interruption
 }
 
 // ScanBlocks verifies the blocks of the stream or Raft group in dir, and calls pace with the size of
@@ -101,6 +103,9 @@ func (s *Scan) add(b block, damage Damage, isLast bool) {
 		case isLast && b.isTorn(r):
 			s.torn, s.tornAt = damage.File, r.start
 		default:
+			if !damaged && len(s.Damage) == 0 && (b.isTorn(r) || b.hasHole(r)) {
+				s.interrupted = interruption{damage.File, r.start, s.Highest}
+			}
 			if !damaged && s.Highest > 0 {
 				damage.First = s.Highest + 1
 			}
