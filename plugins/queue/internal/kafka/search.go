@@ -30,8 +30,8 @@ type Search struct {
 	transactions bool
 
 	// token is held by the caller that scans the topic on behalf of all waiters.
-	token    chan struct{}
-	cutShort findings // guarded by token
+	token chan struct{}
+	seen  findings // guarded by token
 
 	mu      sync.Mutex
 	waiting []*query
@@ -122,8 +122,12 @@ func (s *Search) find(ctx context.Context, all []*query) {
 
 // unreadable reports whether err means that retrying the scan would not help.
 func unreadable(err error) bool {
-	tooLong := errors.Is(err, context.DeadlineExceeded) && !sdk.IsDisconnected(err)
-	return tooLong || errors.Is(err, kerr.TopicAuthorizationFailed)
+	return tookTooLong(err) || errors.Is(err, kerr.TopicAuthorizationFailed)
+}
+
+// tookTooLong reports whether time ran out although the broker was reachable.
+func tookTooLong(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) && !sdk.IsDisconnected(err)
 }
 
 // scan calls visit with every record of a topic, until it returns false.
