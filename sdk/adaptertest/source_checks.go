@@ -203,6 +203,9 @@ func (c *sourceCheck) sparesChanged() {
 		c.t.Errorf("settling an item that was replaced returned %v, want nil or Gone", err)
 	}
 	c.remains(name)
+	if h.polls(location) {
+		h.List(location) // a listing during the settle may have seen the item under a temporary name
+	}
 	h.wait("the new item", func() bool { return h.hasOtherLocked(old.Key) })
 	h.change(func() { delete(h.items[location], old.Key) })
 	c.settle(h, c.take(h, 1))
