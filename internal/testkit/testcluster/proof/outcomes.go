@@ -131,7 +131,9 @@ func (c *checker) checkNotSent(m *apitypes.Message) {
 
 // hasSuccessor reports whether a message was given up, and its content became another message.
 func (c *checker) hasSuccessor(m *apitypes.Message) bool {
-	refused := m.Outcome == apitypes.OutcomeDiscarded && c.IsRequest(m)
+	// A request that times out after a lookup is partly delivered, because the lookup's result is discarded with it.
+	afterLookup := m.Outcome == apitypes.OutcomePartlyDelivered && m.State == apitypes.MessageDiscarded && mayHaveDescendants(m)
+	refused := (m.Outcome == apitypes.OutcomeDiscarded || afterLookup) && c.IsRequest(m)
 	if !refused && m.Outcome != apitypes.OutcomeReplaced {
 		return false
 	}

@@ -94,3 +94,23 @@ func TestFalsifiedHistoryIsFound(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestThatTimesOutAfterALookupNeedsARepeat(t *testing.T) {
+	for _, isRepeated := range []bool{true, false} {
+		f := newFixture()
+		f.IsRequest = func(*apitypes.Message) bool { return true }
+		f.OutcomeOf = func(m *apitypes.Message) string { return map[string]string{"order": delivered}[m.Name] }
+		f.order.Parts = []apitypes.Checksum{Sum([]byte("1\n2\n"))}
+		repeat := *f.order
+		repeat.ID = "5"
+		f.order.State, f.order.Outcome = apitypes.MessageDiscarded, apitypes.OutcomePartlyDelivered
+		f.order.Ports[0].Receipts[0].Response = new(Sum([]byte("found")))
+		if isRepeated {
+			f.list.Messages = append(f.list.Messages, repeat)
+		}
+		found := f.Check(&f.list)
+		if slices.ContainsFunc(found, func(f Finding) bool { return f.Kind == FalseOutcome }) == isRepeated {
+			t.Errorf("repeated %v: got %v", isRepeated, found)
+		}
+	}
+}
