@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// turnLimit is the maximum time that one group can block the others. A slower change is usually
+// turnLimit caps how long one group can block the others. A slower change is usually
 // waiting for a drain or a partner, not for CPU.
 const turnLimit = 50 * time.Millisecond
 
