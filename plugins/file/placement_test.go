@@ -92,6 +92,9 @@ func TestMissingDirectoriesAreCreated(t *testing.T) {
 	if err := newSink(t, dir, nil).Send(t.Context(), m); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "create_directories") {
 		t.Errorf("without create_directories: %v", err)
 	}
+	if _, err := newSink(t, dir, nil).Probe(t.Context(), m); err == nil || !strings.Contains(err.Error(), "create_directories") {
+		t.Errorf("a probe without create_directories: %v", err)
+	}
 	s := newSink(t, dir, map[string]any{"create_directories": true})
 	probe(t, s, m, sdk.Unknown)
 	if _, err := os.Stat(dir); err == nil {

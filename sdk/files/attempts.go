@@ -156,7 +156,7 @@ func (k *sink) temps(ctx context.Context, at place, id string) (all []attempt, c
 		return nil, nil, nil // Send will create the directory
 	}
 	if err != nil && !k.isDropBox(ctx, at.temporary, err) {
-		return nil, nil, fmt.Errorf("list %s: %w", at.temporary, err)
+		return nil, nil, fmt.Errorf("list %s: %w%s", at.temporary, err, remedy(err))
 	}
 	for _, e := range entries {
 		switch name := path.Join(at.temporary, e.Name()); {
