@@ -19,7 +19,9 @@ func newTrafficCommand(c *cli) *cobra.Command {
 		Short: "Count the messages and failures of a period",
 		Long: `Count the messages of all locations, as the console's first page does. The default period is the last
 24 hours. A message that is resumed and fails again counts as another failure. JSON and YAML also
-have the counts of each interval.`,
+have the counts of each interval.
+
+A crash can lose the last few seconds of counts. To reconcile messages, use 'fairlead message export'.`,
 		Example: "  fairlead traffic --since yesterday --until today\n  fairlead traffic --since 7d --application billing",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -26,7 +26,10 @@ func newStatusCommand(c *cli) *cobra.Command {
 		Use:   "status",
 		Short: "Show alerts, host ownership and endpoint health",
 		Long: `Show alerts, host ownership and endpoint health. The healthy endpoints that one entry repeats for the rows
-of a table share a line, such as to-*(30). 'fairlead location list' and 'fairlead port list' show each of them.`,
+of a table share a line, such as to-*(30). 'fairlead location list' and 'fairlead port list' show each of them.
+
+RECEIVED and SENT can miss the last few seconds before a crash. To reconcile messages, use
+'fairlead message export'.`,
 		Example: "  fairlead status\n  fairlead status -c node.yaml --watch",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -109,6 +109,7 @@ func TestSearchAnswersCommonQuestions(t *testing.T) {
 		"route by a field in the XML":          "how-to/routing",
 		"what is the maximum file size":        "reference/limits",
 		"read an Office 365 mailbox":           "recipes/microsoft-365-mail",
+		"pick up files from sftp":              "recipes/sftp-to-folder",
 		"quick start":                          "tutorial",
 		"add another server":                   "how-to/cluster",
 		"service window on a receive location": "how-to/schedules",
@@ -125,6 +126,13 @@ func TestSearchAnswersCommonQuestions(t *testing.T) {
 		if !slices.Contains(found, topic) {
 			t.Errorf("%q finds %v, want %s", question, found, topic)
 		}
+	}
+}
+
+// Replacing a message discards the original, so a search for resuming must not lead there.
+func TestSearchForResumingOpensItsSection(t *testing.T) {
+	if got := load(t).Search("resume suspended message")[0].Target; got != "how-to/messages#resume" {
+		t.Errorf("the first result is %s", got)
 	}
 }
 
