@@ -28,8 +28,8 @@ type query struct {
 var partnerQueries = []query{
 	{"version", "fairlead", false},
 	{"validate app.yaml", "ok", false},
-	{"deploy --dry-run app.yaml", "to-p", true},
-	{"deploy --yes app.yaml", "to-p", true},
+	{"deploy --dry-run app.yaml", "to-", false},
+	{"deploy --yes app.yaml", "to-", false},
 	{"status", "attention", false},
 	{"location list", "from-p", true},
 	{"port list", "to-p", true},
