@@ -121,16 +121,16 @@ func renderPort(p *page, s *api.PortStatus) {
 	})
 	renderStepProblems(p, s.Steps)
 	if n := s.PossibleDuplicates; n != nil {
-		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "possible duplicate"), api.NoticePossibleDuplicate, s.Name)
+		p.linef(warn, "%s: fairlead message list --notice %s --port %s", humanize.AtLeast(n.Messages, n.Incomplete, "possible duplicate"), api.NoticePossibleDuplicate, s.Name)
 	}
 	if n := s.ReplacedFiles; n != nil {
-		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "replaced file"), api.NoticeFileReplaced, s.Name)
+		p.linef(warn, "%s: fairlead message list --notice %s --port %s", humanize.AtLeast(n.Messages, n.Incomplete, "replaced file"), api.NoticeFileReplaced, s.Name)
 	}
 	if n := s.InferredDeliveries; n != nil {
-		p.linef(dim, "delivery inferred for %s: fairlead message list --notice %s --port %s", plural(n.Messages, "message"), api.NoticeDeliveryInferred, s.Name)
+		p.linef(dim, "delivery inferred for %s: fairlead message list --notice %s --port %s", humanize.AtLeast(n.Messages, n.Incomplete, "message"), api.NoticeDeliveryInferred, s.Name)
 	}
 	if n := s.LostResponses; n != nil {
-		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "lost response"), api.NoticeResponseLost, s.Name)
+		p.linef(warn, "%s: fairlead message list --notice %s --port %s", humanize.AtLeast(n.Messages, n.Incomplete, "lost response"), api.NoticeResponseLost, s.Name)
 	}
 	if s.Retrying > 0 {
 		p.linef(dim, "List the messages: fairlead message list --port %s", s.Name)

@@ -7025,6 +7025,9 @@ components:
         messages:
           type: integer
           description: '`messages` is the number of distinct messages.'
+        incomplete:
+          type: boolean
+          description: '`incomplete` is true if there may be more, because the cluster keeps only the latest notices.'
         first:
           type: string
           format: date-time

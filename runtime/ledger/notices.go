@@ -20,9 +20,9 @@ import (
 const NoteAcknowledged = "port-acknowledged"
 
 const (
-	// maxNotices limits the notices of one kind at one port. Each such list has its own limit, so
+	// MaxNotices limits the notices of one kind at one port. Each such list has its own limit, so
 	// that a port that replaces a file every second does not push out another port's duplicates.
-	maxNotices = 1000
+	MaxNotices = 1000
 	// noticeRetention is how long a list is retained after its newest notice.
 	noticeRetention = 30 * 24 * time.Hour
 	// versionOfMovedNotices is the first version in which notices follow a renamed port.
@@ -47,7 +47,7 @@ func (m *Machine) recordNotice(c *pb.FateChange) {
 	n := c.GetNotice()
 	key := noticeKey(n.GetPort(), n.GetKind())
 	recorded := &pb.RecordedNotice{AtMs: m.at, Location: m.locationOf(c.GetLocation()), Key: c.GetKey(), Notice: n}
-	m.s.Notices[key] = &pb.Notices{Recorded: appendBounded(m.s.Notices[key].GetRecorded(), recorded, maxNotices)}
+	m.s.Notices[key] = &pb.Notices{Recorded: appendBounded(m.s.Notices[key].GetRecorded(), recorded, MaxNotices)}
 	// An owner may still be finishing a send under the port's former name.
 	if name := PortsOf(m.s).Renames()[n.GetPort()]; name != "" {
 		m.renameNotices(n.GetPort(), name)
@@ -85,7 +85,7 @@ func (m *Machine) renameNotices(from, to string) {
 			all = append(all, r)
 		}
 		slices.SortStableFunc(all, func(a, b *pb.RecordedNotice) int { return cmp.Compare(a.AtMs, b.AtMs) })
-		m.s.Notices[noticeKey(to, kind)] = &pb.Notices{Recorded: all[max(0, len(all)-maxNotices):]}
+		m.s.Notices[noticeKey(to, kind)] = &pb.Notices{Recorded: all[max(0, len(all)-MaxNotices):]}
 	}
 }
 

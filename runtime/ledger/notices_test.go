@@ -13,11 +13,11 @@ func TestNoticesAreLimitedPerPortAndExpire(t *testing.T) {
 		m.recordNotice(&pb.FateChange{Change: &pb.FateChange_Notice{Notice: &pb.Notice{Port: port, Kind: kind}}})
 	}
 	record("mail", "possible-duplicate")
-	for range maxNotices + 1 {
+	for range MaxNotices + 1 {
 		record("prices", "file-replaced")
 	}
-	if few, many := len(NoticesOf(m.s, "mail", "possible-duplicate")), len(NoticesOf(m.s, "prices", "file-replaced")); few != 1 || many != maxNotices {
-		t.Errorf("got %d and %d notices, want 1 and %d", few, many, maxNotices)
+	if few, many := len(NoticesOf(m.s, "mail", "possible-duplicate")), len(NoticesOf(m.s, "prices", "file-replaced")); few != 1 || many != MaxNotices {
+		t.Errorf("got %d and %d notices, want 1 and %d", few, many, MaxNotices)
 	}
 	m.at += noticeRetention.Milliseconds() + 1
 	if record("erp", "file-replaced"); len(m.s.Notices) != 1 {

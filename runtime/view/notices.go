@@ -38,13 +38,14 @@ func (v *View) replaces(p config.SendPort) bool {
 // recentNotices summarizes the unacknowledged notices within incidentAlertPeriod, or returns nil.
 func recentNotices(all []*pb.RecordedNotice, now time.Time) (sum *api.RecentNotices) {
 	messages := map[string]bool{}
-	for _, r := range all {
+	for i, r := range all {
 		at := time.UnixMilli(r.GetAtMs()).UTC()
 		if r.GetAcknowledged() || now.Sub(at) >= incidentAlertPeriod {
 			continue
 		}
 		if sum == nil {
-			sum = &api.RecentNotices{First: at}
+			// If the oldest notice of a full list counts, the dropped ones may have counted too.
+			sum = &api.RecentNotices{First: at, Incomplete: i == 0 && len(all) >= ledger.MaxNotices}
 		}
 		messages[r.GetNotice().GetMessageId()] = true
 		sum.Messages, sum.Last, sum.Example = len(messages), at, cmp.Or(r.GetNotice().GetName(), r.GetKey())

@@ -165,28 +165,24 @@ func (l *list) notices(p *api.PortStatus) {
 		})
 	}
 	if n := p.PossibleDuplicates; n != nil {
-		add(typePossibleDuplicate, api.NoticePossibleDuplicate, n, "may have delivered "+humanize.Plural(n.Messages, "message")+" twice",
+		add(typePossibleDuplicate, api.NoticePossibleDuplicate, n, "may have delivered "+humanize.AtLeast(n.Messages, n.Incomplete, "message")+" twice",
 			"check the destination for duplicates and partial copies")
 	}
 	if n := p.ReplacedFiles; n != nil {
-		add(typeFileReplaced, api.NoticeFileReplaced, n, "has overwritten "+humanize.Plural(n.Messages, "unconsumed file"),
+		add(typeFileReplaced, api.NoticeFileReplaced, n, "has overwritten "+humanize.AtLeast(n.Messages, n.Incomplete, "unconsumed file"),
 			"check which files were lost and set if_exists or use unique names")
 	}
 	if n := p.InferredDeliveries; n != nil {
-		add(typeDeliveryInferred, api.NoticeDeliveryInferred, n, "has probably delivered "+humanize.Plural(n.Messages, "message")+", but could not confirm it after an interruption",
+		add(typeDeliveryInferred, api.NoticeDeliveryInferred, n, "has probably delivered "+humanize.AtLeast(n.Messages, n.Incomplete, "message")+", but could not confirm it after an interruption",
 			"no action is needed, unless a person or a cleanup job removes temporary files at the destination")
 	}
 	if n := p.LostResponses; n != nil {
-		add(typeResponseLost, api.NoticeResponseLost, n, "has lost the response to "+humanize.Plural(n.Messages, "message"),
+		add(typeResponseLost, api.NoticeResponseLost, n, "has lost the response to "+humanize.AtLeast(n.Messages, n.Incomplete, "message"),
 			"get the results from the destination, which has processed the messages")
 	}
 }
 
 // waitingFor describes how many messages wait for a port.
 func waitingFor(p *api.PortStatus) string {
-	text := humanize.Plural(p.Waiting, "message")
-	if p.BacklogUnknown {
-		return "at least " + text
-	}
-	return text
+	return humanize.AtLeast(p.Waiting, p.BacklogUnknown, "message")
 }

@@ -27,6 +27,15 @@ func TestInferredDeliveryIsListedButNeedsNoAttention(t *testing.T) {
 	}
 }
 
+func TestIncompleteCountOfDuplicatesIsAMinimum(t *testing.T) {
+	for incomplete, want := range map[bool]string{false: "delivered 7 messages", true: "delivered at least 7 messages"} {
+		a := alertsAfter(func(s *site) { s.out.PossibleDuplicates = &api.RecentNotices{Messages: 7, Incomplete: incomplete} })[0]
+		if !strings.Contains(a.Title, want) {
+			t.Errorf("got %q, want %q", a.Title, want)
+		}
+	}
+}
+
 func TestRetryAlertHasTheErrorAndTheDescription(t *testing.T) {
 	a := alertsAfter(portRetries, func(s *site) { s.out.RetryError, s.out.Description = "504", "Call Kim" })[0]
 	if !strings.HasPrefix(a.Cause, "504; ") || a.Description != "Call Kim" {

@@ -10,3 +10,11 @@ func Backlog(count string, unknown bool) string {
 	}
 	return count + " or more"
 }
+
+// AtLeast is like [Plural], but begins with "at least" if the count is incomplete.
+func AtLeast(n int, incomplete bool, noun string) string {
+	if incomplete {
+		return "at least " + Plural(n, noun)
+	}
+	return Plural(n, noun)
+}

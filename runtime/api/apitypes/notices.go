@@ -36,6 +36,8 @@ type Notice struct {
 type RecentNotices struct {
 	// Messages is the number of distinct messages.
 	Messages int `json:"messages"`
+	// Incomplete is true if there may be more, because the cluster keeps only the latest notices.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// First and Last are the times of the oldest and the newest notice.
 	First time.Time `json:"first"`
 	Last  time.Time `json:"last"`
