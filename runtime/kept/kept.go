@@ -397,6 +397,28 @@ func (s *Store) Unknown(minAge time.Duration) map[string]int {
 	return records
 }
 
+// ConfirmDelivered asks about some of the items that Unknown counts, and confirms those that were
+// delivered. That happens if this node crashed before it recorded a copy, and the next owner read the
+// item from its source. Each call chooses at most limit items, at random.
+func (s *Store) ConfirmDelivered(minAge time.Duration, limit int, delivered func(message, key string) bool) error {
+	asked := map[id]*entry{}
+	s.mu.Lock()
+	for i, e := range s.items {
+		if len(asked) < limit && !e.Known && time.Since(e.At) >= minAge && ownerOf(i.Key) == i.Key {
+			asked[i] = e
+		}
+	}
+	s.mu.Unlock()
+	var errs []error
+	for i, e := range asked {
+		// Another message may have been stored under the key while the question was open.
+		if delivered(e.Message, i.Key) && s.entry(i) == e {
+			errs = append(errs, s.Confirm(i.Record, i.Key))
+		}
+	}
+	return errors.Join(errs...)
+}
+
 // Sweep removes the items that are at least minAge old and that the ledger once knew but no
 // longer has: they were delivered or discarded while another node owned them.
 func (s *Store) Sweep(minAge time.Duration, known func(record, key string) bool) error {

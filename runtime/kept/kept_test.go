@@ -133,6 +133,41 @@ func TestSweepKeepsUnconfirmedItems(t *testing.T) {
 	}
 }
 
+func TestConfirmDeliveredSparesANewerCopy(t *testing.T) {
+	s := open(t, t.TempDir(), 1<<30)
+	put(t, s, "a", inline("old"))
+	err := s.ConfirmDelivered(0, 1, func(_, key string) bool {
+		if err := s.Remove(t.Context(), "record", key); err != nil {
+			t.Fatal(err)
+		}
+		put(t, s, key, inline("new"))
+		return true
+	})
+	if err != nil || s.Unknown(0)["record"] != 1 {
+		t.Errorf("got %v and %v unknown, want the new copy", err, s.Unknown(0))
+	}
+}
+
+func TestConfirmDeliveredReachesEveryItemWithinItsLimit(t *testing.T) {
+	s := open(t, t.TempDir(), 1<<30)
+	for _, key := range []string{"a", "b", "c", "delivered"} {
+		put(t, s, key, inline("content"))
+	}
+	for range 1000 {
+		asked := 0
+		err := s.ConfirmDelivered(0, 2, func(_, key string) bool {
+			asked++
+			return key == "delivered"
+		})
+		if err != nil || asked != 2 {
+			t.Fatalf("got %v after %d questions, want 2", err, asked)
+		}
+	}
+	if got := s.Unknown(0)["record"]; got != 3 {
+		t.Errorf("%d items are unknown, want 3", got)
+	}
+}
+
 func TestOnlyCopyIsRefusedLast(t *testing.T) {
 	s := open(t, t.TempDir(), 1<<30)
 	s.UseBudget(datadir.NewBudget(s.dir, func(string) (uint64, uint64, bool) { return 16, 16, true }))

@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 const (
@@ -12,6 +14,10 @@ const (
 	// far longer than a replica with a valid lease can lag.
 	keptSwept = time.Hour
 	sweepKept = 10 * time.Minute
+	// checkKept is how often the history is asked about reported items, and keptQuestions is how many
+	// items it is asked about each time.
+	checkKept     = 5 * time.Second
+	keptQuestions = 16
 )
 
 // sweepKept removes kept content whose item was delivered or discarded under another owner. For
@@ -31,6 +37,33 @@ func (n *Node) sweepKept(ctx context.Context) {
 				n.log.Warn("cannot delete unneeded content from disk", "error", err)
 			}
 		}
+	}
+}
+
+// checkKept ends the report of kept content whose message another owner has delivered, so that
+// sweepKept removes it and this node does not send it again.
+func (n *Node) checkKept(ctx context.Context) {
+	tick := time.NewTicker(checkKept)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			n.confirmDelivered(ctx)
+		}
+	}
+}
+
+func (n *Node) confirmDelivered(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, checkKept)
+	defer cancel()
+	err := n.kept.ConfirmDelivered(keptUnknown, keptQuestions, func(id, key string) bool {
+		m, err := n.backend.View.Message(ctx, id)
+		return err == nil && m.Key == key && m.Outcome == apitypes.OutcomeDelivered
+	})
+	if err != nil {
+		n.log.Warn("cannot mark stored content as delivered", "error", err)
 	}
 }
 

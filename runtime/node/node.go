@@ -243,7 +243,7 @@ func (n *Node) onStop(f func(context.Context) error) { n.closers = append(n.clos
 // tasks to hand over its groups.
 func (n *Node) run() {
 	for _, task := range []func(context.Context){
-		n.coordinator.Run, n.cluster.Run, n.duplicates.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.sweepKept, n.replicateHistory, n.saveHistoryDays, n.repairJournal,
+		n.coordinator.Run, n.cluster.Run, n.duplicates.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.sweepKept, n.checkKept, n.replicateHistory, n.saveHistoryDays, n.repairJournal,
 		n.traffic.Run, n.arrivals.Run, n.alertLog.Run, n.backend.View.Follow, n.followSessions, n.logEvents,
 		n.raiseLedger, n.storeName, n.distributor.Run, n.serveEnrollments, n.watchAddress, n.oncePrepared(n.backend.Deployer.Review), n.oncePrepared(n.loadDeployedAdapters),
 	} {
