@@ -397,9 +397,9 @@ func (s *Store) Unknown(minAge time.Duration) map[string]int {
 	return records
 }
 
-// ConfirmDelivered asks about some of the items that Unknown counts, and confirms those that were
-// delivered. That happens if this node crashed before it recorded a copy, and the next owner read the
-// item from its source. Each call chooses at most limit items, at random.
+// ConfirmDelivered checks a random sample of up to limit unknown items, and confirms the delivered ones.
+// Such an item remains if this node crashed before recording its copy, and the next owner read the item
+// from the source.
 func (s *Store) ConfirmDelivered(minAge time.Duration, limit int, delivered func(message, key string) bool) error {
 	asked := map[id]*entry{}
 	s.mu.Lock()
@@ -411,7 +411,7 @@ func (s *Store) ConfirmDelivered(minAge time.Duration, limit int, delivered func
 	s.mu.Unlock()
 	var errs []error
 	for i, e := range asked {
-		// Another message may have been stored under the key while the question was open.
+		// Another message may have been stored under the key during the lookup.
 		if delivered(e.Message, i.Key) && s.entry(i) == e {
 			errs = append(errs, s.Confirm(i.Record, i.Key))
 		}

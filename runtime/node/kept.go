@@ -14,8 +14,8 @@ const (
 	// far longer than a replica with a valid lease can lag.
 	keptSwept = time.Hour
 	sweepKept = 10 * time.Minute
-	// checkKept is how often the history is asked about reported items, and keptQuestions is how many
-	// items it is asked about each time.
+	// checkKept is the interval between history lookups for unknown items, and keptQuestions limits the
+	// lookups per interval.
 	checkKept     = 5 * time.Second
 	keptQuestions = 16
 )
@@ -40,8 +40,8 @@ func (n *Node) sweepKept(ctx context.Context) {
 	}
 }
 
-// checkKept ends the report of kept content whose message another owner has delivered, so that
-// sweepKept removes it and this node does not send it again.
+// checkKept confirms stored copies that another owner has delivered. That clears their alert, prevents a
+// second send, and lets sweepKept remove them.
 func (n *Node) checkKept(ctx context.Context) {
 	tick := time.NewTicker(checkKept)
 	defer tick.Stop()
