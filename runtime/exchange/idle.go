@@ -31,6 +31,7 @@ type idleItems struct {
 	propose          ProposeFunc
 	addHistory       func(Event) // nil without a history
 	removeOrphans    func(key string, was *pb.Fate)
+	traffic          TrafficRecorder
 	log              *slog.Logger
 }
 
@@ -87,6 +88,10 @@ func (t *idleItems) apply(change *pb.FateChange) {
 	leavesFiles := finished && items.HasReceipts(was) || abandoned
 	if ended && leavesFiles {
 		t.removeOrphans(key, was)
+	}
+	// A change to an existing suspension is not another failure.
+	if change.GetSuspend() != nil && was.GetState() != pb.Fate_SUSPENDED {
+		t.traffic.MessageFailed(t.record)
 	}
 	switch {
 	case change.GetSuspend().GetContext()[itemcontext.Overtaken] != "":

@@ -33,7 +33,10 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		record: record, intake: in, handler: r.handler, committer: e.committer, log: log,
 		ctx: r.tasks.ctx, wake: make(chan struct{}, 1), saving: make(chan struct{}, 1), saved: l.Poll,
 	}
-	r.idle = &idleItems{location: l.Name, record: record, shared: l.Shared, intake: in, committer: e.committer, propose: cfg.Propose, log: log}
+	r.idle = &idleItems{
+		location: l.Name, record: record, shared: l.Shared, intake: in, committer: e.committer, propose: cfg.Propose,
+		traffic: cfg.Traffic, log: log,
+	}
 	r.idle.removeOrphans = func(key string, was *pb.Fate) {
 		r.tasks.start(func(ctx context.Context) { delivery.RemoveOrphans(ctx, r.delivery, key, was) })
 	}
