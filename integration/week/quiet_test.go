@@ -5,6 +5,7 @@ package week
 import (
 	"cmp"
 	"os"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -18,6 +19,9 @@ const (
 	quietRun = "20m"
 	// Each flow gets a burst, and then a trickle that lasts for half of the run.
 	burstRecords, trickleRecords = 30, 20
+	// startGap separates the flows' bursts. The nodes and all servers share one machine, and simultaneous
+	// bursts can overload it until the leases expire.
+	startGap = 3 * time.Second
 )
 
 // TestQuiet runs every flow on a healthy cluster with the default lease. Traffic comes in a burst, then
@@ -39,7 +43,10 @@ func TestQuiet(t *testing.T) {
 	w.watch(t, func() {
 		var traffic sync.WaitGroup
 		traffic.Go(func() { shop.run(t, length/2) })
-		w.each(t, "traffic", func(a *application) { a.runQuietly(length / 2) })
+		w.each(t, "traffic", func(a *application) {
+			idle(t, time.Duration(slices.Index(w.applications, a))*startGap)
+			a.runQuietly(length / 2)
+		})
 		traffic.Wait()
 		idle(t, time.Until(began.Add(length-measureFor)))
 	})
