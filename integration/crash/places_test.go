@@ -1,6 +1,7 @@
 package crash
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -142,6 +143,9 @@ type folder struct {
 	text         string
 	server       *ftpd.Server // set for a destination on the FTP server
 	archive      string       // if set, take moves files there
+	// onServer is set for a share. Leftovers are listed there, because an NFS 3 client misses a removal
+	// in the same clock tick as the previous change.
+	onServer string
 }
 
 func (w *world) folder(t testing.TB, name string) *folder {
@@ -171,7 +175,7 @@ func (f *folder) put(t testing.TB, items ...cluster.Item) {
 
 func (f *folder) left(t testing.TB) string {
 	t.Helper()
-	entries, err := os.ReadDir(f.dir)
+	entries, err := os.ReadDir(cmp.Or(f.onServer, f.dir))
 	if err != nil {
 		t.Fatal(err)
 	}

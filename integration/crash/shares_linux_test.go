@@ -29,8 +29,8 @@ func TestNodeCrashAtAnyStepDeliversOnceOnShares(t *testing.T) {
 			"file", `{directory: /mnt/share/out, name: "{{filename}}", if_exists: rename}`, ""))
 		c := &campaign{
 			t: t, node: node, rng: rand.New(rand.NewPCG(1, 2)), sizes: sizes,
-			from: &folder{dir: partner.Path("in"), staging: partner.Path("staging")},
-			to:   &folder{dir: partner.Path("out"), archive: partner.Path("archive")},
+			from: &folder{dir: partner.Path("in"), onServer: s.Path("in"), staging: partner.Path("staging")},
+			to:   &folder{dir: partner.Path("out"), onServer: s.Path("out"), archive: partner.Path("archive")},
 		}
 		c.crashWithEagerConsumer(append([]exchange.Failpoint{exchange.AtStored, exchange.AtStaged}, exchange.Failpoints...)...)
 	})

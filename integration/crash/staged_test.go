@@ -1,6 +1,7 @@
 package crash
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -36,7 +37,7 @@ func (f *folder) take(t testing.TB, pattern string) (hashes []string) {
 func (f *folder) awaitCleanUp(t testing.TB) {
 	t.Helper()
 	await.Success(t, settledWithin, func() error {
-		left, err := filepath.Glob(filepath.Join(f.dir, ".*"))
+		left, err := filepath.Glob(filepath.Join(cmp.Or(f.onServer, f.dir), ".*"))
 		if len(left) > 0 {
 			return fmt.Errorf("temporary files are left: %q", left)
 		}
