@@ -270,14 +270,33 @@ func (a *application) setRTT(rtt time.Duration) {
 }
 
 // delivered reports whether every item of the current mishap has arrived.
-func (a *application) delivered() bool { return !slices.ContainsFunc(a.items, a.oracle.missing) }
+func (a *application) delivered() bool { return a.countMissing() == 0 }
 
-func (a *application) awaitDelivery() {
-	a.await(patience, func(s status) bool {
-		a.resolveSuspended(s)
-		return a.delivered()
-	})
+func (a *application) countMissing() (missing int) {
+	for _, it := range a.items {
+		if a.oracle.missing(it) {
+			missing++
+		}
+	}
+	return missing
 }
+
+// awaitItems reports whether every item of the current mishap arrives in time, and passes each status to observe.
+// In a slow flow, the limit applies to each arrival instead of the whole backlog.
+func (a *application) awaitItems(observe func(status)) bool {
+	for {
+		before := a.countMissing()
+		progressed := a.await(patience, func(s status) bool {
+			observe(s)
+			return a.delivered() || a.slow && a.countMissing() < before
+		})
+		if !progressed || a.delivered() {
+			return progressed
+		}
+	}
+}
+
+func (a *application) awaitDelivery() { a.awaitItems(a.resolveSuspended) }
 
 func (a *application) begin(m mishap) {
 	a.t.Log(time.Now().Format(time.TimeOnly), m.name)

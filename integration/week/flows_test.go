@@ -31,6 +31,8 @@ type flow struct {
 	rowQueries map[string]string
 	// counterKey is the key of the counter interchange that the samples use.
 	counterKey string
+	// slow means that each item takes seconds of CPU time, so that a backlog lasts as long as the machine needs.
+	slow bool
 }
 
 var flows = []flow{
@@ -50,7 +52,7 @@ var flows = []flow{
 	{name: "broker-bridge", spoil: oversize},
 	{name: "csv-to-avro", samples: []sample{{mark: `(A-000042)`}}, spoil: truncate},
 	{name: "daily-file", samples: []sample{{mark: `(17)`}}, spoil: truncate},
-	{name: "e-invoice", samples: []sample{{mark: `INV-(0042)`}}, spoil: truncate},
+	{name: "e-invoice", samples: []sample{{mark: `INV-(0042)`}}, spoil: truncate, slow: true}, // starts Java for each invoice
 	{name: "enrich-from-api", samples: []sample{{mark: `(7)`, outputs: "erp/*"}}, spoil: unknownToServer},
 	{name: "enrich-from-table", samples: []sample{{mark: `(42)`, outputs: "erp/*"}}, spoil: unknownCustomer},
 	{name: "excel-to-json", samples: []sample{{mark: `(00420)`}}, spoil: truncate},

@@ -125,7 +125,7 @@ func sendBadMessage(a *application) {
 	a.send(1, a.spoil, func(it *item) { it.outputs = nil })
 	a.send(15)
 	a.pollNow()
-	if !a.await(patience, func(status) bool { return a.delivered() }) {
+	if !a.awaitItems(func(status) {}) {
 		a.report(finding{"blocked", "good messages are waiting behind the bad one"})
 	}
 	a.awaitAlert("messages-suspended", a.name)
