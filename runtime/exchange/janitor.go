@@ -66,13 +66,20 @@ func (j *janitor) cleanUp(ctx context.Context, changes []*pb.FateChange) {
 	j.intake.do(func(m *intake.Machine) { m.Expiries.CleanedUp() })
 }
 
-// withdraw takes back the files that were staged for items that have left their source.
+// withdraw takes back the files that were staged for items that have left their source, and ends the
+// suspension of those that turn out to have arrived.
 func (j *janitor) withdraw(ctx context.Context) {
-	defer j.intake.do(func(m *intake.Machine) { m.Expiries.CleanedUp() })
-	for key, fate := range ask(j.intake, (*intake.Machine).Withdrawn) {
+	withdrawn := ask(j.intake, (*intake.Machine).Withdrawn)
+	for key, fate := range withdrawn {
 		if err := delivery.Withdraw(ctx, j.delivery, key, fate); err != nil {
 			j.idle.log.Info("cannot withdraw a staged message; will retry", "item", key, "error", err)
-			return // the others would probably wait for the same port
+			break // the others would probably wait for the same port
+		}
+	}
+	j.intake.do(func(m *intake.Machine) { m.Expiries.CleanedUp() })
+	for key := range withdrawn {
+		if fate := ask(j.intake, func(m *intake.Machine) *pb.Fate { return m.NeedlesslyHeldBack(key) }); fate != nil {
+			j.idle.resume(ctx, key, fate, "resumed automatically: every port already has it")
 		}
 	}
 }

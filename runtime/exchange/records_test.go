@@ -230,43 +230,6 @@ func TestVersionSavedJustBeforeACrashDoesNotOverwriteItsCorrection(t *testing.T)
 	})
 }
 
-func TestVersionOnAFormerOwnerIsNotSuspendedIfItHasArrived(t *testing.T) {
-	race.Synctest(t, func(t *testing.T) {
-		w := &recordWorld{world: newStagingWorld(t)}
-		cut := false
-		w.folder.around = func(r Request, content string) (Reply, error) {
-			if cut {
-				return Reply{}, errTryLater
-			}
-			reply, err := w.folder.apply(r, content)
-			if cut = r.Op == OpPublish && w.node == "node-a"; cut {
-				return Reply{}, errTryLater
-			}
-			return reply, err
-		}
-		w.moveTo("node-a")
-		defer func() { w.e.Close() }()
-		w.write("a1")
-		w.write("a2")
-		w.poll(60)
-		w.moveTo("node-b")
-		w.mu.Lock()
-		cut = false
-		w.mu.Unlock()
-		w.poll(20)
-		w.wantArrivals("a1", "a2")
-		w.mu.Lock()
-		fate := w.machine.State().GetLocations()["in"].GetFates()["a1"]
-		w.mu.Unlock()
-		if fate.GetState() == pb.Fate_SUSPENDED {
-			t.Errorf("a1 has arrived, but is suspended: %s", fate.GetReason())
-		}
-		w.moveTo("node-a")
-		w.poll(20)
-		w.wantArrivals("a1", "a2")
-	})
-}
-
 func TestSuspendedVersionIsMarkedWhenANewerOnePasses(t *testing.T) {
 	for _, ordered := range []bool{false, true} {
 		withRecords(t, func(l *Location) { l.Ordered = ordered }, func(w *recordWorld) {

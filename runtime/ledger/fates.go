@@ -259,7 +259,7 @@ func (m *Machine) setFate(location, key string, f *pb.Fate) {
 }
 
 // resumeOrDiscard resumes or discards suspended items on an operator's command. The command carries
-// no epoch: it only changes suspended items, which no owner is working on, and the owner sees
+// no epoch: it only changes suspended items, which no owner is sending, and the owner sees
 // the change in its replica.
 func (m *Machine) resumeOrDiscard(o *pb.OrderItems) error {
 	kind := "items-resumed"

@@ -2,7 +2,6 @@ package intake
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/reasons"
@@ -61,34 +60,6 @@ func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) 
 		return forgetFate
 	}
 	return leaveFate
-}
-
-// isWithdrawable reports whether only its ports can tell if a missing item was published. After a restore,
-// an abort does not prove that a message was never sent.
-func (c *Config) isWithdrawable(f *pb.Fate) bool {
-	if f.GetState() != pb.Fate_INTENDED || c.isShared() || f.GetGap() != pb.FateDetails_NONE {
-		return false
-	}
-	return slices.ContainsFunc(f.GetPending(), func(port string) bool { return f.ProgressAt(port).GetReceipt() != "" })
-}
-
-// Withdrawn returns the fates of the items that were staged and have left their source. None of them
-// is picked up until CleanedUp, which must follow.
-func (m *Machine) Withdrawn() map[string]*pb.Fate {
-	fates := map[string]*pb.Fate{}
-	m.Expiries.forgetting = map[string]bool{}
-	for key, k := range m.Fates.byKey {
-		gone := k.absent >= confirmingListings || k.overtaken && m.overtaken.isStranded(key)
-		if !gone || !m.cfg.isWithdrawable(k.fate) {
-			continue
-		}
-		k.withdrawing = true
-		if !m.flights.has(key) && !m.cfg.Store.Has(key) {
-			fates[key] = k.fate
-			m.Expiries.forgetting[key] = true
-		}
-	}
-	return fates
 }
 
 // Absent returns the fate changes for items that have left their source and for suspended

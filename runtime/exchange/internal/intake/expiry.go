@@ -47,7 +47,7 @@ type expiries struct {
 	// remembered holds the requests whose keys are retained. They move to settled afterward.
 	remembered []rememberedKey
 	// forgetting holds the expired keys until their removal is committed. A new item with such a
-	// key must wait, or that commit could erase its intent.
+	// key must wait, or that commit could erase its intent. It also holds keys during their withdrawal.
 	forgetting map[string]bool
 }
 

@@ -16,6 +16,8 @@ type overtaken struct {
 	emit    func(Effect)
 	fates   *fateTable
 	flights *flights
+	// isWithdrawing reports whether a withdrawal may be committing changes to an item's fate.
+	isWithdrawing func(key string) bool
 
 	// watched and recordOf index the undelivered versions that hold back no newer one.
 	watched  map[items.RecordID][]string
@@ -90,7 +92,7 @@ func (o *overtaken) mark(key string) {
 	case items.IsOvertaken(f):
 		delete(o.due, key)
 		return
-	case o.marking[key], o.flights.has(key):
+	case o.marking[key], o.flights.has(key), o.isWithdrawing(key):
 		return
 	case f.GetState() != pb.Fate_SUSPENDED && !stranded:
 		return

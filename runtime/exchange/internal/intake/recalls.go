@@ -37,7 +37,7 @@ func (k *knownItem) isRecalled() bool {
 // has resumed or discarded it.
 func (m *Machine) ApplyCommand(key string, replica *pb.Fate) bool {
 	k := m.Fates.byKey[key]
-	if m.overtaken.marking[key] { // applying that commit would undo the command
+	if m.overtaken.marking[key] || m.Expiries.forgetting[key] { // applying that commit would undo the command
 		return false
 	}
 	if !m.Fates.isSuspended(key) || replica.GetMessageId() != k.fate.GetMessageId() {

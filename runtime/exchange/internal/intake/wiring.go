@@ -27,6 +27,8 @@ func (m *Machine) connect(from Inherited) {
 	m.flights = &flights{lanes: m.lanes, byKey: map[string]*flight{}, reoffered: map[string]items.Candidate{}}
 	m.overtaken = &overtaken{
 		cfg: cfg, emit: emit, fates: m.Fates, flights: m.flights,
+		isWithdrawing: func(key string) bool { return m.Expiries.forgetting[key] },
+
 		watched: map[items.RecordID][]string{}, recordOf: map[string]items.RecordID{}, due: map[string]bool{}, marking: map[string]bool{},
 	}
 	m.records = &records{
