@@ -75,6 +75,7 @@ type puller struct {
 	asked, askedBytes int
 	// full means that the next message will not fit until a held one is released.
 	full       bool
+	released   bool      // a message was released after the latest request got its limits
 	over       bool      // no more messages are accepted
 	heard      time.Time // last time the broker responded to a request
 	waiting    time.Time // when a request was last issued while none was pending
@@ -185,6 +186,9 @@ func (p *puller) room() (n, bytes int, err error) {
 		return 0, 0, jetstream.ErrNoHeartbeat
 	}
 	n, bytes = p.roomLocked()
+	if n > 0 {
+		p.released = false
+	}
 	return n, bytes, nil
 }
 
@@ -320,6 +324,7 @@ func (p *puller) release(m *nats.Msg) {
 	p.held--
 	p.heldBytes -= m.Size()
 	p.full = false
+	p.released = true
 	due := p.dueLocked()
 	p.mu.Unlock()
 	if due {
@@ -375,7 +380,8 @@ func (p *puller) handleStatus(in *inbox, m *nats.Msg, status string) {
 	case status == "404", status == "408": // the request expired
 		p.heard = time.Now()
 	case p.held > 0 && strings.Contains(said, tooLargeText):
-		p.heard, p.full = time.Now(), true
+		p.heard = time.Now()
+		p.full = !p.released // a release may have overtaken this reply
 	default:
 		p.requestErr = statusError(status, description)
 	}

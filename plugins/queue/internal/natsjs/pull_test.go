@@ -2,6 +2,8 @@ package natsjs
 
 import (
 	"testing"
+
+	"github.com/nats-io/nats.go"
 )
 
 func TestPullRequestLimits(t *testing.T) {
@@ -33,5 +35,29 @@ func TestPullRequestLimits(t *testing.T) {
 				t.Errorf("room for %d of %d bytes, want %d of %d", n, bytes, c.want, c.bytes)
 			}
 		})
+	}
+}
+
+func TestExhaustedRequestWaitsForOneReleaseInEitherOrder(t *testing.T) {
+	for _, c := range []struct {
+		events    []string
+		wantsMore bool
+	}{
+		{[]string{"reply"}, false},
+		{[]string{"reply", "release"}, true},
+		{[]string{"release", "reply"}, true},
+	} {
+		p := &puller{ses: &session{prefetch: 1000}, held: 2, asked: 998, requests: []request{{n: 998}}}
+		p.deliveries.Add(p.held)
+		for _, event := range c.events {
+			if event == "release" {
+				p.release(&nats.Msg{})
+			} else {
+				p.handleStatus(p.inbox, &nats.Msg{Header: nats.Header{"Description": {"Message Size Exceeds MaxBytes"}}}, "409")
+			}
+		}
+		if got := p.dueLocked(); got != c.wantsMore {
+			t.Errorf("after %v, another request is due: %t, want %t", c.events, got, c.wantsMore)
+		}
 	}
 }
