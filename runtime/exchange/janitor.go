@@ -66,8 +66,8 @@ func (j *janitor) cleanUp(ctx context.Context, changes []*pb.FateChange) {
 	j.intake.do(func(m *intake.Machine) { m.Expiries.CleanedUp() })
 }
 
-// withdraw takes back the files that were staged for items that have left their source, and ends the
-// suspension of those that turn out to have arrived.
+// withdraw takes back the files that were staged for items that have left their source, and resumes
+// suspended items that every port already has.
 func (j *janitor) withdraw(ctx context.Context) {
 	withdrawn := ask(j.intake, (*intake.Machine).Withdrawn)
 	for key, fate := range withdrawn {

@@ -57,7 +57,7 @@ func (w *cutWorld) delayAbort() {
 	held := w.held
 	w.mu.Unlock()
 	defer w.mu.Lock()
-	time.Sleep(time.Second)
+	time.Sleep(time.Second) // simulated latency, on synctest's clock
 	if held != nil {
 		<-held
 	}
