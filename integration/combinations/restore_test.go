@@ -107,7 +107,7 @@ func (r *run) releaseLocations(stopped time.Time) error {
 	}
 	for _, l := range v.status.ReceiveLocations {
 		err = errors.Join(err, r.operate(func(ctx context.Context, c *api.Client) error {
-			_, err := c.Release(ctx, r.fullName(l.Name), apitypes.ReleaseRequest{StoppedAt: stopped})
+			_, err := c.Release(ctx, l.Name, apitypes.ReleaseRequest{StoppedAt: stopped})
 			return err
 		}))
 	}
