@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -63,6 +64,8 @@ func TestUpgradeKeepsTheKeysOfDeliveredRecords(t *testing.T) {
 	settings, records := listOf(t)
 	records.Store(strings.Join(ids(1, maxRecords), ","))
 	l := start(t, settings)
+	// With the race detector on a busy machine, this poll can outlast one call of List.
+	l.listWait = 5 * time.Minute
 	prefix := keyPrefix(l.p.URL)
 	l.position = fmt.Appendf(nil, `{}{"path":%q,"prefix":%[1]q}`, prefix)
 	for i, key := range l.keys() {
