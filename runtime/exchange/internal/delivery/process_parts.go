@@ -221,6 +221,7 @@ func (s *partSender) startAll(ctx context.Context) error {
 		if index >= s.next {
 			s.log.start(index)
 		}
+		s.tally.addEarlierPorts(fate)
 		s.window.begin(weight)
 		s.cfg.Go(func() {
 			defer s.window.end(weight)

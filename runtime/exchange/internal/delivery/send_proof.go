@@ -243,9 +243,26 @@ func (t *partTally) addFailure() {
 	t.decision.Incomplete = true
 }
 
+// addEarlierPorts notes the ports that were done with a part before this pass. A crash may have lost the
+// tally of their outcomes, and an item without ports would count as filtered out.
+func (t *partTally) addEarlierPorts(part *pb.Fate) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, port := range part.GetDelivered() {
+		switch {
+		case part.FailureAt(port) != nil:
+			t.decision.Incomplete = true
+		case !slices.Contains(t.decision.Finished, port):
+			t.decision.Finished = append(t.decision.Finished, port)
+		}
+	}
+}
+
 // recordTally adds a finished pass to the item's history. before and after are its committed states.
 func (rec *recorder) recordTally(t *partTally, before, after *pb.Parts) {
 	d := t.decision
+	// A port that is both finished and has an outcome would ignore the outcomes of later passes.
+	d.Finished = slices.DeleteFunc(d.Finished, func(port string) bool { return d.Ports[port] != "" })
 	d.Parts = int(after.GetCount())
 	d.Counted = after.Finished()
 	if before.GetSerial() > 1 { // a correction's first pass also accounts for the parts that it skips
