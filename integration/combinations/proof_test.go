@@ -43,8 +43,13 @@ func (r *run) checkProof(busy bool) (err error) {
 	var list *apitypes.MessageList
 	var found []proof.Finding
 	await.Every(r.ctx, r.s.interval(4*lookEvery), historyWithin, func() bool {
+		began := time.Now()
 		if _, err = r.observe(); err == nil {
-			list, found = r.truth(busy).Verify(r.ctx, r.cluster.Nodes, "")
+			truth := r.truth(busy)
+			if truth.Busy {
+				truth.ObservedAt = began
+			}
+			list, found = truth.Verify(r.ctx, r.cluster.Nodes, "")
 		}
 		return err != nil || found == nil
 	})

@@ -8,6 +8,7 @@ package proof
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
@@ -51,6 +52,8 @@ type Truth struct {
 	Untracked bool
 	// Busy means that messages are still on their way.
 	Busy bool
+	// ObservedAt is when Destinations were read, if messages may have arrived since.
+	ObservedAt time.Time
 }
 
 // Check returns everything that is wrong with a list of all messages, including their history.

@@ -66,6 +66,8 @@ func TestFalsifiedHistoryIsFound(t *testing.T) {
 		"checksum of an append":   {func(f *fixture) { receipt(f, 1).Parts[0] = Sum([]byte("1\n3\n")) }, FalseReceipt},
 		"checksum after a crash":  {func(f *fixture) { crash(f); receipt(f, 0).Parts = nil }, FalseReceipt},
 		"name":                    {func(f *fixture) { receipt(f, 0).Name = "/out/my-order.csv" }, FalseReceipt},
+		"name, observed":          {func(f *fixture) { f.ObservedAt, receipt(f, 0).Name = time.Unix(2, 0), "/out/new.csv" }, FalseReceipt},
+		"name, not yet observed":  {func(f *fixture) { f.Busy, f.ObservedAt, receipt(f, 0).Name = true, time.Unix(0, 0), "/out/new.csv" }, ""},
 		"no receipt":              {func(f *fixture) { f.order.Ports[0].Receipts = nil }, Unproven},
 		"crash that is not noted": {func(f *fixture) { f.Crashed, f.order.Ports[0].Receipts = true, nil }, Unproven},
 		"crash that is noted":     {func(f *fixture) { crash(f); f.order.Ports[0].Receipts = nil }, ""},

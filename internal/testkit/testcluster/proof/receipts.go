@@ -94,6 +94,9 @@ func (c *checker) checkReceipts(m *apitypes.Message, p *apitypes.PortOutcome) {
 		if r.At.IsZero() || r.Node == "" || lacksDeployment || r.Evidence == "" {
 			c.report(FalseReceipt, m, "has an incomplete receipt at %s: %+v", p.Port, *r)
 		}
+		if !c.ObservedAt.IsZero() && r.At.After(c.ObservedAt) {
+			continue
+		}
 		if p.Batch == "" { // otherwise the batch's own message has the bytes that arrived
 			c.checkBytes(m, p.Port, r)
 		}
