@@ -85,6 +85,7 @@ func (r *run) checkErasure() error {
 	if err != nil {
 		return err
 	}
+	var erasedByID []string
 	erase := func(ctx context.Context, c *api.Client) error {
 		request := apitypes.EraseRequest{Filter: api.MessageFilter{Search: customer}}
 		preview, err := c.PreviewErase(ctx, request)
@@ -96,6 +97,7 @@ func (r *run) checkErasure() error {
 		}
 		for _, m := range preview.Unexamined { // as the command advises
 			if hasCustomer(before[m.ID], customer) {
+				erasedByID = append(erasedByID, m.ID)
 				_, err := c.EraseMessages(ctx, apitypes.EraseRequest{Filter: api.MessageFilter{ID: m.ID}, IDs: []string{m.ID}})
 				return errors.Join(err, errors.New("erased an unexamined copy"))
 			}
@@ -114,11 +116,11 @@ func (r *run) checkErasure() error {
 		return err
 	}
 	after, err := r.readEverything(keys(before))
-	r.compareErased(before, after, customer)
+	r.compareErased(before, after, customer, erasedByID)
 	return err
 }
 
-func (r *run) compareErased(before, after map[string][]byte, customer string) {
+func (r *run) compareErased(before, after map[string][]byte, customer string, erasedByID []string) {
 	erased := 0
 	for id, was := range before {
 		switch {
@@ -126,6 +128,7 @@ func (r *run) compareErased(before, after map[string][]byte, customer string) {
 			r.report(leaked, "message %s still has the erased customer: %s", id, after[id])
 		case hasCustomer(was, customer):
 			erased++
+		case isPartOf(was, erasedByID): // a file that is erased by its ID takes all of its parts with it
 		case !slices.Equal(customersIn(was), customersIn(after[id])):
 			r.report(leaked, "message %s of another customer was %s, and is now %s", id, was, after[id])
 		}
@@ -133,6 +136,12 @@ func (r *run) compareErased(before, after map[string][]byte, customer string) {
 	if erased == 0 {
 		r.report(failed, "no message had the customer")
 	}
+}
+
+func isPartOf(shown []byte, parents []string) bool {
+	return slices.ContainsFunc(parents, func(id string) bool {
+		return bytes.Contains(shown, fmt.Appendf(nil, `"fairlead.parent_id":%q`, id))
+	})
 }
 
 // customersIn returns each occurrence of a customer's name.
