@@ -28,7 +28,8 @@ type DecidedItem struct {
 	Location, Key string
 	Was, Now      *pb.Fate
 	// By is the command's caller, unless the cluster [HasBasicJournal].
-	By string
+	By           string
+	BasicJournal bool
 }
 
 // releasesWithoutJournal lists what those nodes report as their version. An embedded node has a version
@@ -84,16 +85,16 @@ func (m *Machine) beginEntry(c *pb.Command) {
 }
 
 func (m *Machine) noteDecided(record, key string, was, now *pb.Fate) {
-	item := DecidedItem{Location: m.locationOf(record), Key: key, Was: was, Now: now}
-	if m.by != "" && !HasBasicJournal(m.s) {
+	item := DecidedItem{Location: m.locationOf(record), Key: key, Was: was, Now: now, BasicJournal: HasBasicJournal(m.s)}
+	if !item.BasicJournal {
 		item.By = m.by
 	}
 	m.entry.Decided = append(m.entry.Decided, item)
 }
 
 // HasBasicJournal reports whether a node runs release 0.8.0 or earlier, whose journal has no actors in rows,
-// values of settings or clock skews. Other nodes then omit those too, so that all serve the same records,
-// also after they replay an old log.
+// redirects of parts or results, values of settings or clock skews. Other nodes then omit those too, so that
+// all serve the same records, also after they replay an old log.
 func HasBasicJournal(state *pb.State) bool {
 	for _, s := range state.GetSessions() {
 		if !s.Expired && (s.Version == "0.8.0-dev" || slices.Contains(releasesWithoutJournal, s.Version)) {

@@ -116,7 +116,7 @@ func TestDecisionHasItsActorOnceEveryNodeStoresIt(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if e, err := next(discard); err != nil || len(e.Decided) != 1 || e.Decided[0].By != want {
+		if e, err := next(discard); err != nil || len(e.Decided) != 1 || e.Decided[0].By != want || e.Decided[0].BasicJournal != (want == "") {
 			t.Errorf("with a node of %s: got %+v, %v", version, e.Decided, err)
 		}
 	}

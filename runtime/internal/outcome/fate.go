@@ -111,8 +111,9 @@ func Nested(f *pb.Fate, id, end string, each func(id string, d *tracking.Decisio
 
 // nested is a part or a result.
 type nested struct {
-	id  string
-	end *tracking.Decision
+	id   string
+	fate *pb.Fate
+	end  *tracking.Decision
 	// partOf is the message that was split into this many parts, or "" for a result.
 	partOf string
 	parts  int
@@ -120,6 +121,7 @@ type nested struct {
 
 func eachNested(f *pb.Fate, id, end string, each func(nested)) {
 	visit := func(n nested, inner *pb.Fate) {
+		n.fate = inner
 		if inner.GetState() == pb.Fate_DELIVERED {
 			n.end = OfFate(inner)
 			each(n)

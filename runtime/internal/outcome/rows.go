@@ -79,15 +79,19 @@ func EndRows(about *journalpb.Delivery, f *pb.Fate, d *tracking.Decision, at tim
 		return rows
 	}
 	eachNested(f, about.GetMessage(), d.End, func(n nested) {
-		inner := &journalpb.Delivery{
-			Message: n.id, Location: about.GetLocation(), Name: about.GetName(), Node: about.GetNode(),
-			ReceivedMs: about.GetReceivedMs(), PartOf: n.partOf, Parts: int64(n.parts), By: about.GetBy(),
-		}
 		if n.end.End != delivered {
-			rows = append(rows, DecisionRows(inner, n.end, at)...)
+			rows = append(rows, DecisionRows(n.about(about), n.end, at)...)
 		}
 	})
 	return rows
+}
+
+// about describes a part or a result from the description of its item.
+func (n nested) about(item *journalpb.Delivery) *journalpb.Delivery {
+	return &journalpb.Delivery{
+		Message: n.id, Location: item.GetLocation(), Name: item.GetName(), Node: item.GetNode(),
+		ReceivedMs: item.GetReceivedMs(), PartOf: n.partOf, Parts: int64(n.parts), By: item.GetBy(),
+	}
 }
 
 // CommandRows returns the rows of an operator's decision about an item.
@@ -96,7 +100,7 @@ func CommandRows(item ledger.DecidedItem, at time.Time) []*journalpb.Record {
 	about.By = item.By
 	end := OfFate(item.Now)
 	if end == nil || end.End == delivered {
-		return redirectRows(about, item, at)
+		return append(redirectRows(about, item.Was, item.Now, at), nestedRedirectRows(about, item, at)...)
 	}
 	// A discard clears the pending ports. A pending port without recorded progress may have the message.
 	for _, port := range item.Was.GetPending() {
@@ -108,16 +112,29 @@ func CommandRows(item ledger.DecidedItem, at time.Time) []*journalpb.Record {
 }
 
 // redirectRows returns a row for each port whose place an operator has given to another.
-func redirectRows(about *journalpb.Delivery, item ledger.DecidedItem, at time.Time) []*journalpb.Record {
-	earlier := Redirected(item.Was)
-	left := slices.DeleteFunc(Redirected(item.Now), func(port string) bool { return slices.Contains(earlier, port) })
-	about.OtherPorts = item.Now.GetDelivered()
-	if pending := item.Now.GetPending(); len(pending) > 0 {
+func redirectRows(about *journalpb.Delivery, was, now *pb.Fate, at time.Time) []*journalpb.Record {
+	earlier := Redirected(was)
+	left := slices.DeleteFunc(Redirected(now), func(port string) bool { return slices.Contains(earlier, port) })
+	about.OtherPorts = now.GetDelivered()
+	if pending := now.GetPending(); len(pending) > 0 {
 		about.RedirectedTo = pending[0]
-		return DecisionRows(about, Leaving(item.Now, left, replaced), at)
+		return DecisionRows(about, Leaving(now, left, replaced), at)
 	}
 	// The other port already had the message, so the new fate has no progress anymore.
-	return DecisionRows(about, Leaving(item.Was, left, replaced), at)
+	return DecisionRows(about, Leaving(was, left, replaced), at)
+}
+
+// nestedRedirectRows is redirectRows for the unfinished parts and results of an item.
+func nestedRedirectRows(about *journalpb.Delivery, item ledger.DecidedItem, at time.Time) (rows []*journalpb.Record) {
+	if item.BasicJournal {
+		return nil
+	}
+	was := map[string]*pb.Fate{}
+	eachNested(item.Was, about.GetMessage(), delivered, func(n nested) { was[n.id] = n.fate })
+	eachNested(item.Now, about.GetMessage(), delivered, func(n nested) {
+		rows = append(rows, redirectRows(n.about(about), was[n.id], n.fate, at)...)
+	})
+	return rows
 }
 
 // About describes a message from its fate alone.
