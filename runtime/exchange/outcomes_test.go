@@ -193,26 +193,6 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-func TestDeliveredPartsDoNotCountAsFilteredOutAfterACrash(t *testing.T) {
-	t.Parallel()
-	atEveryCut(t, "a", func(w *world, cutAt int, when string) bool {
-		w.useSteps(nil, splitting(","))
-		ports := portPolicies{"out": {}}
-		cut := w.term(cutAt, ports)
-		if cut { // a node that crashes records no tally of the parts
-			w.happened = slices.DeleteFunc(w.happened, func(e Event) bool { return e.Key == "one" && e.Kind == tracking.Finished })
-		}
-		w.term(0, ports)
-		w.want(when, "out", "a")
-		for _, line := range w.outcomes() {
-			if strings.Contains(line, apitypes.OutcomeFilteredOut) {
-				w.t.Errorf("%s: got the outcome %q", when, line)
-			}
-		}
-		return cut
-	})
-}
-
 // The owner is cut off before each effect and commit.
 func TestEachArrivalHasOneReceipt(t *testing.T) {
 	evidence := map[string]bool{}

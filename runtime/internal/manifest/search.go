@@ -139,21 +139,6 @@ func (c storedCopy) isExamined(history *tracking.Record) bool {
 // hasAllParts reports whether every part of a split message is in the history. Parts are recorded before the
 // end of their pass, so a pass without an end may have lost some in a crash.
 func hasAllParts(history *tracking.Record) bool {
-	ended := false
-	untried := 0
-	for _, e := range history.Steps {
-		switch {
-		case e.Kind == tracking.TakenAgain && !ended:
-			return false
-		case e.Kind == tracking.Received:
-			ended = false
-			untried = 0
-		case e.Kind == tracking.Finished && e.Decision != nil && e.Decision.End == "":
-			ended = true
-			untried = e.Decision.Untried
-		case e.Kind == tracking.Suspended:
-			ended = true
-		}
-	}
-	return ended && untried == 0
+	passes := tracking.PassesOf(history.Steps)
+	return !passes.Interrupted && passes.Ended && passes.Untried == 0
 }

@@ -25,8 +25,8 @@ func NeedsProof(steps []tracking.Entry) bool {
 	if givenUp := m.end == discarded || m.end == replaced; givenUp && !m.kinds[tracking.Discarded] {
 		return true // the operator's step was in another node's history
 	}
-	if m.parts > 0 {
-		return !m.coversAllParts()
+	if m.parts > 0 { // an interrupted pass may have decided some ports of a part that a later one has counted
+		return !m.coversAllParts() || tracking.PassesOf(steps).Interrupted
 	}
 	for _, p := range m.ports {
 		if len(p.Receipts) == 0 && (p.Outcome == "" || p.Outcome == delivered) {
