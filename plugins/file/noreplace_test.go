@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -144,6 +145,39 @@ func TestMoveKeepsTheExtensionUnlessAnEarlierReleaseStartedIt(t *testing.T) {
 		if got := names(t, done); len(got) != 2 || !slices.Contains(got, want) {
 			t.Errorf("got %q, want a.tar.gz and %s", got, want)
 		}
+	}
+}
+
+// An SMB mount repeats a rename whose reply was lost, and the server then no longer finds the old name.
+func TestRepeatedRenameDoesNotCountAsATakenFile(t *testing.T) {
+	for name, stages := range map[string]bool{"staged": true, "in one step": false} {
+		t.Run(name, func(t *testing.T) {
+			share := newShare(t, quirks{noFlags: true, repeatsRename: &sync.Once{}})
+			k := newSink(t, share.mount, map[string]any{"name": "a.txt", "if_exists": "rename"}).(sdk.StagingSink)
+			m := message(newID(t), "", "content")
+			send := func() error { return k.Send(t.Context(), m) }
+			if stages {
+				receipt, err := k.Stage(t.Context(), m)
+				if err != nil {
+					t.Fatal(err)
+				}
+				send = func() error {
+					if _, err := k.Publish(t.Context(), m, receipt, false); err != nil {
+						return err
+					}
+					return k.Release(t.Context(), receipt)
+				}
+			}
+			if err := send(); !sdk.IsDisconnected(err) || sdk.IsPermanent(err) {
+				t.Fatalf("got %v, want an error that uses no attempt", err)
+			}
+			if err := send(); err != nil {
+				t.Fatal(err)
+			}
+			if got := contents(t, share.server); !slices.Equal(got, []string{"content"}) {
+				t.Errorf("there are %q", got)
+			}
+		})
 	}
 }
 

@@ -32,6 +32,8 @@ type quirks struct {
 	renumbers bool          // every stat returns a different inode number
 	windows   bool          // some characters are rejected, and fsync and modes are unsupported
 	refuses   syscall.Errno // if not 0, the error for opening a file
+	// repeatsRename, if set, makes the first rename to a linking name happen twice.
+	repeatsRename *sync.Once
 }
 
 // event runs once, just before this client renames or links a file.
@@ -132,6 +134,9 @@ func (n *shareNode) Rename(ctx context.Context, name string, to fs.InodeEmbedder
 		return syscall.EINVAL
 	}
 	n.before.happen(newName)
+	if n.quirks.repeatsRename != nil && strings.HasSuffix(newName, ".linking.part") {
+		n.quirks.repeatsRename.Do(func() { n.LoopbackNode.Rename(ctx, name, to, newName, flags) })
+	}
 	return n.LoopbackNode.Rename(ctx, name, to, newName, flags)
 }
 

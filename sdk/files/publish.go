@@ -95,6 +95,8 @@ func (k *sink) publish(ctx context.Context, s *staged, m *sdk.Message, repeated 
 		return k.confirmRename(ctx, s)
 	case !errors.As(err, &gone) || gone.path != s.path:
 		return sdk.Publication{}, err
+	case !repeated && k.isOnlyRenamed(ctx, s):
+		return sdk.Publication{}, k.restoreStaged(ctx, s)
 	}
 	found, err := k.locate(ctx, s)
 	switch {
@@ -104,6 +106,25 @@ func (k *sink) publish(ctx context.Context, s *staged, m *sdk.Message, repeated 
 		return sdk.Publication{}, Counted(fmt.Errorf("the server reported %s as missing, but it exists", s.path))
 	}
 	return k.explainGone(ctx, s, m, found, repeated)
+}
+
+// isOnlyRenamed reports whether a rename by link has stopped after its first step. An SMB mount repeats that
+// step if its reply was lost, and then reports the file as missing. This proves nothing if an earlier
+// Publish knows the name, because a consumer may have deleted its link.
+func (k *sink) isOnlyRenamed(ctx context.Context, s *staged) bool {
+	if !k.Near || k.OneTemporary {
+		return false
+	}
+	linking, err := k.server.Stat(ctx, s.linking())
+	return err == nil && linkCount(linking) <= 1
+}
+
+// restoreStaged undoes the first step of a rename by link, and returns the error for the attempt.
+func (k *sink) restoreStaged(ctx context.Context, s *staged) error {
+	if err := renameAside(ctx, k.server, s.linking(), s.path); err != nil {
+		return inDoubtAfter(err, fmt.Errorf("rename %s back: %v", s.linking(), err))
+	}
+	return sdk.Disconnected(fmt.Errorf("the connection to the share was lost during the rename of %s", s.path))
 }
 
 // evidence describes which of a receipt's files are in the temporary directory.
